@@ -9,6 +9,7 @@ readonly checkout=$PWD
 readonly build=$checkout/build/release
 readonly data=$checkout/dynakv-data
 readonly first_port=6660
+readonly first_redis_port=6379
 readonly nodes_max=16
 # Time limit for all nodes to become ready and to see each other.
 readonly ready_seconds=60
@@ -26,6 +27,7 @@ to the first node, reads it from the last one and opens the desktop application.
   --build-only   install and build, but start nothing
   --help         show this text
 
+They serve Redis clients on port $first_redis_port and the next ones, where these are free.
 The nodes store their data in dynakv-data/ and load it again at the next start.
 CMAKE_BUILD_PARALLEL_LEVEL=N limits how many compilers run at once (default: one per processor).
 TEXT
@@ -120,6 +122,7 @@ check_ports() {
 
 declare -a pids=() # Process ids of the nodes. The index is the node number, from 1.
 gui_pid=
+redis_port= # The first one that a node has got.
 
 # Stops the processes that this script started, and waits for them.
 stop_all() {
@@ -171,8 +174,8 @@ is_running() {
 start_nodes() {
     echo "== Start $nodes node$( ((nodes == 1)) || echo s) (data and logs in dynakv-data/)"
     mkdir -p "$data"
-    local node name
-    local -a join=()
+    local node name port
+    local -a join=() door
     # Remove settings such as DYNAKV_DATA_DIR, which would apply to all of these nodes.
     for name in "${!DYNAKV_@}"; do
         if [[ "$name" != DYNAKV_LOG* && "$name" != DYNAKV_DURABILITY ]]; then
@@ -180,10 +183,16 @@ start_nodes() {
         fi
     done
     for ((node = 1; node <= nodes; ++node)); do
+        port=$((first_redis_port + node - 1))
+        door=()
+        if ! is_listening "$port"; then
+            door=(--redis-port "$port")
+            redis_port=${redis_port:-$port}
+        fi
         # Each node creates a folder named after its port in the current directory. With `setsid`,
         # Ctrl-C reaches only this script, which then stops the nodes in order.
-        (cd "$data" && exec setsid "$build/daemon/dynakvd" "$(address_of "$node")" ${join[@]+"${join[@]}"}) \
-            >"$(log_of "$node")" 2>&1 </dev/null &
+        (cd "$data" && exec setsid "$build/daemon/dynakvd" "$(address_of "$node")" ${join[@]+"${join[@]}"} \
+            ${door[@]+"${door[@]}"}) >"$(log_of "$node")" 2>&1 </dev/null &
         pids[node]=$!
         join=("$(address_of 1)")
     done
@@ -251,6 +260,11 @@ show_seed_commands() {
     show_command dynakv put greeting hello
     show_command dynakv get greeting
     echo "\$ dynakv --help"
+    if [[ -n "$redis_port" ]]; then
+        echo
+        echo "Programs that speak Redis use redis://127.0.0.1:$redis_port, see docs/redis.md:"
+        echo "\$ redis-cli -p $redis_port incr visits"
+    fi
 }
 
 open_gui() {

@@ -34,6 +34,7 @@ Groups:
   windows-test    Wine and a virtual display, to test it
   contract        Node.js, for the tools that compare the API document with the daemon
   clients         Node.js and Go, to test the clients
+  redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
   examples        Prometheus and Python's packaging, to check deploy/ and the packages of the clients
 TEXT
 }
@@ -46,7 +47,7 @@ packages_of() {
         # The CMake file of Qt HttpServer needs Qt WebSockets, but its package does not depend on it.
         echo "qt6-base-dev qt6-httpserver-dev qt6-websockets-dev qt6-svg-dev|libqt6svg6-dev"
         echo "qt6-svg-plugins|libqt6svg6 qt6-image-formats-plugins"
-        echo "libabsl-dev libssl-dev libxxhash-dev libyaml-dev rapidjson-dev zlib1g-dev"
+        echo "libabsl-dev liblua5.4-dev libssl-dev libxxhash-dev libyaml-dev rapidjson-dev zlib1g-dev"
         ;;
     run) echo "curl" ;;
     test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;
@@ -65,6 +66,10 @@ packages_of() {
     windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
     contract) echo "nodejs npm" ;;
     clients) echo "golang-go nodejs" ;;
+    redis)
+        echo "redis-server redis-tools python3-redis python3-django python3-django-redis"
+        echo "php-cli php-redis ruby ruby-redis ruby-activesupport"
+        ;;
     examples) echo "prometheus openssl python3-setuptools python3-wheel" ;;
     *)
         echo "install-dependencies: unknown group '$1'" >&2
@@ -117,7 +122,7 @@ update_lists() {
 quieten_services() { # PACKAGE...
     local name
     for name in "$@"; do
-        case "$name" in nginx | haproxy | prometheus) ;; *) continue ;; esac
+        case "$name" in nginx | haproxy | prometheus | redis-server) ;; *) continue ;; esac
         if [[ -d /run/systemd/system ]]; then
             as_root systemctl --quiet disable --now "$name.service"
         elif [[ -x "/etc/init.d/$name" ]]; then

@@ -5,6 +5,7 @@ add_subdirectory(storage)
 add_subdirectory(cluster)
 add_subdirectory(http)
 add_subdirectory(rest)
+add_subdirectory(redis)
 add_subdirectory(app)
 
 qt_add_executable(dynakvd main.cpp)

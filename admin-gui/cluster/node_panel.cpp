@@ -70,7 +70,10 @@ void NodePanel::showMember(const base::api::MemberStatus &member,
                            const QList<ClusterHistory::Sample> &samples, qint64 nowMs)
 {
     const bool isOther = std::exchange(m_member, member).id != member.id;
-    m_title->setText(tr("Node %1").arg(displayKey(member.address)));
+    const QString name = tr("Node %1").arg(displayKey(member.address));
+    m_title->setText(member.redisPort == 0
+                         ? name
+                         : tr("%1  ·  Redis port %2").arg(name, QString::number(member.redisPort)));
     const bool isDown = member.state == "down";
     m_fullness->setText(isDown ? tr("Down since %1").arg(displayTime(member.sinceMs))
                                : tr("Memory used: %1  ·  Disk used: %2")

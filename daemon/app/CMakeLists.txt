@@ -25,6 +25,6 @@ dynakv_library(dynakv_app
         usage.h usage.cpp
         start_failure.h
         ${platform_sources}
-    LINK dynakv_rest dynakv_cluster dynakv_storage dynakv_table dynakv_core dynakv_console
+    LINK dynakv_rest dynakv_redis dynakv_cluster dynakv_storage dynakv_table dynakv_core dynakv_console
         dynakv_transfer dynakv_security dynakv_net dynakv_base dynakv_commit
         Qt6::Network)

@@ -90,10 +90,15 @@ base::Result<Endpoint> resolveListen(const Endpoint &listen)
     return Endpoint{literalOf(*std::ranges::min_element(addresses, {}, rank)), listen.port};
 }
 
-std::optional<StartFailure> probeAddresses(const Endpoint &api, const Endpoint &cluster)
+std::optional<StartFailure> probeAddresses(const Endpoint &api, const Endpoint &cluster,
+                                           quint16 redisPort)
 {
     if (auto failure = probe(api, "REST API", "LISTEN port"))
         return failure;
+    if (redisPort != 0) {
+        if (auto failure = probe({api.host, redisPort}, "Redis clients", "--redis-port"))
+            return failure;
+    }
     return probe(cluster, "other nodes", "--cluster-port");
 }
 

@@ -15,9 +15,10 @@ namespace dynakv::app {
 /// other machines reach. May ask a name server and block, so call it only at the start.
 base::Result<base::Endpoint> resolveListen(const base::Endpoint &listen);
 
-/// Binds both ports for a moment, to report a port in use before a long recovery.
-std::optional<StartFailure> probeAddresses(const base::Endpoint &api,
-                                           const base::Endpoint &cluster);
+/// Binds the ports for a moment, to report a port in use before a long recovery.
+/// \a redisPort 0: there is none.
+std::optional<StartFailure> probeAddresses(const base::Endpoint &api, const base::Endpoint &cluster,
+                                           quint16 redisPort = 0);
 
 /// Returns `localhost`, the name of this machine and its addresses.
 std::vector<QByteArray> ownHosts();

@@ -8,6 +8,7 @@
 #include "daemon/app/service.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/redis/connection.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/updates/functions.h"
 #include "shared/base/api/amount_text.h"
@@ -24,8 +25,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <clocale>
 #include <cstdlib>
 #include <future>
+#include <numeric>
 #include <utility>
 
 namespace dynakv::app {
@@ -139,7 +142,7 @@ std::optional<StartFailure> DaemonApp::checkAddresses()
                 "otherwise, --insecure-allow-remote does without"};
     }
     m_listen = *listen;
-    return probeAddresses(m_listen, {m_listen.host, m_options.clusterPort});
+    return probeAddresses(m_listen, {m_listen.host, m_options.clusterPort}, m_options.redisPort);
 }
 
 std::optional<StartFailure> DaemonApp::openStorage()
@@ -223,8 +226,11 @@ std::optional<StartFailure> DaemonApp::startNode()
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
     config.apiState = [this] {
         return core::ApiState{m_certificate ? m_certificate->expiryWarning() : QByteArray(),
-                              base::monotonicMs() < m_apiFullUntilMs, m_requestsPerSecond,
-                              m_meanLatencyUs, m_isImporting};
+                              base::monotonicMs() < m_apiFullUntilMs,
+                              m_requestsPerSecond,
+                              m_meanLatencyUs,
+                              m_isImporting,
+                              m_options.redisPort};
     };
     config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;
@@ -244,6 +250,8 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.memoryBytesMax = m_memoryBytesMax;
     config.node.purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
     config.node.functions = updates::functions();
+    // Also without a door: this node is the home of keys that clients of other nodes write.
+    config.node.functions[redis::kUpdateFunction] = redis::runAsUpdate;
     config.node.programVersion = DYNAKV_VERSION;
     m_node = std::make_unique<cluster::NodeService>(std::move(config), *m_table, *m_storage);
     if (const auto started = m_node->start(); !started) {
@@ -341,10 +349,29 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.api.readConcern = m_options.readConcern;
     config.api.programVersion = DYNAKV_VERSION;
     config.api.process = {processStats, changeLogRules, m_memoryBytesMax, m_options.slowRequestMs};
+    if (m_options.redisPort != 0)
+        addRedisDoor(config);
     m_rest = std::make_unique<rest::RestServer>(config, *m_table, *m_node, m_storage->keeper());
     if (const auto started = m_rest->start(); !started)
         return StartFailure{ExitCode::Unavailable, started.error().message};
     return std::nullopt;
+}
+
+void DaemonApp::addRedisDoor(rest::RestServerConfig &config)
+{
+    m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
+    m_redis->valueBytesMax = m_options.valueBytesMax;
+    m_redis->programVersion = DYNAKV_VERSION;
+    m_redis->memory = config.memory;
+    config.door.secondPort = redis::makeDoor(m_options.redisPort, *m_redis);
+    config.api.process.redisStats = [this] {
+        rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,
+                               m_redis->unknownOutcomes};
+        for (std::size_t i = 0; const redis::Command &command : redis::commands())
+            stats.commands.emplace_back(command.name.toByteArray(), m_redis->calls[i++]);
+        stats.commands.emplace_back("other", m_redis->calls.back());
+        return stats;
+    };
 }
 
 void DaemonApp::logStart() const
@@ -364,6 +391,9 @@ void DaemonApp::logStart() const
            base::api::countText(stats.keys(), "key").constData(), file.constData(),
            core::toText(m_options.durability).constData(),
            m_memoryBytesMax == 0 ? "none" : sizeText(m_memoryBytesMax).constData());
+    if (m_redis)
+        qCInfo(lcApp, "Redis clients: %s://%s", m_secrets.empty() ? "redis" : "rediss",
+               base::Endpoint{m_listen.host, m_options.redisPort}.toString().constData());
     for (const QByteArray &remark : m_options.remarks)
         qCWarning(lcApp, "%s", remark.constData());
     if (isMemory)
@@ -436,6 +466,11 @@ void DaemonApp::checkListenAddress()
 void DaemonApp::measureLoad()
 {
     const base::HistogramCounts before = std::exchange(m_requestsUs, m_rest->keyRequestsUs());
+    if (m_redis) {
+        m_requestsUs.count +=
+            std::accumulate(m_redis->calls.begin(), m_redis->calls.end(), qint64{0});
+        m_requestsUs.sum += m_redis->waitedUs;
+    }
     const qint64 nowMs = base::monotonicMs();
     const qint64 passedMs = std::max<qint64>(nowMs - std::exchange(m_measuredMs, nowMs), 1);
     const qint64 requests = m_requestsUs.count - before.count;
@@ -501,6 +536,7 @@ void DaemonApp::stopParts()
     m_rest.reset();
     m_import.reset();
     m_node.reset();
+    m_redis.reset();
     m_storage.reset();
     allStopped.set_value();
 }
@@ -509,6 +545,9 @@ int runDaemon(const Options &options)
 {
     startLogging(options.logRules, options.logFormat);
     prepareProcess();
+    // Lua and INCRBYFLOAT use the C library. Their results must be the same on all members.
+    for (const int category : {LC_NUMERIC, LC_COLLATE})
+        std::setlocale(category, "C");
     if (options.exitsWithStdin)
         exitAtEndOfInput();
     DaemonApp daemon(options);

@@ -5,6 +5,7 @@
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
 #include "daemon/cluster/node_service.h"
+#include "daemon/redis/context.h"
 #include "daemon/rest/rest_server.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/table/table.h"
@@ -28,7 +29,7 @@ qsizetype bufferBytesMax(qint64 machineBytes, qint64 dataBytesMax, qsizetype val
 ///
 /// The steps of a start, in this order:
 ///  1. Refuse unsafe options before anything is changed.
-///  2. Bind both ports for a moment, to report a port in use before a long recovery.
+///  2. Bind the ports for a moment, to report a port in use before a long recovery.
 ///  3. Lock the data directory and recover the data file, which holds the node's identity.
 ///  4. Start the cluster side, then the API, so that clients connect only when writes can work.
 ///
@@ -55,6 +56,7 @@ private:
     void chooseMemoryLimit();
     std::optional<StartFailure> updateNotes();
     std::optional<StartFailure> startApi();
+    void addRedisDoor(rest::RestServerConfig &config);
     void logFileProblems() const;
     void logStart() const;
     void checkListenAddress();
@@ -81,6 +83,7 @@ private:
     qint64 m_memoryBytesMax = 0; ///< 0: no limit.
     qsizetype m_bufferBytesMax = 0;
     std::unique_ptr<storage::StorageWorker> m_storage;
+    std::unique_ptr<redis::Context> m_redis; ///< Outlives the requests that the node still answers.
     std::unique_ptr<cluster::NodeService> m_node;
     std::unique_ptr<rest::RestServer> m_rest;
     std::unique_ptr<KeyImport> m_import;

@@ -202,6 +202,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
         {"zone", Option::Value, into(options.zone, parseZone)},
         {"data-dir", Option::Value, into(options.dataDir, asPath)},
         {"cluster-port", Option::Value, into(options.clusterPort, number(1, 65535, "port"))},
+        {"redis-port", Option::Value, into(options.redisPort, number(1, 65535, "port"))},
         {"cluster-secret-file", Option::Value, into(options.clusterSecretFile, asPath)},
         {"tls-cert", Option::Value, into(options.tlsCertificate, asPath)},
         {"tls-key", Option::Value, into(options.tlsKey, asPath)},

@@ -65,6 +65,7 @@ struct Options
     QString dataDir = {};
     quint16 clusterPort = 0;
     quint16 advertisedClusterPort = 0; ///< As other nodes reach it. 0: the same as `clusterPort`.
+    quint16 redisPort = 0;             ///< 0: the Redis door is closed.
     QString clusterSecretFile = {};
     QString tlsCertificate = {};
     QString tlsKey = {};

@@ -40,6 +40,7 @@ USAGE
 OPTIONS OF A NODE
   --data-dir DIR            where storage.db lives (default: dynakv-PORT in the working directory)
   --cluster-port PORT       port for other nodes (default: API port + 10000, or - 10000)
+  --redis-port PORT         also serve Redis clients at this port, such as 6379 (default: off)
   --cluster-secret-file FILE
                             the secret of the cluster, the same file on all nodes: clients need
                             HTTPS and a token, and nodes encrypt what they send each other. Make it

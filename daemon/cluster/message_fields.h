@@ -111,6 +111,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(30, List{m.slow, core::kLinkedMax});
     visit(31, m.requestsPerSecond);
     visit(32, m.meanLatencyUs);
+    visit(33, m.redisPort);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

@@ -25,6 +25,7 @@ void showPeer(const Link &link, const HintedHandoff::Backlog &backlog, MemberVie
     row.mayLack = link.last.mayLack;
     row.requestsPerSecond = link.last.requestsPerSecond;
     row.meanLatencyUs = link.last.meanLatencyUs;
+    row.redisPort = link.last.redisPort;
     row.unreached = link.last.unreached;
     row.slow = link.last.slow;
     if (link.last.memoryUsedPermille != 0)
@@ -240,6 +241,7 @@ ClusterView Node::Impl::view() const
             row.mayLack = m_node.state.mayLack;
             row.requestsPerSecond = m_health.apiState().requestsPerSecond;
             row.meanLatencyUs = m_health.apiState().meanLatencyUs;
+            row.redisPort = m_health.apiState().redisPort;
             row.unreached = m_node.unreached;
             row.slow = m_node.slow;
             if (m_node.config.memoryBytesMax > 0)

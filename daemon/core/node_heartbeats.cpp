@@ -131,6 +131,7 @@ void Node::Impl::sendHeartbeats()
     beat.slow = m_node.slow;
     beat.requestsPerSecond = m_health.apiState().requestsPerSecond;
     beat.meanLatencyUs = m_health.apiState().meanLatencyUs;
+    beat.redisPort = m_health.apiState().redisPort;
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <optional>
+#include <vector>
 
 namespace dynakv::rest {
 
@@ -19,6 +20,16 @@ struct ProcessStats
     std::optional<qint64> openDescriptors = {};
     std::optional<qint64> descriptorsMax = {};
     std::optional<double> startedSeconds = {}; ///< Unix time.
+};
+
+/// Figures about the Redis door.
+struct RedisStats
+{
+    quint16 port = 0; ///< 0: the door is closed.
+    qint64 clients = 0;
+    qint64 refusals = 0;
+    qint64 unknownOutcomes = 0;
+    std::vector<std::pair<QByteArray, qint64>> commands = {}; ///< Names, and numbers of calls.
 };
 
 /// The log rules before and after a change, in the form of `--log-level`.
@@ -39,6 +50,7 @@ struct ProcessHooks
     };
     qint64 memoryBytesMax = 0; ///< Memory limit of the table; 0: no limit.
     int slowRequestMs = 1000;  ///< Slower requests are logged; 0: none.
+    std::function<RedisStats()> redisStats = [] { return RedisStats{}; };
 };
 
 } // namespace dynakv::rest

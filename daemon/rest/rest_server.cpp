@@ -23,15 +23,6 @@ qint64 currentWallMs()
     return QDateTime::currentMSecsSinceEpoch();
 }
 
-/// Returns the clock that decides what has expired. Members must agree on that, also if the clock
-/// of this node is wrong.
-std::function<qint64()> clockOf(const core::Coordinator &coordinator)
-{
-    return [&coordinator] {
-        return coordinator.clusterView()->clock.at({base::monotonicMs(), currentWallMs()});
-    };
-}
-
 bool mayHaveWrongClock(const core::ClusterView &view)
 {
     return view.readiness != core::Readiness::Ready ||
@@ -90,6 +81,13 @@ ApiSettings settingsOf(const RestServerConfig &config)
 
 } // namespace
 
+std::function<qint64()> clockOf(const core::Coordinator &coordinator)
+{
+    return [&coordinator] {
+        return coordinator.clusterView()->clock.at({base::monotonicMs(), currentWallMs()});
+    };
+}
+
 RestServer::RestServer(const RestServerConfig &config, const table::Table &table,
                        core::Coordinator &coordinator, storage::FileKeeper &file)
     : m_listen(config.listen)
@@ -98,12 +96,17 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
 {
     for (int i = 0; i < std::max(config.threads, 1); ++i)
         m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
-    const auto memory = std::make_shared<core::MemoryPool>();
-    memory->bytesMax = config.door.unsentBytesMax;
+    config.memory->bytesMax = config.door.unsentBytesMax;
     for (const auto &metrics : m_metrics.threads) {
-        const ApiContext context{
-            table,   coordinator, file,  m_deletions, clockOf(coordinator), settingsOf(config),
-            metrics, m_metrics,   memory};
+        const ApiContext context{table,
+                                 coordinator,
+                                 file,
+                                 m_deletions,
+                                 clockOf(coordinator),
+                                 settingsOf(config),
+                                 metrics,
+                                 m_metrics,
+                                 config.memory};
         m_server.addThread(metrics->door, [context](http::FrontDoor &door, auto path) {
             return std::make_shared<ApiService>(context, door, std::move(path));
         });

@@ -31,7 +31,13 @@ struct RestServerConfig
     std::function<std::vector<QByteArray>()> certificateNames = {};
     std::shared_ptr<http::CertificateFiles> certificate =
         {}; ///< See http::TlsIdentity. Needs `secrets`.
+    /// For the values of requests under way. RestServer sets its size.
+    std::shared_ptr<core::MemoryPool> memory = std::make_shared<core::MemoryPool>();
 };
+
+/// Returns the clock that decides what has expired. Members must agree on that, also if the clock
+/// of this node is wrong.
+std::function<qint64()> clockOf(const core::Coordinator &coordinator);
 
 /// The REST API on an http::Server. Reads go straight to the table, writes through the coordinator.
 ///

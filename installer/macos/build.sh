@@ -9,10 +9,10 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 build=build/macos
 developer=${DYNAKV_APPLE_DEVELOPER:-}
-libraries=(qtbase qthttpserver qtsvg openssl@3 abseil libyaml rapidjson xxhash)
+libraries=(qtbase qthttpserver qtsvg openssl@3 abseil libyaml lua@5.4 rapidjson xxhash)
 brew install cmake ninja librsvg libicns "${libraries[@]}"
 cmake --preset package -B "$build" -DDYNAKV_WARNINGS_AS_ERRORS=OFF -DDYNAKV_PRECOMPILE=OFF \
-    "-DCMAKE_PREFIX_PATH=$(brew --prefix)"
+    "-DCMAKE_PREFIX_PATH=$(brew --prefix lua@5.4);$(brew --prefix)"
 cmake --build "$build"
 { brew deps --union "${libraries[@]}" && echo "${libraries[@]}"; } | xargs brew list --versions >"$build/libraries.txt"
 

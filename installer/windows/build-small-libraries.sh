@@ -1,16 +1,26 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Builds the libraries for Windows that take only seconds: LibYAML. build.sh calls this each time, so the archive
-# of build-libraries.sh need not contain them.
+# Builds the libraries for Windows that take only seconds: LibYAML and Lua. build.sh calls this each time, so the
+# archive of build-libraries.sh need not contain them.
 #
 #   installer/windows/build-small-libraries.sh DIRECTORY TOOLCHAIN_FILE
 set -euo pipefail
 prefix=$(realpath -m "$1")
 mkdir -p "$prefix"
-"$(dirname "${BASH_SOURCE[0]}")/fetch-sources.sh" "$prefix/src" libyaml >"$prefix/libraries.txt"
+"$(dirname "${BASH_SOURCE[0]}")/fetch-sources.sh" "$prefix/src" libyaml lua5.4 >"$prefix/libraries.txt"
 
 # The program must not contain the paths of this build.
 cmake -G Ninja -S "$prefix"/src/libyaml-*/ -B "$prefix/yaml" -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
     -DCMAKE_TOOLCHAIN_FILE="$2" -DCMAKE_INSTALL_PREFIX="$prefix" -DCMAKE_C_FLAGS="-ffile-prefix-map=$prefix=."
 cmake --build "$prefix/yaml" --target install
+
+# Lua has no CMake files. Its sources need no configuration, but Debian's header includes one of its own.
+mkdir -p "$prefix/lua" "$prefix/include/lua5.4"
+cd "$prefix/lua"
+cp "$prefix"/src/lua5.4-*/src/*.{c,h,hpp} .
+rm lua.c luac.c
+echo '#define DEB_HOST_MULTIARCH ""' >lua5.4-deb-multiarch.h
+x86_64-w64-mingw32-gcc-posix -O2 -c ./*.c
+x86_64-w64-mingw32-ar rcsD "$prefix/lib/liblua.a" ./*.o
+cp -p lua.h luaconf.h lualib.h lauxlib.h lua.hpp lua5.4-deb-multiarch.h "$prefix/include/lua5.4/"

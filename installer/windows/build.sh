@@ -56,7 +56,8 @@ cmake -G Ninja -S "$checkout" -B "$build" -DCMAKE_BUILD_TYPE=Release -DDYNAKV_MI
     -DDYNAKV_JOIN_SOURCES=ON -DDYNAKV_PRECOMPILE=ON -DDYNAKV_BUILD_TESTS=$tests \
     -DCMAKE_EXE_LINKER_FLAGS=-Wl,--no-insert-timestamp \
     -DCMAKE_TOOLCHAIN_FILE="$libraries/mingw.cmake" -DOPENSSL_ROOT_DIR="$libraries" \
-    -DYAML_INCLUDE_DIR="$small/include" -DYAML_LIBRARY="$small/lib/libyaml.a"
+    -DYAML_INCLUDE_DIR="$small/include" -DYAML_LIBRARY="$small/lib/libyaml.a" \
+    -DLUA_INCLUDE_DIR="$small/include/lua5.4" -DLUA_LIBRARY="$small/lib/liblua.a"
 cmake --build "$build" --target "${targets[@]}"
 
 # Copies FILE to the folder PART of the stage, and the libraries that it needs unless `common` has them.

@@ -28,12 +28,14 @@ dynakv_fuzzer(fuzz_open LINK dynakv_storage)
 # Compiled again, because the library dynakv_sim_disk exists only if the tests are built.
 target_sources(fuzz_open PRIVATE ../support/sim_disk.cpp)
 dynakv_fuzzer(fuzz_frame LINK dynakv_cluster)
+dynakv_fuzzer(fuzz_resp LINK dynakv_redis)
+dynakv_fuzzer(fuzz_redis_commands LINK dynakv_redis)
+target_sources(fuzz_redis_commands PRIVATE ../daemon/redis/stepped_node.cpp)
 dynakv_fuzzer(fuzz_import LINK dynakv_cli)
 dynakv_fuzzer(fuzz_token LINK dynakv_security)
 dynakv_fuzzer(fuzz_access_file LINK dynakv_client)
 dynakv_fuzzer(fuzz_value_format LINK dynakv_text)
 # Compiled again, because the fuzz preset does not build the desktop application.
 target_sources(fuzz_value_format PRIVATE
-    ../../admin-gui/values/json_text.cpp
     ../../admin-gui/values/value_cbor.cpp
     ../../admin-gui/values/value_message_pack.cpp)

@@ -39,16 +39,26 @@ def wait_until(condition, what):
         time.sleep(0.25)
 
 
+def start_cluster(hosts):
+    for host in hosts:
+        host.others = [other for other in hosts if other is not host]
+        host.start()
+    for host in hosts:
+        host.wait_until_ready()
+        wait_until(host.has_its_share, f"{host.name} has its share")
+
+
 class Host:
     """This process routes between the hosts, so clients reach both sides of a cut.
 
     Each fault returns when its cause is gone.
     """
 
-    def __init__(self, number, program, directory):
+    def __init__(self, number, program, directory, *options):
         self.name = f"host{number}"
         self.address = f"10.77.{number}.2"
         self.program = program
+        self.options = options
         self.data = directory / self.name
         self.others = []
         self.process = None
@@ -58,13 +68,16 @@ class Host:
         ip(["link set lo up", f"addr add {self.address}/24 dev eth0", "link set eth0 up",
             f"route add default via {router}"], "-n", self.name)
 
+    def spawn(self, *command):
+        """Starts a process on this host, with its output in the log of the host."""
+        with open(self.data.with_suffix(".log"), "a") as log:
+            return subprocess.Popen(["nsenter", f"--net=/run/netns/{self.name}", *command],
+                                    stdout=log, stderr=log, start_new_session=True)
+
     def start(self):
         members = sorted(f"{host.address}:{PORT}" for host in [self, *self.others])
-        with open(self.data.with_suffix(".log"), "a") as log:
-            self.process = subprocess.Popen(
-                ["nsenter", f"--net=/run/netns/{self.name}", self.program, f"{self.address}:{PORT}",
-                 *members, "--data-dir", self.data, "--insecure-allow-remote"],
-                stderr=log, start_new_session=True)
+        self.process = self.spawn(self.program, f"{self.address}:{PORT}", *members, "--data-dir", self.data,
+                                  "--insecure-allow-remote", *self.options)
 
     def check_running(self):
         if self.process.poll() is not None:

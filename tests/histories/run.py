@@ -19,7 +19,7 @@ from pathlib import Path
 
 from checker import ABSENT, check_examples
 from clients import COUNTERS, Client, Request, random_request, violation
-from hosts import Host, enter_namespaces, wait_until
+from hosts import Host, enter_namespaces, start_cluster, wait_until
 from plain import PlainClients
 
 CLIENTS = 8
@@ -131,12 +131,7 @@ def main():
     directory = Path(tempfile.mkdtemp(prefix="dynakv-histories."))
     print(f"logs, requests and faults: {directory}", flush=True)
     hosts = [Host(number + 1, options.dynakvd.resolve(), directory) for number in range(options.nodes)]
-    for host in hosts:
-        host.others = [other for other in hosts if other is not host]
-        host.start()
-    for host in hosts:
-        host.wait_until_ready()
-        wait_until(host.has_its_share, f"{host.name} has its share")
+    start_cluster(hosts)
     run = Run(hosts)
     try:
         run.run(options.seconds)

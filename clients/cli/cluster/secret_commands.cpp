@@ -88,6 +88,7 @@ struct ClusterFacts
 {
     std::vector<base::Endpoint> nodes = {}; ///< Those of the user, and those that the members list.
     qint64 nowMs = 0;                       ///< The clock that decides when a token expires.
+    std::optional<base::Endpoint> redis = {}; ///< The Redis door of one member.
 };
 
 /// Takes addresses from both lists in turn. A client that reaches only those of one list must find
@@ -121,7 +122,33 @@ ClusterFacts factsOf(Session &session)
                   " has another time, but is not ready or is cut off");
     else
         facts.nowMs = status->timeMs;
-    return {interleave(facts.nodes, client::addressesOf(*status, exchange.node)), facts.nowMs};
+    facts.nodes = interleave(facts.nodes, client::addressesOf(*status, exchange.node));
+    for (const base::api::MemberStatus &member : status->members) {
+        const auto address = member.isSelf ? exchange.node : base::parseEndpoint(member.address);
+        if (address && member.redisPort != 0 && (member.isSelf || !facts.redis))
+            facts.redis = {address->host, static_cast<quint16>(member.redisPort)};
+    }
+    return facts;
+}
+
+/// Says how a Redis client uses the token in \a file. The token itself stays off the screen.
+QByteArray redisHelp(const QByteArray &file, const security::Rights &rights,
+                     const base::Endpoint &door)
+{
+    const auto isForRedis = [](const QByteArray &prefix) { return prefix.startsWith("redis/"); };
+    if (!rights.mayRead("redis/") && std::ranges::none_of(rights.readPrefixes, isForRedis) &&
+        std::ranges::none_of(rights.writePrefixes, isForRedis))
+        return {};
+    return "\nRedis clients need the token as the password, and " + file +
+           " as the CA file:\n"
+           "  TOKEN=$(sed -n 's/^Authorization: Bearer //p' " +
+           file +
+           ")\n"
+           "  REDIS_URL=rediss://default:$TOKEN@" +
+           door.toString() +
+           "\n"
+           "  REDISCLI_AUTH=$TOKEN redis-cli --tls --cacert " +
+           file + " -h " + door.host + " -p " + QByteArray::number(door.port) + " ping";
 }
 
 ExitCode runToken(Session &session, TokenOptions options)
@@ -136,7 +163,7 @@ ExitCode runToken(Session &session, TokenOptions options)
     if (rights.name.isEmpty())
         rights.name = security::tokenNameFor(options.file);
     rights.id = QRandomGenerator::system()->generate64() | 1;
-    const auto [nodes, nowMs] = factsOf(session);
+    const auto [nodes, nowMs, redis] = factsOf(session);
     rights.untilSeconds = nowMs / 1000 + options.seconds;
     const QByteArray token = security::issueToken(secrets.front(), rights);
     if (token.size() > tokenBytesMax)
@@ -150,7 +177,8 @@ ExitCode runToken(Session &session, TokenOptions options)
                     (rights.name.isEmpty() ? QByteArray() : " (" + rights.name + ')') +
                     " is valid until " + base::api::toTimestamp(rights.untilSeconds * 1000) +
                     ". Use it with:\n  dynakv --access-file " + file + " status\n  curl --cacert " +
-                    file + " -H @" + file + " https://NODE/key/KEY");
+                    file + " -H @" + file + " https://NODE/key/KEY" +
+                    (redis ? redisHelp(file, rights, *redis) : QByteArray()));
 }
 
 ExitCode listRevoked(Session &session)

@@ -117,6 +117,7 @@ struct MemberView
     bool holdsMovesBack = false;  ///< Partitions have to move, and it has not confirmed the layout.
     std::optional<qint64> requestsPerSecond = {}; ///< See ApiState.
     qint64 meanLatencyUs = 0;
+    quint16 redisPort = 0;
     std::vector<NodeId> unreached = {}; ///< See Heartbeat.
     std::vector<NodeId> slow = {};
     bool operator==(const MemberView &) const = default;

@@ -34,9 +34,10 @@ struct ApiState
 {
     QByteArray certificateWarning = {}; ///< About the expiry of --tls-cert. Empty: none.
     bool wasFull = false;               ///< It could not accept new clients lately.
-    quint32 requestsPerSecond = 0; ///< Requests for single keys and batches in the last second.
-    quint32 meanLatencyUs = 0;     ///< Their mean time until the answer.
-    bool isImporting = false;      ///< See ProblemKind::Importing.
+    quint32 requestsPerSecond = 0;      ///< For keys, batches and Redis, in the last second.
+    quint32 meanLatencyUs = 0;          ///< Their mean time until the answer.
+    bool isImporting = false;           ///< See ProblemKind::Importing.
+    quint16 redisPort = 0;              ///< 0: the node has no Redis door.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

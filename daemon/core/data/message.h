@@ -115,6 +115,7 @@ struct Heartbeat
     std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
     quint32 requestsPerSecond = 0;      ///< See ApiState.
     quint32 meanLatencyUs = 0;
+    quint16 redisPort = 0;
     bool operator==(const Heartbeat &) const = default;
 };
 

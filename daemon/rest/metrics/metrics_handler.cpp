@@ -127,6 +127,18 @@ void addHttpFamilies(MetricsText &text, const AllMetrics &metrics)
                  metrics.of(&http::DoorMetrics::bytesSent));
 }
 
+void addRedis(MetricsText &text, const RedisStats &stats)
+{
+    text.gauge("redis_clients", "Redis connections that may send commands now.", stats.clients);
+    text.family("redis_commands_total", Type::Counter, "Commands of Redis clients, by name.");
+    for (const auto &[name, calls] : stats.commands)
+        text.sample({{"command", name}}, calls);
+    text.family("redis_failures_total", Type::Counter,
+                "Requests of Redis clients that the cluster refused, or whose outcome is unknown.");
+    text.sample({{"outcome", "refused"}}, stats.refusals);
+    text.sample({{"outcome", "unknown"}}, stats.unknownOutcomes);
+}
+
 void addProcessFamilies(MetricsText &text, const ApiContext &context)
 {
     text.family("build_info", Type::Gauge, "Always 1; the labels name the build.");
@@ -394,6 +406,8 @@ Answer getMetrics(const HttpRequest &, const Query &, const ApiContext &context)
     MetricsText text;
     addProcessFamilies(text, context);
     addHttpFamilies(text, context.allMetrics);
+    if (const RedisStats redis = context.settings.process.redisStats(); redis.port != 0)
+        addRedis(text, redis);
     addTable(text, context);
     addFile(text, context);
     addCommits(text, context.file.metrics());

@@ -62,7 +62,8 @@ base::api::MemberStatus toStatus(const core::MemberView &member)
             member.requestsPerSecond,
             member.meanLatencyUs,
             idsOf(member.unreached),
-            idsOf(member.slow)};
+            idsOf(member.slow),
+            member.redisPort};
 }
 
 base::api::PlacementStatus toStatus(const core::PlacementView &view)

@@ -108,6 +108,8 @@ QJsonObject memberToJson(const MemberStatus &member)
         object.insert(QLatin1String("requests_per_second"), *member.requestsPerSecond);
         object.insert(QLatin1String("mean_latency_us"), member.meanLatencyUs);
     }
+    if (member.redisPort != 0)
+        object.insert(QLatin1String("redis_port"), member.redisPort);
     putTexts(object, "unreached", member.unreached);
     putTexts(object, "slow", member.slow);
     QJsonArray problems;
@@ -152,6 +154,7 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     member.holdsMovesBack = reader.optionalFlag("holds_moves_back");
     member.requestsPerSecond = reader.optionalInteger("requests_per_second");
     member.meanLatencyUs = reader.optionalInteger("mean_latency_us").value_or(0);
+    member.redisPort = reader.optionalInteger("redis_port").value_or(0);
     member.unreached = textsOf(object.value(QLatin1String("unreached")));
     member.slow = textsOf(object.value(QLatin1String("slow")));
     for (const auto &value : object.value(QLatin1String("problems")).toArray()) {

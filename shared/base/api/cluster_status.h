@@ -55,10 +55,11 @@ struct MemberStatus
     QByteArray zone = {};                     ///< Empty if it has none, or is not reached.
     bool isGivingAway = false;   ///< It wants to leave, and its partitions go to the others.
     bool holdsMovesBack = false; ///< Moving partitions wait for it.
-    std::optional<qint64> requestsPerSecond = {}; ///< For single keys and batches.
+    std::optional<qint64> requestsPerSecond = {}; ///< For single keys, batches and Redis.
     qint64 meanLatencyUs = 0;                     ///< Of these requests.
     QByteArrayList unreached = {}; ///< Ids of members that are up, but have no connection to it.
     QByteArrayList slow = {};      ///< Ids of members to which its connection is slow.
+    qint64 redisPort = 0;          ///< 0: it has no Redis door, or is not reached.
 
     /// Returns whether one of its problems has \a code.
     [[nodiscard]] bool has(const char *code) const;

@@ -1,0 +1,31 @@
+# The Redis door. Begin with the table in commands.cpp, then session.h.
+find_package(Lua 5.4 EXACT REQUIRED)
+dynakv_library(dynakv_redis
+    SOURCES
+        command_reader.h command_reader.cpp
+        commands.h commands.cpp
+        connection.h connection.cpp
+        connection_commands.cpp
+        context.h
+        counter_commands.cpp
+        database_commands.h database_commands.cpp
+        expiry.h expiry_commands.cpp
+        glob.h glob.cpp
+        handlers.h
+        key_space.h
+        lua_sandbox.h lua_sandbox.cpp
+        pipeline.h pipeline.cpp
+        program.h program.cpp
+        resp.h resp.cpp
+        script.h script.cpp
+        script_commands.cpp
+        session.h session.cpp
+        slot.h slot.cpp
+        split_commands.cpp
+        store.h store.cpp
+        transaction_commands.cpp
+        turnstile.h
+        value_commands.cpp
+    LINK dynakv_http dynakv_table dynakv_text)
+target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA_INCLUDE_DIR}")
+target_link_libraries(dynakv_redis PRIVATE ${LUA_LIBRARIES})

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/redis/resp.h"
+
+#include <span>
+
+namespace dynakv::redis {
+
+class Session;
+class Slot;
+
+/// Runs a command on one key. The number of \a args fits the table, and each key in them is that of
+/// \a slot.
+using KeyHandler = void(const Args &args, Slot &slot, Reply &reply);
+/// Runs a command that needs the connection, or has to prepare its work on keys. It may take \a
+/// args.
+using SessionHandler = void(Args &args, Session &session);
+
+/// One line of the table of commands.
+struct Command
+{
+    enum Flag : quint8 {
+        Writes = 1,
+        /// Can take long at the home of its key. It runs in an update of its own, see Turnstile.
+        Heavy = 2,
+        Alone = 4, ///< Begins when all earlier commands of its connection have ended.
+        NeedsNoToken = 8,
+        NotQueued = 16, ///< Runs at once between MULTI and EXEC.
+        Script = 32,    ///< Its third word is the number of its keys.
+    };
+
+    QByteArrayView name = {}; ///< In lower case.
+    int arity = 0;            ///< The number of words. Negative: at least so many.
+    int flags = 0;
+    int firstKey = 0;                    ///< Index of the first key. 0: there is none.
+    int keyStep = 0;                     ///< Distance between several keys. 0: there is only one.
+    KeyHandler *onKey = nullptr;         ///< Null: not allowed in a transaction or a script.
+    SessionHandler *onSession = nullptr; ///< Null: Session::runOnKey() does the work.
+
+    [[nodiscard]] bool has(Flag flag) const { return (flags & flag) != 0; }
+    [[nodiscard]] bool fits(const Args &args) const
+    {
+        return arity < 0 ? std::ssize(args) >= -arity : std::ssize(args) == arity;
+    }
+    /// Returns whether \a isTrue holds for each key in \a args, which must fit.
+    bool allKeys(const Args &args, auto isTrue) const
+    {
+        for (std::size_t i = static_cast<std::size_t>(firstKey), end = keysEnd(args); i < end;
+             i += static_cast<std::size_t>(qMax(keyStep, 1))) {
+            if (!isTrue(args[i]))
+                return false;
+        }
+        return true;
+    }
+    /// Returns the index behind the last key.
+    [[nodiscard]] std::size_t keysEnd(const Args &args) const;
+};
+
+/// Returns all commands, sorted by name.
+std::span<const Command> commands();
+/// Returns the command \a name, in upper or lower case, or null.
+const Command *findCommand(QByteArrayView name);
+
+/// Whether \a word is \a lowerCase, in upper or lower case.
+bool isWord(QByteArrayView word, QByteArrayView lowerCase);
+
+inline constexpr char kSyntaxError[] = "ERR syntax error";
+inline constexpr char kNotAnInteger[] = "ERR value is not an integer or out of range";
+inline constexpr char kValueTooLarge[] =
+    "ERR string exceeds maximum allowed size (--max-value-bytes)";
+inline constexpr char kCrossSlot[] = "CROSSSLOT Keys in request don't hash to the same slot: in "
+                                     "DynaKV a transaction or a script can use only one key";
+inline constexpr char kReplyTooLarge[] = "ERR the reply would be too large; nothing was changed";
+QByteArray wrongArity(QByteArrayView name);
+QByteArray unknownCommand(const Args &args);
+/// For the second word of \a args.
+QByteArray unknownSubcommand(const Args &args);
+
+} // namespace dynakv::redis

@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/connection.h"
+
+#include "daemon/http/front_door.h"
+
+#include <limits>
+
+namespace dynakv::redis {
+namespace {
+
+/// Limits for one turn. Then the other clients of the thread are served.
+constexpr int kCommandsPerTurn = 128;
+constexpr qsizetype kBytesPerTurn = 256 * 1024;
+
+constexpr char kNeedsTls[] = "-ERR this cluster is protected: use TLS (rediss://), and a token as "
+                             "the password\r\n";
+constexpr char kTooManyClients[] = "ERR max number of clients reached; raise --max-connections";
+
+} // namespace
+
+http::SecondPort makeDoor(quint16 port, Context &context)
+{
+    return {port, [&context](qintptr descriptor, http::FrontDoor &door, auto path) {
+                auto *const connection = new Connection(
+                    descriptor, door, context, [path](auto task) { path->post(std::move(task)); });
+                if (!door.admit(*connection))
+                    connection->leave();
+            }};
+}
+
+Connection::Connection(qintptr descriptor, http::FrontDoor &door, Context &context,
+                       Store::Post post)
+    : QObject(&door)
+    , Client(descriptor, door, kNeedsTls)
+    , m_context(context)
+    , m_activeMs(door.nowMs())
+{
+    m_session.emplace(context, std::move(post), static_cast<SessionHost &>(*this),
+                      m_client.unsent());
+    if (!hasSocket())
+        return;
+    net::keepAlive(
+        descriptor); // Otherwise the connection of a vanished machine would stay for ever.
+    m_peer = m_client.ends().peer;
+    if (!isProtected())
+        m_rights = security::unlimitedRights();
+    connect(&m_client, &http::ClientSocket::readable, this, [this] {
+        m_hasInput = true;
+        pump();
+    });
+    connect(&m_client, &http::ClientSocket::written, this, &Connection::onWritten);
+    connect(&m_client, &http::ClientSocket::gone, this, &Connection::leave);
+}
+
+void Connection::pump()
+{
+    if (!m_session)
+        return;
+    countTurn();
+    readInput();
+    if (!hasSocket() || hasLostToken())
+        return leave();
+    const bool hasMore = !isBackedUp() && takeCommands();
+    if (!holdInput(m_reader.heldBytes() + m_session->commandBytes())) {
+        m_door.metrics().addRefusal("overload");
+        // An error now would be taken for the reply of a command that is under way.
+        if (!m_session->isIdle())
+            return leave();
+        m_session->end("TRYAGAIN too many large commands are arriving at once");
+    }
+    sendAnswers(m_session->replyBytes());
+    if (m_session->isIdle() && (m_session->hasEnded() || (m_hasInputEnded && m_needsInput)))
+        return finish();
+    const bool wantsInput = !m_hasInputEnded && m_reader.heldBytes() < aheadBytesMax();
+    m_client.setReading(wantsInput);
+    if (isBackedUp())
+        return;
+    if (hasMore && !isKnown())
+        m_client.awaitTurn();
+    else if (hasMore || (wantsInput && m_hasInput))
+        pumpLater();
+}
+
+/// Many clients send a whole pipeline before they read. So input is still read when replies wait.
+qsizetype Connection::aheadBytesMax() const
+{
+    if (m_needsInput && !isBackedUp() && m_session->canTake())
+        return std::numeric_limits<qsizetype>::max(); // The reader limits each command.
+    return isKnown() && isBackedUp() ? base::limits::kBatchBytesMax
+                                     : CommandReader::kStrangerBytesMax;
+}
+
+void Connection::readInput()
+{
+    if (!m_hasInput || (!m_isLingering && m_reader.heldBytes() >= aheadBytesMax()))
+        return;
+    std::vector<char> &buffer = m_door.readBuffer();
+    const net::Transfer transfer = m_client.read(buffer.data(), std::ssize(buffer));
+    m_hasInput = transfer.hasMore;
+    m_hasInputEnded |= transfer.outcome == net::Outcome::Ended;
+    if (transfer.outcome == net::Outcome::Failed)
+        m_client.close();
+    if (transfer.outcome != net::Outcome::Done || m_isLingering)
+        return;
+    m_activeMs = m_door.nowMs();
+    m_mayBeAbandoned |= m_reader.heldBytes() == 0 && m_session->isIdle();
+    m_reader.append({buffer.data(), transfer.bytes});
+    m_needsInput = false;
+}
+
+/// Runs the commands of one turn. Returns whether more can run at once.
+bool Connection::takeCommands()
+{
+    Session &session = *m_session;
+    session.store.refresh();
+    session.proceed();
+    const qsizetype begin = m_client.bytesToWrite() - m_reader.heldBytes();
+    bool hasMore = false;
+    for (int count = 0; !m_needsInput && session.canTake(); ++count) {
+        // A client without a token gets one reply in each turn.
+        hasMore = count == (isKnown() ? kCommandsPerTurn : 1) ||
+                  m_client.bytesToWrite() - m_reader.heldBytes() - begin > kBytesPerTurn;
+        if (hasMore)
+            break;
+        auto args = m_rights ? m_reader.next() : m_reader.next(CommandReader::kStrangerBytesMax);
+        m_needsInput = !args || m_reader.heldBytes() == 0;
+        if (!m_reader.fault().isEmpty())
+            session.end(m_reader.fault());
+        else if (args && m_rights && !becomeKnown())
+            session.end(kTooManyClients);
+        else if (args && isAbandoned(*args))
+            session.end("TRYAGAIN the client closed the connection while the command waited");
+        else if (args)
+            session.take(*std::move(args));
+    }
+    session.proceed();
+    return hasMore;
+}
+
+/// A client that has given up may have written a newer value through another node since.
+bool Connection::isAbandoned(const Args &args)
+{
+    const Command *const command =
+        m_mayBeAbandoned && !args.empty() ? findCommand(args[0]) : nullptr;
+    if (command == nullptr || !(command->has(Command::Writes) || command->name == "exec"))
+        return false;
+    m_mayBeAbandoned = false;
+    return m_client.isAbandoned(m_door.config().abandonedMs);
+}
+
+bool Connection::isBackedUp() const
+{
+    return m_client.bytesToWrite() > (isKnown() ? m_door.config().backlogBytesMax : 0);
+}
+
+/// Several commands often end in one turn of the thread. Their replies share one system call.
+void Connection::progressed()
+{
+    if (m_session->isIdle() && m_needsInput && !m_hasInputEnded && !m_session->hasEnded()) {
+        (void)holdInput(m_reader.heldBytes() + m_session->commandBytes());
+        sendAnswers();
+        m_client.setReading(true);
+        if (!m_hasInput)
+            return;
+    }
+    pumpLater();
+}
+
+void Connection::pumpLater()
+{
+    if (std::exchange(m_isPumpPosted, true))
+        return;
+    QMetaObject::invokeMethod(
+        this,
+        [this] {
+            m_isPumpPosted = false;
+            pump();
+        },
+        Qt::QueuedConnection);
+}
+
+void Connection::onWritten()
+{
+    noteWritten();
+    m_activeMs = m_door.nowMs();
+    pump();
+}
+
+/// Closing with unread input would reset the connection, and the client could lose replies.
+void Connection::finish()
+{
+    if (!std::exchange(m_isLingering, true)) {
+        m_reader = CommandReader();
+        m_session->end();
+        m_activeMs = m_door.nowMs();
+        m_client.closeWriting();
+    }
+    m_client.setReading(!m_hasInputEnded);
+    if (m_client.bytesToWrite() == 0 &&
+        (m_hasInputEnded || (m_door.isDraining() && !m_client.hasInput())))
+        leave();
+}
+
+void Connection::drain()
+{
+    m_session->end();
+    pump();
+}
+
+void Connection::leave()
+{
+    if (!m_session)
+        return;
+    m_session.reset();
+    if (isKnown())
+        --m_context.clients;
+    checkOut();
+    deleteLater();
+}
+
+void Connection::sweep(qint64 nowMs)
+{
+    if (sweepWrites(nowMs))
+        return;
+    if (hasLostToken())
+        return leave();
+    const http::FrontDoorConfig &config = m_door.config();
+    const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;
+    std::optional<http::Cut> cut;
+    if (m_isLingering && silentMs >= config.lingerMs)
+        cut = http::Cut::Linger;
+    else if (!m_rights && silentMs >= config.idleTimeoutMs)
+        cut = http::Cut::Idle;
+    else if (m_needsInput && m_reader.heldBytes() > 0 && m_session->isIdle() &&
+             silentMs >= config.bodyPauseMsMax)
+        cut = http::Cut::BodyTimeout;
+    if (cut) {
+        m_door.metrics().addCut(*cut);
+        leave();
+    }
+}
+
+bool Connection::isProtected() const
+{
+    return static_cast<bool>(m_door.config().rightsOf);
+}
+
+bool Connection::hasLostToken() const
+{
+    return !m_password.isEmpty() && !m_door.config().rightsOf(m_password);
+}
+
+/// Idle Redis connections stay open, so they must leave room for REST and for health checks.
+bool Connection::becomeKnown()
+{
+    if (isKnown())
+        return true;
+    if (m_context.clients++ >= std::max(m_door.config().connectionsMax * 3 / 4, 1)) {
+        --m_context.clients;
+        m_door.config().whenFull();
+        return false;
+    }
+    setKnown(true);
+    return true;
+}
+
+QByteArray Connection::logIn(const QByteArray &token)
+{
+    auto granted = m_door.config().rightsOf(token);
+    if (!granted && m_door.config().mayBeValid(token))
+        return "TRYAGAIN this node cannot check the token now";
+    if (!granted) {
+        logRefusal("WRONGPASS");
+        return "WRONGPASS invalid username-password pair or user is disabled. The password is a "
+               "token of DynaKV.";
+    }
+    if (!countFor(granted->id) || !becomeKnown()) {
+        logOut();
+        m_session->end();
+        return kTooManyClients;
+    }
+    m_password = token;
+    m_rights = std::move(granted);
+    return {};
+}
+
+void Connection::logOut()
+{
+    if (!isProtected())
+        return;
+    if (isKnown())
+        --m_context.clients;
+    setKnown(false);
+    (void)countFor(0);
+    m_password.clear();
+    m_rights.reset();
+}
+
+void Connection::logRefusal(const QByteArray &code)
+{
+    m_door.audit().refused(m_peer, m_rights.get(), code, m_door.nowMs());
+}
+
+void Connection::logOperation(const QByteArray &command, const QByteArray &result)
+{
+    http::AuditLog::operated(http::AuditLog::lineFor(command, m_rights.get(), m_peer), result);
+}
+
+} // namespace dynakv::redis

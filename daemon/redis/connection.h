@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/http/client.h"
+#include "daemon/http/front_door_config.h"
+#include "daemon/redis/command_reader.h"
+#include "daemon/redis/session.h"
+
+namespace dynakv::redis {
+
+/// Returns the Redis door, for http::FrontDoorConfig. \a context must outlive the server.
+http::SecondPort makeDoor(quint16 port, Context &context);
+
+/// The connection of one Redis client. It passes commands from the socket to a Session, in turns,
+/// and sends the replies. It stays open while it is idle, and ends with the client's token.
+///
+/// Thread: the front door's. It deletes itself after leave().
+class Connection final : public QObject, public http::Client, private SessionHost
+{
+public:
+    Connection(qintptr descriptor, http::FrontDoor &door, Context &context, Store::Post post);
+
+    void sweep(qint64 nowMs) override;
+    [[nodiscard]] qint64 idleMs(qint64) const override { return 0; }
+    void drain() override;
+    void leave() override;
+
+private:
+    [[nodiscard]] bool isProtected() const override;
+    [[nodiscard]] const security::Rights *rights() const override { return m_rights.get(); }
+    QByteArray logIn(const QByteArray &token) override;
+    void logOut() override;
+    void logRefusal(const QByteArray &code) override;
+    void logOperation(const QByteArray &command, const QByteArray &result) override;
+    void progressed() override;
+    void onWritten() override;
+
+    void pump();
+    void pumpLater();
+    void readInput();
+    [[nodiscard]] bool takeCommands();
+    [[nodiscard]] bool isBackedUp() const;
+    [[nodiscard]] qsizetype aheadBytesMax() const;
+    [[nodiscard]] bool hasLostToken() const;
+    [[nodiscard]] bool becomeKnown();
+    [[nodiscard]] bool isAbandoned(const Args &args);
+    void finish();
+
+    QHostAddress m_peer;
+    CommandReader m_reader = CommandReader();
+    std::optional<Session> m_session; ///< Nothing after leave().
+    Context &m_context;
+    QByteArray m_password = {};
+    std::shared_ptr<const security::Rights> m_rights = {};
+    bool m_hasInput = false;       ///< The socket may have unread input.
+    bool m_hasInputEnded = false;  ///< The client has closed its side.
+    bool m_needsInput = true;      ///< The reader has no complete command.
+    bool m_mayBeAbandoned = false; ///< The next write may have waited unread, see isAbandoned().
+    bool m_isPumpPosted = false;
+    bool m_isLingering =
+        false;             ///< All replies are written. Input is dropped until the client closes.
+    qint64 m_activeMs = 0; ///< When the client last sent or read something.
+};
+
+} // namespace dynakv::redis

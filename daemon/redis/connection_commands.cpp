@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/glob.h"
+#include "daemon/redis/handlers.h"
+#include "daemon/redis/session.h"
+#include "daemon/redis/slot.h"
+
+#include <algorithm>
+
+namespace dynakv::redis {
+namespace {
+
+/// Clients choose their commands by this version.
+constexpr char kRedisVersion[] = "7.0.0";
+constexpr qsizetype kClientNameBytesMax = 1024;
+
+/// Answers if it returns false. DynaKV has no users, so the token alone decides.
+bool logIn(const QByteArray &user, const QByteArray &password, Session &session)
+{
+    QByteArray error;
+    if (session.host.isProtected())
+        error = session.host.logIn(password);
+    else if (user != "default")
+        error = "WRONGPASS invalid username-password pair or user is disabled.";
+    if (!error.isEmpty())
+        session.reject(error);
+    return error.isEmpty();
+}
+
+/// Answers if it returns false.
+bool setName(const QByteArray &name, Session &session)
+{
+    if (name.size() > kClientNameBytesMax ||
+        !std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; })) {
+        session.reject("ERR Client names cannot contain spaces, newlines or special characters.");
+        return false;
+    }
+    session.state.name = name;
+    return true;
+}
+
+void describe(const Command &command, Reply &reply)
+{
+    const bool hasFixedKeys = command.firstKey > 0 && !command.has(Command::Script);
+    reply.array(10);
+    reply.bulk(command.name);
+    reply.integer(command.arity);
+    reply.array(command.firstKey > 0 || command.has(Command::Writes) ? 1 : 0);
+    if (command.firstKey > 0 || command.has(Command::Writes))
+        reply.status(command.has(Command::Script)   ? "movablekeys"
+                     : command.has(Command::Writes) ? "write"
+                                                    : "readonly");
+    reply.integer(hasFixedKeys ? 1 : 0);
+    reply.integer(!hasFixedKeys ? 0 : command.keyStep > 0 ? -1 : 1);
+    reply.integer(hasFixedKeys ? std::max(command.keyStep, 1) : 0);
+    for (int i = 0; i < 4; ++i) // Categories, tips, key specifications and subcommands.
+        reply.array(0);
+}
+
+} // namespace
+
+void handlers::ping(const Args &args, Slot &, Reply &reply)
+{
+    if (args.size() > 2)
+        return reply.error(wrongArity("ping"));
+    args.size() == 2 ? reply.bulk(args[1]) : reply.status("PONG");
+}
+
+void handlers::echo(const Args &args, Slot &, Reply &reply)
+{
+    reply.bulk(args[1]);
+}
+
+void handlers::time(const Args &, Slot &slot, Reply &reply)
+{
+    reply.array(2);
+    reply.bulk(QByteArray::number(slot.wallMs() / 1000));
+    reply.bulk(QByteArray::number(slot.wallMs() % 1000 * 1000));
+}
+
+void handlers::hello(Args &args, Session &session)
+{
+    const auto version = args.size() > 1 ? toInteger(args[1]) : session.state.isResp3 ? 3 : 2;
+    if (!version)
+        return session.reject("ERR Protocol version is not an integer or out of range");
+    if (version != 2 && version != 3)
+        return session.reject("NOPROTO unsupported protocol version");
+    std::size_t userAt = 0;
+    std::size_t nameAt = 0;
+    for (std::size_t i = 2; i < args.size(); i += 2) {
+        if (isWord(args[i], "auth") && i + 2 < args.size())
+            userAt = ++i;
+        else if (isWord(args[i], "setname") && i + 1 < args.size())
+            nameAt = i + 1;
+        else
+            return session.reject("ERR Syntax error in HELLO option '" + args[i].left(128) + "'");
+    }
+    if (userAt != 0 && !logIn(args[userAt], args[userAt + 1], session))
+        return;
+    if (session.host.rights() == nullptr)
+        return session.reject("NOAUTH HELLO must be called with the client already authenticated, "
+                              "or with AUTH default TOKEN");
+    if (nameAt != 0 && !setName(args[nameAt], session))
+        return;
+    session.state.isResp3 = version == 3;
+    Reply reply = session.reply();
+    reply.map(7);
+    for (const char *const word : {"server", "redis", "version", +kRedisVersion, "proto"})
+        reply.bulk(word);
+    reply.integer(*version);
+    reply.bulk("id");
+    reply.integer(session.id);
+    for (const char *const word : {"mode", "standalone", "role", "master", "modules"})
+        reply.bulk(word);
+    reply.array(0);
+}
+
+void handlers::auth(Args &args, Session &session)
+{
+    if (args.size() > 3)
+        return session.reject(kSyntaxError);
+    if (args.size() == 2 && !session.host.isProtected())
+        return session.reject("ERR AUTH <password> called without any password configured for the "
+                              "default user. Are you sure your configuration is correct?");
+    if (logIn(args[1], args.back(), session))
+        session.reply().ok();
+}
+
+void handlers::select(Args &args, Session &session)
+{
+    const auto database = toInteger(args[1]);
+    if (!database)
+        return session.reject(kNotAnInteger);
+    if (*database != static_cast<int>(*database))
+        return session.reject(
+            "ERR value is out of range, value must between -2147483648 and 2147483647");
+    if (*database < 0 || *database >= kDatabases)
+        return session.reject("ERR DB index is out of range");
+    session.state.prefix = prefixOf(static_cast<int>(*database));
+    session.reply().ok();
+}
+
+void handlers::client(Args &args, Session &session)
+{
+    const QByteArray what = args[1].left(16).toLower();
+    const std::size_t words = what == "id" || what == "getname" ? 2
+                              : what == "setname"               ? 3
+                              : what == "setinfo"               ? 4
+                                                                : 0;
+    Reply reply = session.reply();
+    if (words == 0)
+        reply.error(unknownSubcommand(args));
+    else if (args.size() != words)
+        reply.error(wrongArity("client|" + what));
+    else if (what == "id")
+        reply.integer(session.id);
+    else if (what == "getname")
+        session.state.name.isEmpty() ? reply.null() : reply.bulk(session.state.name);
+    else if (what == "setinfo" || setName(args[2], session))
+        reply.ok();
+}
+
+void handlers::info(Args &args, Session &session)
+{
+    const core::ClusterView &view = session.store.view();
+    const std::pair<QByteArray, QByteArray> sections[] = {
+        {"Server", "redis_version:" + QByteArray(kRedisVersion) +
+                       "\r\nredis_mode:standalone\r\nserver_name:dynakv\r\ndynakv_version:" +
+                       session.context.programVersion},
+        {"Clients", "connected_clients:" + QByteArray::number(session.context.clients.load())},
+        {"Memory", "maxmemory_policy:noeviction"},
+        // Some clients wait until this is 0.
+        {"Persistence", view.isOutside() && !view.hasStandIn ? "loading:1" : "loading:0"},
+        {"Replication", "role:master"},
+        {"Cluster", "cluster_enabled:0"}};
+    QByteArrayList shown;
+    for (const auto &section : sections) {
+        const auto isWanted = [name = section.first.toLower()](const QByteArray &word) {
+            return isWord(word, name) || isWord(word, "all") || isWord(word, "default") ||
+                   isWord(word, "everything");
+        };
+        if (args.size() == 1 || std::any_of(args.begin() + 1, args.end(), isWanted))
+            shown += "# " + section.first + "\r\n" + section.second + "\r\n";
+    }
+    session.reply().verbatim(shown.join("\r\n"));
+}
+
+void handlers::config(Args &args, Session &session)
+{
+    if (!isWord(args[1], "get"))
+        return session.reject(unknownSubcommand(args));
+    if (args.size() < 3)
+        return session.reject(wrongArity("config|get"));
+    std::vector<std::pair<QByteArray, QByteArray>> settings{
+        {"appendonly", "yes"},
+        {"databases", QByteArray::number(kDatabases)},
+        {"maxmemory-policy", "noeviction"},
+        {"proto-max-bulk-len", QByteArray::number(session.context.valueBytesMax)},
+        {"save", ""},
+        {"timeout", "0"}};
+    std::erase_if(settings, [&args](const auto &setting) {
+        return std::none_of(args.begin() + 2, args.end(), [&setting](const QByteArray &pattern) {
+            return pattern.size() <= 64 && matchesGlob(pattern.toLower(), setting.first);
+        });
+    });
+    Reply reply = session.reply();
+    reply.map(std::ssize(settings));
+    for (const auto &[name, value] : settings) {
+        reply.bulk(name);
+        reply.bulk(value);
+    }
+}
+
+void handlers::command(Args &args, Session &session)
+{
+    Reply reply = session.reply();
+    const bool isList = args.size() == 2 && isWord(args[1], "list");
+    if (args.size() == 1 || isList || (args.size() == 2 && isWord(args[1], "info"))) {
+        reply.array(std::ssize(commands()));
+        for (const Command &each : commands())
+            isList ? reply.bulk(each.name) : describe(each, reply);
+    } else if (isWord(args[1], "info")) {
+        reply.array(std::ssize(args) - 2);
+        for (const QByteArray &name : std::span(args).subspan(2)) {
+            const Command *const found = findCommand(name);
+            found ? describe(*found, reply) : reply.null();
+        }
+    } else if (isWord(args[1], "count")) {
+        reply.integer(std::ssize(commands()));
+    } else if (isWord(args[1], "docs")) {
+        reply.map(0);
+    } else {
+        reply.error(unknownSubcommand(args));
+    }
+}
+
+void handlers::quit(Args &, Session &session)
+{
+    session.reply().ok();
+    session.end();
+}
+
+void handlers::reset(Args &, Session &session)
+{
+    session.state = {};
+    session.host.logOut();
+    session.reply().status("RESET");
+}
+
+} // namespace dynakv::redis

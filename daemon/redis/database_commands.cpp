@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/database_commands.h"
+
+#include "daemon/redis/glob.h"
+#include "daemon/redis/handlers.h"
+
+#include <algorithm>
+
+namespace dynakv::redis {
+namespace {
+
+/// Limit for a pattern from its first wildcard on. The time to match one key grows with it.
+constexpr qsizetype kWildcardBytesMax = 128;
+constexpr qsizetype kFoundBytesMax = base::limits::kBatchBytesMax;
+
+/// A SCAN, KEYS or DBSIZE that is under way. The cursor of a SCAN is a partition.
+struct Search
+{
+    enum class Kind : quint8 { Scan, Keys, Count };
+
+    explicit Search(std::shared_ptr<core::MemoryPool> pool)
+        : memory(std::move(pool))
+    {
+    }
+
+    Kind kind = Kind::Keys;
+    core::ListQuery query = {.limit = base::limits::kPageKeysMax};
+    QByteArray pattern = "*"; ///< For the part of a key behind the prefix of the query.
+    int first = 0;            ///< The partitions of this search.
+    int end = core::kPartitionCount;
+    qint64 count = 0;
+    QByteArray found = {}; ///< The names, as replies.
+    core::RequestMemory memory;
+};
+
+void answerSearch(const Search &search, Session &session)
+{
+    Reply reply = session.reply();
+    if (search.kind == Search::Kind::Count)
+        return reply.integer(search.count);
+    if (search.kind == Search::Kind::Scan) {
+        reply.array(2);
+        reply.bulk(QByteArray::number(search.end % core::kPartitionCount));
+    }
+    reply.array(search.count);
+    reply.encoded(search.found);
+}
+
+/// Returns false if the names need too much memory.
+bool addMatches(Search &search, const core::Listing &page)
+{
+    const qsizetype before = search.found.size();
+    for (const core::ListedKey &row : page.keys) {
+        if (!matchesGlob(search.pattern,
+                         QByteArrayView(row.key).sliced(search.query.prefix.size())))
+            continue;
+        ++search.count;
+        if (search.kind != Search::Kind::Count)
+            Reply(search.found, false).bulk(nameOf(row.key));
+    }
+    return search.found.size() <= kFoundBytesMax &&
+           search.memory.take(search.found.size() - before);
+}
+
+void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
+{
+    const core::PartitionSet all = ~core::PartitionSet();
+    search->query.partitions =
+        all >> static_cast<std::size_t>(core::kPartitionCount - (search->end - search->first))
+                   << static_cast<std::size_t>(search->first);
+    session.store.list(search->query, [search, &session](const core::Listing &page, auto &error) {
+        const int partitions = search->end - search->first;
+        if (!error.isEmpty()) {
+            session.reply().error(error);
+        } else if (search->kind == Search::Kind::Scan && page.hasMore && partitions > 1) {
+            // A SCAN returns whole partitions: as many as fit into one page, and at least one.
+            search->end = search->first + std::max(partitions / 6, 1);
+            return searchNextPage(search, session);
+        } else if (!addMatches(*search, page)) {
+            session.reply().error("ERR the reply would be too large; use SCAN");
+        } else if (page.hasMore && !page.keys.empty()) {
+            search->query.after = page.keys.back().key;
+            return searchNextPage(search, session);
+        } else {
+            answerSearch(*search, session);
+        }
+        session.resume();
+    });
+}
+
+void beginSearch(Search::Kind kind, QByteArray pattern, int first, Session &session)
+{
+    const auto search = std::make_shared<Search>(session.context.memory);
+    search->kind = kind;
+    search->first = first;
+    search->query.prefix = session.state.prefix + takeLiteralStart(pattern);
+    search->pattern = pattern;
+    if (pattern.size() > kWildcardBytesMax)
+        return session.reject("ERR a pattern has at most 128 bytes from its first wildcard on");
+    if (!session.allows(search->query.prefix, false))
+        return;
+    if (first >= core::kPartitionCount || search->query.prefix.size() > base::limits::kKeyBytesMax)
+        return answerSearch(*search, session);
+    session.pause();
+    searchNextPage(search, session);
+}
+
+/// A flush that is under way.
+struct Flush
+{
+    QByteArray name;
+    std::vector<QByteArray> prefixes; ///< The last one is being deleted.
+    std::optional<QByteArray> after = {};
+    bool hasBegun = false; ///< Some keys may have been deleted.
+};
+
+void endFlush(const Flush &job, const QByteArray &error, Session &session)
+{
+    session.host.logOperation(job.name, error.isEmpty() ? "done" : "failed");
+    if (error.isEmpty())
+        session.reply().ok();
+    else if (job.hasBegun)
+        session.reply().error("ERR outcome unknown: some keys may have been deleted; " + error);
+    else
+        session.reply().error(error);
+    session.resume();
+}
+
+void flushNextPage(Flush job, Session &session)
+{
+    if (job.prefixes.empty())
+        return endFlush(job, {}, session);
+    const core::ListQuery query{
+        .prefix = job.prefixes.back(), .after = job.after, .limit = base::limits::kPageKeysMax};
+    session.store.list(query, [job, &session](const core::Listing &page, auto &error) mutable {
+        if (!error.isEmpty())
+            return endFlush(job, error, session);
+        job.after.reset();
+        if (page.hasMore && !page.keys.empty())
+            job.after = page.keys.back().key;
+        else
+            job.prefixes.pop_back();
+        if (page.keys.empty())
+            return flushNextPage(job, session);
+        job.hasBegun = true;
+        session.store.remove(page, session.author(), [job, &session](bool, auto &failure) {
+            failure.isEmpty() ? flushNextPage(job, session) : endFlush(job, failure, session);
+        });
+    });
+}
+
+} // namespace
+
+void flush(const QByteArray &name, std::span<const QByteArray> options,
+           std::vector<QByteArray> prefixes, Session &session)
+{
+    if (options.size() > 1 ||
+        (!options.empty() && !isWord(options[0], "sync") && !isWord(options[0], "async")))
+        return session.reject(kSyntaxError);
+    if (!std::ranges::all_of(prefixes, [&](auto &prefix) { return session.allows(prefix, true); }))
+        return;
+    // The connection can end before the flush does.
+    session.host.logOperation(name, "begun");
+    session.pause();
+    flushNextPage({name, std::move(prefixes)}, session);
+}
+
+void handlers::scan(Args &args, Session &session)
+{
+    bool isNumber = false;
+    const quint64 cursor = args[1].toULongLong(&isNumber);
+    if (!isNumber || args[1].trimmed() != args[1])
+        return session.reject("ERR invalid cursor");
+    QByteArray pattern = "*";
+    bool wantsStrings = true;
+    for (std::size_t i = 2; i < args.size(); i += 2) {
+        if (i + 1 == args.size())
+            return session.reject(kSyntaxError);
+        const auto count = toInteger(args[i + 1]);
+        if (isWord(args[i], "match"))
+            pattern = args[i + 1];
+        else if (isWord(args[i], "type"))
+            wantsStrings = isWord(args[i + 1], "string");
+        else if (!isWord(args[i], "count") || count.value_or(1) < 1)
+            return session.reject(kSyntaxError);
+        else if (!count)
+            return session.reject(kNotAnInteger);
+    }
+    const bool isAtEnd = cursor >= core::kPartitionCount || !wantsStrings;
+    beginSearch(Search::Kind::Scan, pattern,
+                isAtEnd ? core::kPartitionCount : static_cast<int>(cursor), session);
+}
+
+void handlers::keys(Args &args, Session &session)
+{
+    beginSearch(Search::Kind::Keys, args[1], 0, session);
+}
+
+void handlers::dbsize(Args &, Session &session)
+{
+    beginSearch(Search::Kind::Count, "*", 0, session);
+}
+
+void handlers::flushdb(Args &args, Session &session)
+{
+    flush("FLUSHDB of " + session.state.prefix, std::span(args).subspan(1), {session.state.prefix},
+          session);
+}
+
+void handlers::flushall(Args &args, Session &session)
+{
+    std::vector<QByteArray> prefixes;
+    for (int database = 0; database < kDatabases; ++database)
+        prefixes.push_back(prefixOf(database));
+    flush("FLUSHALL", std::span(args).subspan(1), prefixes, session);
+}
+
+} // namespace dynakv::redis

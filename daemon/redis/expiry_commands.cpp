@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/expiry.h"
+#include "daemon/redis/handlers.h"
+
+#include <QtNumeric>
+
+namespace dynakv::redis {
+namespace {
+
+/// The end of the year 9999. REST and the window cannot show later times.
+constexpr qint64 kExpiryMsMax = 253'402'300'799'999;
+
+void setExpiry(const Args &args, TimeForm form, Slot &slot, Reply &reply)
+{
+    bool ifNone = false;
+    bool ifAny = false;
+    bool ifLater = false;
+    bool ifEarlier = false;
+    for (const QByteArray &word : std::span(args).subspan(3)) {
+        bool *const option = isWord(word, "nx")   ? &ifNone
+                             : isWord(word, "xx") ? &ifAny
+                             : isWord(word, "gt") ? &ifLater
+                             : isWord(word, "lt") ? &ifEarlier
+                                                  : nullptr;
+        if (option == nullptr)
+            return reply.error("ERR Unsupported option " + word.left(128));
+        *option = true;
+    }
+    if (ifNone && (ifAny || ifLater || ifEarlier))
+        return reply.error("ERR NX and XX, GT or LT options at the same time are not compatible");
+    if (ifLater && ifEarlier)
+        return reply.error("ERR GT and LT options at the same time are not compatible");
+    const auto atMs = readExpiry(args, args[2], form, false, slot, reply);
+    if (!atMs)
+        return;
+    const qint64 oldMs = slot.expiresAtMs();
+    const bool isRuledOut =
+        oldMs == 0 ? ifAny || ifLater
+                   : ifNone || (ifLater && *atMs <= oldMs) || (ifEarlier && *atMs >= oldMs);
+    if (!slot.exists() || isRuledOut)
+        return reply.integer(0);
+    slot.expireAt(*atMs);
+    reply.integer(1);
+}
+
+void tellExpiry(TimeForm form, const Slot &slot, Reply &reply)
+{
+    if (slot.expiresAtMs() == 0)
+        return reply.integer(slot.exists() ? -1 : -2);
+    const qint64 ms = slot.expiresAtMs() - (form.isAbsolute ? 0 : slot.wallMs());
+    reply.integer(ms / form.unitMs + (2 * (ms % form.unitMs) >= form.unitMs ? 1 : 0));
+}
+
+} // namespace
+
+std::optional<qint64> readExpiry(const Args &args, QByteArrayView text, TimeForm form,
+                                 bool mustBePositive, const Slot &slot, Reply &reply)
+{
+    const auto number = toInteger(text);
+    if (!number) {
+        reply.error(kNotAnInteger);
+        return std::nullopt;
+    }
+    qint64 atMs = 0;
+    if ((mustBePositive && *number <= 0) || qMulOverflow(*number, form.unitMs, &atMs) ||
+        qAddOverflow(atMs, form.isAbsolute ? 0 : slot.wallMs(), &atMs) || atMs > kExpiryMsMax) {
+        reply.error("ERR invalid expire time in '" + args[0].toLower() + "' command");
+        return std::nullopt;
+    }
+    return atMs;
+}
+
+void handlers::expire(const Args &args, Slot &slot, Reply &reply)
+{
+    setExpiry(args, {1000, false}, slot, reply);
+}
+
+void handlers::pexpire(const Args &args, Slot &slot, Reply &reply)
+{
+    setExpiry(args, {1, false}, slot, reply);
+}
+
+void handlers::expireat(const Args &args, Slot &slot, Reply &reply)
+{
+    setExpiry(args, {1000, true}, slot, reply);
+}
+
+void handlers::pexpireat(const Args &args, Slot &slot, Reply &reply)
+{
+    setExpiry(args, {1, true}, slot, reply);
+}
+
+void handlers::ttl(const Args &, Slot &slot, Reply &reply)
+{
+    tellExpiry({1000, false}, slot, reply);
+}
+
+void handlers::pttl(const Args &, Slot &slot, Reply &reply)
+{
+    tellExpiry({1, false}, slot, reply);
+}
+
+void handlers::expiretime(const Args &, Slot &slot, Reply &reply)
+{
+    tellExpiry({1000, true}, slot, reply);
+}
+
+void handlers::pexpiretime(const Args &, Slot &slot, Reply &reply)
+{
+    tellExpiry({1, true}, slot, reply);
+}
+
+void handlers::persist(const Args &, Slot &slot, Reply &reply)
+{
+    reply.integer(slot.expiresAtMs() != 0 ? 1 : 0);
+    slot.persist();
+}
+
+} // namespace dynakv::redis

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/redis/commands.h"
+
+/// The handlers in the table of commands, by their files. Each does what Redis 7 does, unless
+/// docs/redis.md says otherwise.
+namespace dynakv::redis::handlers {
+
+// value_commands.cpp
+KeyHandler get, set, setex, psetex, setnx, getset, getdel, getex, mget, mset, del, exists, type,
+    strlen, append, getrange, setrange;
+// counter_commands.cpp
+KeyHandler incr, decr, incrby, decrby, incrbyfloat;
+// split_commands.cpp
+SessionHandler splitMget, splitMset, splitDel, splitExists;
+// expiry_commands.cpp
+KeyHandler expire, pexpire, expireat, pexpireat, ttl, pttl, expiretime, pexpiretime, persist;
+// connection_commands.cpp
+KeyHandler ping, echo, time;
+SessionHandler hello, auth, select, client, info, config, command, quit, reset;
+// database_commands.cpp
+SessionHandler scan, keys, dbsize, flushdb, flushall;
+// transaction_commands.cpp
+KeyHandler queuedUnwatch;
+SessionHandler multi, exec, discard, watch, unwatch;
+// script_commands.cpp
+KeyHandler eval, missingScript;
+SessionHandler prepareEval, prepareEvalsha, script;
+
+} // namespace dynakv::redis::handlers

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/update.h"
+#include "daemon/redis/resp.h"
+
+namespace dynakv::redis {
+
+class Slot;
+
+/// Commands that run on one key, one after the other. As an update, a program runs at the home of
+/// the key. If it only reads, it runs on the node that the client has asked.
+///
+/// A program ends early when it has handled core::kGroupBytesMax bytes. Then it has fewer replies
+/// than commands, and the others have not run. A transaction runs completely, and has one reply.
+struct Program
+{
+    QByteArray key = {};
+    QByteArray commands = {}; ///< As a client sends them.
+    bool isResp3 = false;
+    qsizetype valueBytesMax = 0;
+    bool isTransaction = false;
+    QByteArray watched = {}; ///< A transaction runs only in this Slot::stateOf(). Empty: in any.
+};
+
+/// The name of runAsUpdate() among the core::UpdateFunctions.
+inline constexpr char kUpdateFunction[] = "redis";
+
+core::WriteRequest toUpdate(const Program &program);
+/// Runs what toUpdate() has made. See core::UpdateFunction.
+core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs);
+/// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.
+QByteArray runAsRead(const Program &program, const core::Record *live, qint64 wallMs);
+/// Returns the single replies. Empty if \a replies has another form.
+std::vector<QByteArrayView> splitReplies(QByteArrayView replies);
+
+/// Runs a command of a program or a script. Checks its name, its words and its keys.
+void runCommand(const Args &args, Slot &slot, Reply &reply);
+
+} // namespace dynakv::redis

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QByteArray>
+
+#include <optional>
+#include <vector>
+
+/// The Redis serialization protocol, RESP2 and RESP3.
+namespace dynakv::redis {
+
+/// The words of a command. The first is its name.
+using Args = std::vector<QByteArray>;
+/// The memory that a word takes besides its bytes.
+inline constexpr qsizetype kWordOverheadBytes = 64;
+
+/// Parses an integer as strictly as Redis: no plus, no leading zero, no space.
+std::optional<qint64> toInteger(QByteArrayView text);
+/// Returns the memory that \a args take.
+qsizetype bytesOf(const Args &args);
+/// Appends \a args as a client sends them.
+void appendCommand(QByteArray &wire, const Args &args);
+/// Returns an error reply. \a text begins with the code, such as `ERR`.
+QByteArray errorReply(QByteArrayView text);
+
+/// Appends replies to a buffer, which must outlive it.
+class Reply
+{
+public:
+    Reply(QByteArray &wire, bool isResp3)
+        : m_wire(wire)
+        , m_isResp3(isResp3)
+    {
+    }
+
+    void ok() { m_wire += "+OK\r\n"; }
+    /// Line breaks in \a text become spaces, also in error().
+    void status(QByteArrayView text) { line('+', text); }
+    void error(QByteArrayView text) { line('-', text); }
+    void integer(qint64 number) { head(':', number); }
+    void bulk(QByteArrayView bytes);
+    /// A text for people. RESP3 has its own type for it.
+    void verbatim(const QByteArray &text);
+    void null() { m_wire += m_isResp3 ? "_\r\n" : "$-1\r\n"; }
+    void nullArray() { m_wire += m_isResp3 ? "_\r\n" : "*-1\r\n"; }
+    /// Begins an array. Its elements follow.
+    void array(qint64 size) { head('*', size); }
+    /// Begins a map. Its keys and values follow in turn.
+    void map(qint64 size) { m_isResp3 ? head('%', size) : head('*', 2 * size); }
+    void encoded(QByteArrayView replies) { m_wire += replies; }
+
+    [[nodiscard]] bool isResp3() const { return m_isResp3; }
+    /// Returns the size of the whole buffer.
+    [[nodiscard]] qsizetype bytes() const { return m_wire.size(); }
+
+private:
+    void head(char type, qint64 number);
+    void line(char type, QByteArrayView text);
+
+    QByteArray &m_wire;
+    bool m_isResp3;
+};
+
+} // namespace dynakv::redis

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/redis/resp.h"
+
+#include <span>
+
+namespace dynakv::redis {
+
+class Slot;
+
+inline constexpr qsizetype kScriptBytesMax = 64 * 1024;
+
+/// Returns the SHA-1 of \a source in lower-case hex digits.
+QByteArray shaOf(QByteArrayView source);
+/// Returns the error for a script that cannot be compiled, or nothing.
+QByteArray compileFault(const QByteArray &source);
+/// Runs a Lua script with Redis's functions and conversions. As in Redis, changes before an error
+/// of the script stay. If it reaches a limit or another key, Slot::fault is set.
+void runScript(const QByteArray &source, std::span<const QByteArray> keys,
+               std::span<const QByteArray> arguments, Slot &slot, Reply &reply);
+
+} // namespace dynakv::redis

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/database_commands.h"
+#include "daemon/redis/handlers.h"
+#include "daemon/redis/script.h"
+#include "daemon/redis/slot.h"
+
+#include <algorithm>
+
+/// Scripts are stored as keys, because a client may use their SHA-1 at another node.
+namespace dynakv::redis {
+namespace {
+
+constexpr char kNoScript[] = "NOSCRIPT No matching script. Please use EVAL.";
+constexpr qsizetype kShaBytes = 40;
+
+/// Returns the error for the number of keys of EVAL, or null.
+const char *keyCountFault(const Args &args)
+{
+    const auto count = toInteger(args[2]);
+    if (!count)
+        return kNotAnInteger;
+    if (*count > std::ssize(args) - 3)
+        return "ERR Number of keys can't be greater than number of args";
+    return *count < 0 ? "ERR Number of keys can't be negative" : nullptr;
+}
+
+/// Scripts belong to all databases. So a token may store them if it may change any Redis key.
+bool mayStoreScripts(const security::Rights &rights)
+{
+    return rights.mayWrite(kScriptsPrefix) ||
+           std::ranges::any_of(rights.writePrefixes,
+                               [](const QByteArray &each) { return each.startsWith("redis/"); });
+}
+
+/// Gives the stored script \a sha, or nothing. A client of REST may have changed the key.
+void loadScript(const QByteArray &sha, Session &session,
+                Store::Then<std::optional<QByteArray>> then)
+{
+    const QByteArray key = kScriptsPrefix + (sha.size() == kShaBytes ? sha : QByteArray());
+    session.store.read(key, [sha, then](const Store::Found &found, const QByteArray &error) {
+        const bool isThere = found.record && found.record->value.size() <= kScriptBytesMax &&
+                             shaOf(found.record->value) == sha;
+        then(isThere ? std::optional(found.record->value) : std::nullopt, error);
+    });
+}
+
+/// A script that only EVAL has brought expires after a day: some programs make a new one each time.
+void storeScript(const QByteArray &source, bool isForever, Session &session,
+                 Store::Then<QByteArray> then)
+{
+    const QByteArray sha = shaOf(source);
+    Args set{"set", sha, source};
+    if (!isForever)
+        set.insert(set.end(), {"nx", "ex", "86400"});
+    Program program{kScriptsPrefix + sha, {}, false, kScriptBytesMax};
+    appendCommand(program.commands, set);
+    session.store.update(program, false, session.author(), std::move(then));
+}
+
+void runEval(const Args &args, Session &session)
+{
+    const Command &command = *findCommand(args[0]);
+    if (!session.state.transaction &&
+        !command.allKeys(args, [&args](const QByteArray &key) { return key == args[3]; }))
+        return session.reject(kCrossSlot);
+    session.runOnKey(command, args);
+}
+
+void loadNew(const QByteArray &source, Session &session)
+{
+    if (!mayStoreScripts(*session.host.rights()) && !session.allows(kScriptsPrefix, true))
+        return;
+    if (const QByteArray fault = compileFault(source); !fault.isEmpty())
+        return session.reject(fault);
+    session.pause();
+    storeScript(source, true, session, [sha = shaOf(source), &session](auto &, auto &error) {
+        error.isEmpty() ? session.reply().bulk(sha) : session.reply().error(error);
+        session.resume();
+    });
+}
+
+/// Answers SCRIPT EXISTS. \a replies are those for the words before \a next.
+void findScripts(const std::shared_ptr<Args> &args, std::size_t next, const QByteArray &replies,
+                 Session &session)
+{
+    if (next == args->size()) {
+        session.reply().array(std::ssize(*args) - 2);
+        session.reply().encoded(replies);
+        return session.resume();
+    }
+    loadScript((*args)[next].toLower(), session, [=, &session](auto &source, auto &error) {
+        if (error.isEmpty())
+            return findScripts(args, next + 1, replies + (source ? ":1\r\n" : ":0\r\n"), session);
+        session.reply().error(error);
+        session.resume();
+    });
+}
+
+} // namespace
+
+void handlers::eval(const Args &args, Slot &slot, Reply &reply)
+{
+    if (const char *const fault = keyCountFault(args))
+        return reply.error(fault);
+    const auto words = std::span(args).subspan(3);
+    const auto count = static_cast<std::size_t>(toInteger(args[2]).value_or(0));
+    runScript(args[1], words.first(count), words.subspan(count), slot, reply);
+}
+
+/// EVALSHA becomes EVAL if its script exists.
+void handlers::missingScript(const Args &args, Slot &, Reply &reply)
+{
+    const char *const fault = args[1].size() == kShaBytes ? keyCountFault(args) : nullptr;
+    reply.error(fault ? fault : kNoScript);
+}
+
+void handlers::prepareEval(Args &args, Session &session)
+{
+    if (keyCountFault(args) || args[1].size() > kScriptBytesMax)
+        return runEval(args, session);
+    session.pause();
+    // If the script cannot be stored, it still runs. EVALSHA then gets NOSCRIPT.
+    const auto run = [args, &session](auto &&...) {
+        runEval(args, session);
+        session.resume();
+    };
+    loadScript(shaOf(args[1]), session,
+               [run, source = args[1], &session](auto &stored, auto &error) {
+                   if (stored || !error.isEmpty() || !mayStoreScripts(*session.host.rights()) ||
+                       !compileFault(source).isEmpty())
+                       return run();
+                   storeScript(source, false, session, run);
+               });
+}
+
+void handlers::prepareEvalsha(Args &args, Session &session)
+{
+    session.pause();
+    loadScript(args[1].toLower(), session, [args, &session](auto &source, auto &error) mutable {
+        if (source) {
+            args[0] = "eval";
+            args[1] = *source;
+        }
+        error.isEmpty() ? runEval(args, session) : session.reject(error);
+        session.resume();
+    });
+}
+
+void handlers::script(Args &args, Session &session)
+{
+    if (isWord(args[1], "load")) {
+        args.size() == 3 ? loadNew(args[2], session) : session.reject(wrongArity("script|load"));
+    } else if (isWord(args[1], "exists")) {
+        if (args.size() < 3)
+            return session.reject(wrongArity("script|exists"));
+        if (args.size() > 1002)
+            return session.reject("ERR SCRIPT EXISTS takes at most 1000 scripts");
+        session.pause();
+        findScripts(std::make_shared<Args>(std::move(args)), 2, {}, session);
+    } else if (isWord(args[1], "flush")) {
+        if (args.size() > 3 ||
+            (args.size() == 3 && !isWord(args[2], "sync") && !isWord(args[2], "async")))
+            return session.reject("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        flush("SCRIPT FLUSH", {}, {kScriptsPrefix}, session);
+    } else if (isWord(args[1], "kill")) {
+        session.reject("NOTBUSY No scripts in execution right now.");
+    } else {
+        session.reject(unknownSubcommand(args));
+    }
+}
+
+} // namespace dynakv::redis

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/session.h"
+
+#include "daemon/redis/slot.h"
+
+namespace dynakv::redis {
+namespace {
+
+constexpr int kTransactionCommandsMax = 1000;
+constexpr qsizetype kKeptReplyBytes = 4096;
+
+} // namespace
+
+Session::Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output)
+    : context(shared)
+    , host(connection)
+    , store(shared, std::move(post))
+    , id(++shared.lastClientId)
+    , m_pipeline(store, output, [this] { host.progressed(); })
+{
+}
+
+void Session::proceed()
+{
+    if (!m_held.empty() && m_pipeline.isIdle()) {
+        Args args = std::exchange(m_held, {});
+        dispatch(*findCommand(args[0]), args);
+        sendReply();
+    }
+    if (!m_pipeline.isIdle())
+        m_pipeline.start(author());
+}
+
+bool Session::canTake() const
+{
+    return !m_hasEnded && !m_isPaused && m_held.empty() && !m_pipeline.isFull();
+}
+
+qsizetype Session::commandBytes() const
+{
+    return m_pipeline.commandBytes() + bytesOf(m_held) + (m_isPaused ? m_lastBytes : 0) +
+           (state.transaction ? state.transaction->task.program.commands.size() : 0);
+}
+
+core::Author Session::author() const
+{
+    const security::Rights *const rights = host.rights();
+    return rights ? core::Author{rights->id, rights->name} : core::Author{};
+}
+
+void Session::take(Args args)
+{
+    if (args.empty())
+        return;
+    const Command *const command = findCommand(args[0]);
+    const auto index = command ? command - commands().data() : std::ssize(commands());
+    context.calls[static_cast<std::size_t>(index)].fetch_add(1, std::memory_order_relaxed);
+    if (command == nullptr && (isWord(args[0], "post") || isWord(args[0], "host:"))) {
+        // A web page can make a browser send commands in the body of a request.
+        host.logRefusal("an HTTP request at the Redis port");
+        end();
+    } else if (command == nullptr) {
+        reject(unknownCommand(args));
+    } else if (admits(*command, args)) {
+        if (command->has(Command::Alone) && !m_pipeline.isIdle())
+            m_held = std::move(args);
+        else
+            dispatch(*command, args);
+    }
+    sendReply();
+}
+
+/// Checks the number of words, the token and the keys. Answers if it returns false.
+bool Session::admits(const Command &command, const Args &args)
+{
+    QByteArray error;
+    if (!command.fits(args) && command.name == "exec") {
+        state.transaction.reset();
+        state.watch.reset();
+        error = "EXECABORT Transaction discarded because of: " + wrongArity("exec").sliced(4);
+    } else if (!command.fits(args)) {
+        error = wrongArity(command.name);
+    } else if (host.rights() == nullptr && !command.has(Command::NeedsNoToken)) {
+        host.logRefusal("NOAUTH");
+        error = "NOAUTH Authentication required. The password is a token of DynaKV.";
+    } else if (state.transaction && !command.onKey && !command.has(Command::NotQueued)) {
+        error = "ERR Command not allowed inside a transaction";
+    } else if (command.keyStep > 0 &&
+               std::ssize(args) - 1 > qint64{base::limits::kBatchLinesMax} * command.keyStep) {
+        error = "ERR a command has at most 10000 keys";
+    }
+    if (!error.isEmpty()) {
+        reject(error);
+        return false;
+    }
+    return command.allKeys(args, [&](const QByteArray &name) {
+        const qsizetype bytes = state.prefix.size() + name.size();
+        if (bytes > base::limits::kHistoryKeyBytesMax) {
+            const bool hasHistory = core::keepOf(store.view().history, state.prefix + name) > 0;
+            const qsizetype bytesMax =
+                hasHistory ? base::limits::kHistoryKeyBytesMax : base::limits::kKeyBytesMax;
+            if (bytes > bytesMax) {
+                reject("ERR this key can have at most " +
+                       QByteArray::number(bytesMax - state.prefix.size()) + " bytes");
+                return false;
+            }
+        }
+        return host.rights()->isUnlimited ||
+               allows(state.prefix + name, command.has(Command::Writes));
+    });
+}
+
+bool Session::allows(const QByteArray &prefix, bool isWrite)
+{
+    if (isWrite ? host.rights()->mayWrite(prefix) : host.rights()->mayRead(prefix))
+        return true;
+    host.logRefusal("NOPERM");
+    reject("NOPERM this user has no permissions to access one of the keys used as arguments: the "
+           "token must allow " +
+           QByteArray(isWrite ? "changing" : "reading") + " them under " + state.prefix);
+    return false;
+}
+
+void Session::dispatch(const Command &command, Args &args)
+{
+    m_lastBytes = bytesOf(args);
+    // A script is looked up before it is queued.
+    const bool isQueued = state.transaction && command.onKey && !command.has(Command::Script);
+    if (command.onSession == nullptr || isQueued)
+        runOnKey(command, args);
+    else
+        command.onSession(args, *this);
+}
+
+Pipeline::Task Session::taskFor(const QByteArray &key, bool isWrite) const
+{
+    return {{key, {}, state.isResp3, context.valueBytesMax}, isWrite};
+}
+
+void Session::runOnKey(const Command &command, const Args &args)
+{
+    if (state.transaction)
+        return queue(command, args);
+    const bool hasKey = command.keysEnd(args) > 0;
+    const QByteArray key = hasKey ? state.prefix + args[static_cast<std::size_t>(command.firstKey)]
+                                  : QByteArray(kNoKey);
+    if (!command.has(Command::Writes) && !(hasKey && m_pipeline.has(key))) {
+        if (const auto found = hasKey ? store.readAlone(key) : Store::Found{{}, store.wallMs()}) {
+            Slot slot(key, found->live(), found->wallMs, context.valueBytesMax);
+            Reply writer = reply();
+            return command.onKey(args, slot, writer);
+        }
+    }
+    Pipeline::Task task = taskFor(key, command.has(Command::Writes));
+    task.isHeavy = command.has(Command::Heavy);
+    task.program.commands.reserve(bytesOf(args));
+    appendCommand(task.program.commands, args);
+    run({&task, 1}, Pipeline::Join::Same);
+}
+
+void Session::queue(const Command &command, const Args &args)
+{
+    Transaction &transaction = *state.transaction;
+    Program &program = transaction.task.program;
+    if (transaction.size == kTransactionCommandsMax ||
+        transaction.bytes + bytesOf(args) > base::limits::kValueBytesMax)
+        return reject("ERR a transaction has at most 1000 commands and 16 MiB");
+    ++transaction.size;
+    transaction.bytes += bytesOf(args);
+    transaction.task.isWrite |= command.has(Command::Writes);
+    transaction.hasSeveralKeys |= !command.allKeys(args, [&](const QByteArray &name) {
+        if (program.key.isEmpty())
+            program.key = state.prefix + name;
+        return program.key == state.prefix + name;
+    });
+    appendCommand(program.commands, args);
+    reply().status("QUEUED");
+}
+
+void Session::reject(const QByteArray &error)
+{
+    if (state.transaction)
+        state.transaction->hasError = true;
+    reply().error(error);
+}
+
+void Session::resume()
+{
+    m_isPaused = false;
+    sendReply();
+    host.progressed();
+}
+
+void Session::end(const QByteArray &error)
+{
+    m_hasEnded = true;
+    if (!error.isEmpty())
+        m_pipeline.answer(errorReply(error));
+}
+
+void Session::sendReply()
+{
+    m_pipeline.answer(m_reply);
+    if (m_reply.capacity() > kKeptReplyBytes)
+        m_reply.clear();
+    m_reply.resize(0);
+}
+
+} // namespace dynakv::redis

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/redis/key_space.h"
+#include "daemon/redis/pipeline.h"
+#include "shared/security/access_token.h"
+
+namespace dynakv::redis {
+
+/// What a session needs from its connection.
+class SessionHost
+{
+public:
+    /// Whether clients need a token.
+    [[nodiscard]] virtual bool isProtected() const = 0;
+    /// Returns what the client may do, or null if it has sent no valid token.
+    [[nodiscard]] virtual const security::Rights *rights() const = 0;
+    /// Gives the client the rights of \a token. Returns an error of Redis, or nothing.
+    virtual QByteArray logIn(const QByteArray &token) = 0;
+    virtual void logOut() = 0;
+    /// Write to the audit log.
+    virtual void logRefusal(const QByteArray &code) = 0;
+    virtual void logOperation(const QByteArray &command, const QByteArray &result) = 0;
+    /// Called when a command has got further. The host has to call Session::proceed() soon.
+    virtual void progressed() = 0;
+
+protected:
+    ~SessionHost() = default;
+};
+
+/// The state and the commands of one client. It has no socket: commands go in, and replies are
+/// appended to a buffer.
+///
+/// Thread: the connection's.
+class Session
+{
+public:
+    /// The commands since MULTI.
+    struct Transaction
+    {
+        Pipeline::Task task = {}; ///< Its key is empty until a command has named one.
+        int size = 0;
+        qsizetype bytes = 0; ///< By bytesOf().
+        bool hasError = false;
+        bool hasSeveralKeys = false;
+    };
+    struct Watch
+    {
+        QByteArray key = {};
+        QByteArray state = {}; ///< See Slot::stateOf().
+        bool hasSeveralKeys = false;
+    };
+    /// What RESET sets back.
+    struct State
+    {
+        bool isResp3 = false;
+        QByteArray prefix = prefixOf(0); ///< Of the selected database.
+        QByteArray name = {};
+        std::optional<Transaction> transaction = {};
+        std::optional<Watch> watch = {};
+    };
+
+    /// The references must outlive the session.
+    Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output);
+
+    /// Goes on with the commands that wait. Call it before and after a series of take().
+    void proceed();
+    [[nodiscard]] bool canTake() const;
+    /// Runs or begins a command. Needs canTake(), and a Store::refresh() after it has arrived.
+    void take(Args args);
+    /// Takes no more commands. \a error, if any, is the last reply.
+    void end(const QByteArray &error = {});
+    [[nodiscard]] bool hasEnded() const { return m_hasEnded; }
+    /// Whether each command has its reply in the buffer.
+    [[nodiscard]] bool isIdle() const
+    {
+        return !m_isPaused && m_held.empty() && m_pipeline.isIdle();
+    }
+    /// Returns the memory of the commands that have not ended.
+    [[nodiscard]] qsizetype commandBytes() const;
+    [[nodiscard]] qsizetype replyBytes() const { return m_pipeline.replyBytes(); }
+
+    // For handlers.
+    /// Returns a writer for the reply of the current command.
+    [[nodiscard]] Reply reply() { return {m_reply, state.isResp3}; }
+    /// Answers with \a error, which also makes an open transaction fail.
+    void reject(const QByteArray &error);
+    /// Returns whether the token allows all keys of \a prefix. Otherwise it answers with an error.
+    bool allows(const QByteArray &prefix, bool isWrite);
+    /// Returns a task without commands, for the stored \a key.
+    [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, bool isWrite) const;
+    /// Runs a command with Command::onKey. After MULTI it queues the command instead.
+    void runOnKey(const Command &command, const Args &args);
+    void run(std::span<Pipeline::Task> tasks, Pipeline::Join join) { m_pipeline.add(tasks, join); }
+    /// Takes no further command until resume(). The handler answers between the two.
+    void pause() { m_isPaused = true; }
+    void resume();
+    [[nodiscard]] core::Author author() const;
+
+    Context &context;
+    SessionHost &host;
+    Store store;
+    const qint64 id;
+    State state = {};
+
+private:
+    void dispatch(const Command &command, Args &args);
+    bool admits(const Command &command, const Args &args);
+    void queue(const Command &command, const Args &args);
+    void sendReply();
+
+    Pipeline m_pipeline;
+    QByteArray m_reply = {};
+    Args m_held = {};          ///< A command that waits until the pipeline is idle.
+    qsizetype m_lastBytes = 0; ///< Of the last command. Its handler keeps it during a pause.
+    bool m_isPaused = false;
+    bool m_hasEnded = false;
+};
+
+} // namespace dynakv::redis

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/update.h"
+#include "daemon/redis/lua_sandbox.h"
+
+namespace dynakv::redis {
+
+/// One key while commands run on it. It has no effect outside itself.
+///
+/// A value is stored as JSON if it is valid JSON, no string, and has no outer white space. All
+/// others are stored as raw bytes. So REST can read counters and objects, and no byte changes.
+class Slot
+{
+public:
+    /// \a key and \a live must outlive the slot. \a live is null if the key has no value.
+    Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax);
+
+    /// Returns a text that is different after each change of a key.
+    static QByteArray stateOf(const core::Record *live);
+
+    /// Whether \a name is how clients call this key.
+    [[nodiscard]] bool isNamed(QByteArrayView name) const;
+    [[nodiscard]] QByteArray firstState() const { return stateOf(m_live); }
+    [[nodiscard]] qint64 wallMs() const { return m_wallMs; }
+    [[nodiscard]] qsizetype valueBytesMax() const { return m_valueBytesMax; }
+
+    [[nodiscard]] bool exists() const { return m_exists; }
+    /// Empty if the key does not exist.
+    [[nodiscard]] const QByteArray &value() const { return m_value; }
+    /// Unix ms. 0: never.
+    [[nodiscard]] qint64 expiresAtMs() const { return m_expiresAtMs; }
+
+    /// Creates the key if needed, and returns its value for a change. The expiry stays.
+    QByteArray &edit();
+    /// A time that has passed deletes the key. The key must exist.
+    void expireAt(qint64 atMs);
+    void persist();
+    void remove();
+
+    /// Returns what the commands have done, without a reply.
+    [[nodiscard]] core::Change change() const;
+
+    /// If this error is set, it is the only reply, and nothing is changed.
+    QByteArray fault = {};
+    ScriptBudget budget; ///< For all scripts that run on this slot.
+
+private:
+    QByteArrayView m_key;
+    const core::Record *m_live;
+    qint64 m_wallMs;
+    qsizetype m_valueBytesMax;
+    bool m_exists = false;
+    QByteArray m_value = {};
+    qint64 m_expiresAtMs = 0;
+    bool m_hasNewValue = false;
+    bool m_hasNewExpiry = false;
+};
+
+} // namespace dynakv::redis

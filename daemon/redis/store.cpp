@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/store.h"
+
+#include "daemon/table/table.h"
+#include "shared/base/monotonic_clock.h"
+
+namespace dynakv::redis {
+namespace {
+
+constexpr const char *kStale = "this node reaches no majority, and may lack recent writes";
+
+} // namespace
+
+Store::Store(Context &context, Post post)
+    : m_line(std::make_shared<Line>(Line{context, std::move(post), this}))
+{
+    refresh();
+}
+
+void Store::refresh()
+{
+    m_view = m_line->context.coordinator.clusterView();
+    m_monoMs = m_line->context.coordinator.monoMs();
+    m_wallMs = m_line->context.wallMs();
+}
+
+void Store::later(std::function<void()> task)
+{
+    m_line->post([line = m_line, task = std::move(task)] {
+        if (line->store != nullptr)
+            task();
+    });
+}
+
+/// \a hasPlace: the request has a place at the turnstile.
+template <typename Request>
+void Store::submit(Request request, bool hasPlace, auto then)
+{
+    auto done = [line = m_line, hasPlace, beganUs = base::monotonicUs(),
+                 then = std::move(then)](typename Request::Outcome outcome) mutable {
+        if (hasPlace)
+            line->context.turnstile.leave();
+        line->post([line, beganUs, then = std::move(then), outcome = std::move(outcome)]() mutable {
+            line->context.waitedUs += base::monotonicUs() - beganUs;
+            if (line->store != nullptr)
+                then(outcome);
+        });
+    };
+    m_line->context.coordinator.submit(std::move(request), std::move(done));
+}
+
+QByteArray Store::refusal(const QByteArray &why) const
+{
+    ++m_line->context.refusals;
+    const bool isReady = m_view->readiness == core::Readiness::Ready;
+    return "TRYAGAIN " + (!why.isEmpty() ? why : isReady ? "this node is busy" : m_view->detail);
+}
+
+QByteArray Store::errorOf(const core::WriteOutcome &outcome) const
+{
+    using Status = core::WriteOutcome::Status;
+    switch (outcome.status) {
+    case Status::Done:
+        return {};
+    case Status::NoSpace:
+        ++m_line->context.refusals;
+        return "OOM command not allowed: " + outcome.detail;
+    case Status::NotReady:
+    case Status::ClockOff:
+    case Status::ConditionFailed:
+    case Status::Rejected:
+        return refusal(outcome.detail);
+    case Status::TooFewReplicas:
+    case Status::Failed:
+        break;
+    }
+    ++m_line->context.unknownOutcomes;
+    return "ERR outcome unknown: the command may still take effect; " + outcome.detail;
+}
+
+std::optional<Store::Found> Store::readAlone(const QByteArray &key) const
+{
+    if (!m_view->readsAlone(key, m_monoMs))
+        return std::nullopt;
+    Found found{m_line->context.table.find(key), m_wallMs};
+    if (found.record && !found.record->isLive(m_wallMs))
+        found.record.reset();
+    return found;
+}
+
+void Store::read(const QByteArray &key, Then<Found> then)
+{
+    if (auto found = readAlone(key))
+        return later([found = *std::move(found), then = std::move(then)] { then(found, {}); });
+    const auto memory = std::make_shared<core::RequestMemory>(m_line->context.memory);
+    submit(core::ReadRequest{.key = key, .memory = memory}, false,
+           [this, memory, then = std::move(then)](core::ReadOutcome &outcome) {
+               if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
+                   return then({}, refusal(outcome.isStale ? kStale : outcome.detail));
+               Found found{std::move(outcome.record), m_line->context.wallMs()};
+               if (found.record && !found.record->isLive(found.wallMs))
+                   found.record.reset();
+               then(found, {});
+           });
+}
+
+void Store::update(const Program &program, bool isHeavy, core::Author author, Then<QByteArray> then)
+{
+    if (program.commands.size() > base::limits::kValueBytesMax)
+        return later([then] { then({}, "ERR the command has more than 16 MiB"); });
+    Update update{toUpdate(program), std::move(then)};
+    update.write.author = std::move(author);
+    if (!isHeavy)
+        return submitUpdate(std::move(update), false);
+    m_heavy.push_back(std::move(update));
+    if (m_heavy.size() == 1)
+        awaitPlace();
+}
+
+void Store::submitUpdate(Update update, bool hasPlace)
+{
+    submit(std::move(update.write), hasPlace,
+           [this, then = std::move(update.then)](const core::WriteOutcome &outcome) {
+               then(outcome.reply, errorOf(outcome));
+           });
+}
+
+void Store::awaitPlace()
+{
+    const auto onTurn = [line = m_line] {
+        line->post([line] {
+            line->store != nullptr ? line->store->submitHeavy() : line->context.turnstile.leave();
+        });
+    };
+    if (m_line->context.turnstile.enter(onTurn))
+        submitHeavy();
+}
+
+void Store::submitHeavy()
+{
+    submitUpdate(std::move(m_heavy.front()), true);
+    m_heavy.pop_front();
+    if (!m_heavy.empty())
+        awaitPlace();
+}
+
+void Store::list(core::ListQuery query, Then<core::Listing> then)
+{
+    refresh();
+    query.wallMs = m_wallMs;
+    if (m_view->listsAlone(m_monoMs)) {
+        return later(
+            [page = m_line->context.table.list(query), then = std::move(then)] { then(page, {}); });
+    }
+    submit(core::ListingRequest{std::move(query)}, false,
+           [this, then = std::move(then)](const core::ListingOutcome &outcome) {
+               if (outcome.page && !outcome.isStale)
+                   then(outcome.page->listing, {});
+               else
+                   then({}, refusal(outcome.page ? kStale : outcome.detail));
+           });
+}
+
+void Store::remove(const core::Listing &page, const core::Author &author, Then<bool> then)
+{
+    core::WriteGroup group;
+    for (const core::ListedKey &listed : page.keys) {
+        group.writes.push_back({.key = listed.key,
+                                .kind = core::RecordKind::Tombstone,
+                                .concern = core::kDefaultWriteConcern,
+                                .isForHome = true,
+                                .author = author});
+    }
+    submit(std::move(group), false, [this, then = std::move(then)](const auto &outcomes) {
+        for (const core::WriteOutcome &outcome : outcomes) {
+            if (outcome.status != core::WriteOutcome::Status::Done)
+                return then(false, errorOf(outcome));
+        }
+        then(true, {});
+    });
+}
+
+} // namespace dynakv::redis

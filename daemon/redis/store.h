@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/redis/context.h"
+#include "daemon/redis/program.h"
+
+#include <deque>
+
+namespace dynakv::redis {
+
+/// The keys of the cluster, as one connection sees them. It turns failures into errors of Redis:
+/// `TRYAGAIN` and `OOM` if nothing was changed, `ERR outcome unknown` otherwise. Where REST would
+/// mark an answer as stale, that is an error too.
+///
+/// Each `then` runs later in a task of its own, and only if the store still exists. If its error
+/// is not empty, its other argument means nothing.
+///
+/// Thread: the connection's.
+class Store
+{
+public:
+    template <typename Value>
+    using Then = std::function<void(const Value &value, const QByteArray &error)>;
+    /// Posts a task to the connection's thread. Any thread calls it, also after the store's end.
+    using Post = std::function<void(std::function<void()> task)>;
+
+    /// The result of a read.
+    struct Found
+    {
+        std::optional<core::Record> record = {}; ///< Only if the key has a value.
+        qint64 wallMs = 0;
+        [[nodiscard]] const core::Record *live() const { return record ? &*record : nullptr; }
+    };
+
+    /// \a context outlives the store, and the coordinator's last answer.
+    Store(Context &context, Post post);
+    ~Store() { m_line->store = nullptr; }
+    Q_DISABLE_COPY_MOVE(Store)
+
+    /// Looks at the cluster again. Call it after commands have arrived, and before they run.
+    void refresh();
+    /// As of the last refresh().
+    [[nodiscard]] const core::ClusterView &view() const { return *m_view; }
+    [[nodiscard]] qint64 wallMs() const { return m_wallMs; }
+
+    /// Reads \a key from this node's table. Returns nothing without a lease.
+    [[nodiscard]] std::optional<Found> readAlone(const QByteArray &key) const;
+    void read(const QByteArray &key, Then<Found> then);
+    /// Runs \a program at the home of its key. Gives the replies, see splitReplies().
+    void update(const Program &program, bool isHeavy, core::Author author, Then<QByteArray> then);
+    void list(core::ListQuery query, Then<core::Listing> then);
+    /// Deletes the keys of \a page, each by an update. There must be at least one.
+    void remove(const core::Listing &page, const core::Author &author, Then<bool> then);
+
+private:
+    /// What requests under way share with the store.
+    struct Line
+    {
+        Context &context;
+        const Post post;
+        Store *store = nullptr; ///< Null after its end. Only the connection's thread uses it.
+    };
+    struct Update
+    {
+        core::WriteRequest write;
+        Then<QByteArray> then;
+    };
+
+    template <typename Request>
+    void submit(Request request, bool hasPlace, auto then);
+    void submitUpdate(Update update, bool hasPlace);
+    void awaitPlace();
+    void submitHeavy();
+    void later(std::function<void()> task);
+    [[nodiscard]] QByteArray refusal(const QByteArray &why) const;
+    [[nodiscard]] QByteArray errorOf(const core::WriteOutcome &outcome) const;
+
+    std::shared_ptr<Line> m_line;
+    std::shared_ptr<const core::ClusterView> m_view;
+    qint64 m_monoMs = 0;
+    qint64 m_wallMs = 0;
+    /// Only the first of them waits at the turnstile, so connections take turns.
+    std::deque<Update> m_heavy;
+};
+
+} // namespace dynakv::redis

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/handlers.h"
+#include "daemon/redis/session.h"
+#include "daemon/redis/slot.h"
+
+namespace dynakv::redis {
+
+void handlers::multi(Args &, Session &session)
+{
+    if (session.state.transaction)
+        return session.reply().error("ERR MULTI calls can not be nested");
+    session.state.transaction = {session.taskFor({}, false)};
+    session.reply().ok();
+}
+
+void handlers::exec(Args &, Session &session)
+{
+    auto transaction = std::exchange(session.state.transaction, {});
+    if (!transaction)
+        return session.reply().error("ERR EXEC without MULTI");
+    const auto watched = std::exchange(session.state.watch, {}).value_or(Session::Watch{});
+    if (transaction->hasError)
+        return session.reply().error("EXECABORT Transaction discarded because of previous errors.");
+    Program &program = transaction->task.program;
+    if (transaction->hasSeveralKeys || watched.hasSeveralKeys ||
+        (!watched.key.isEmpty() && !program.key.isEmpty() && watched.key != program.key))
+        return session.reply().error(kCrossSlot);
+    if (program.key.isEmpty())
+        program.key = watched.key.isEmpty() ? kNoKey : watched.key;
+    // A script without keys could name the watched key, which may be read-only for this token.
+    if (transaction->task.isWrite && program.key != kNoKey && !session.allows(program.key, true))
+        return;
+    program.isTransaction = true;
+    program.watched = watched.state;
+    transaction->task.isHeavy = true;
+    session.run({&transaction->task, 1}, Pipeline::Join::Same);
+}
+
+void handlers::discard(Args &args, Session &session)
+{
+    if (!std::exchange(session.state.transaction, {}))
+        return session.reply().error("ERR DISCARD without MULTI");
+    unwatch(args, session);
+}
+
+void handlers::watch(Args &args, Session &session)
+{
+    if (session.state.transaction)
+        return session.reply().error("ERR WATCH inside MULTI is not allowed");
+    const bool isNew = !session.state.watch;
+    if (isNew) // If the key cannot be read, EXEC must not run. No key has this state.
+        session.state.watch = {session.state.prefix + args[1], "unread"};
+    Session::Watch &watched = *session.state.watch;
+    for (const QByteArray &name : std::span(args).subspan(1))
+        watched.hasSeveralKeys |= session.state.prefix + name != watched.key;
+    if (watched.hasSeveralKeys)
+        return session.reply().error(kCrossSlot);
+    if (!isNew && watched.state != "unread")
+        return session.reply().ok();
+    session.pause();
+    session.store.read(watched.key, [&](const Store::Found &found, const QByteArray &error) {
+        if (error.isEmpty())
+            watched.state = Slot::stateOf(found.live());
+        error.isEmpty() ? session.reply().ok() : session.reply().error(error);
+        session.resume();
+    });
+}
+
+void handlers::unwatch(Args &, Session &session)
+{
+    session.state.watch.reset();
+    session.reply().ok();
+}
+
+void handlers::queuedUnwatch(const Args &, Slot &, Reply &reply)
+{
+    reply.ok();
+}
+
+} // namespace dynakv::redis

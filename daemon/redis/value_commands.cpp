@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/expiry.h"
+#include "daemon/redis/handlers.h"
+
+#include <algorithm>
+
+namespace dynakv::redis {
+namespace {
+
+/// The options of SET and GETEX.
+struct SetOptions
+{
+    bool ifMissing = false;
+    bool ifPresent = false;
+    bool returnsOld = false;
+    bool hasExpiryWord = false; ///< KEEPTTL for SET, PERSIST for GETEX.
+    std::optional<TimeForm> form = {};
+    QByteArrayView time = {};
+};
+
+std::optional<TimeForm> timeFormOf(QByteArrayView word)
+{
+    if (isWord(word, "ex") || isWord(word, "exat"))
+        return TimeForm{1000, word.size() > 2};
+    if (isWord(word, "px") || isWord(word, "pxat"))
+        return TimeForm{1, word.size() > 2};
+    return std::nullopt;
+}
+
+/// Returns nothing if an option is unknown, or excludes another one.
+std::optional<SetOptions> readSetOptions(const Args &args, bool isSet)
+{
+    SetOptions options;
+    for (std::size_t i = isSet ? 3 : 2; i < args.size(); ++i) {
+        const QByteArray &word = args[i];
+        const auto form = timeFormOf(word);
+        if (isSet && isWord(word, "nx") && !options.ifPresent) {
+            options.ifMissing = true;
+        } else if (isSet && isWord(word, "xx") && !options.ifMissing) {
+            options.ifPresent = true;
+        } else if (isSet && isWord(word, "get")) {
+            options.returnsOld = true;
+        } else if (isWord(word, isSet ? "keepttl" : "persist") && !options.form) {
+            options.hasExpiryWord = true;
+        } else if (form && !options.hasExpiryWord && options.form.value_or(*form) == *form &&
+                   i + 1 < args.size()) {
+            options.form = form;
+            options.time = args[++i];
+        } else {
+            return std::nullopt;
+        }
+    }
+    return options;
+}
+
+void tellValue(const Slot &slot, Reply &reply)
+{
+    slot.exists() ? reply.bulk(slot.value()) : reply.null();
+}
+
+/// Does the work of SET. Returns whether the value was stored, or nothing after an error.
+/// The only other reply that it writes is the old value.
+std::optional<bool> store(const Args &args, const QByteArray &value, const SetOptions &options,
+                          Slot &slot, Reply &reply)
+{
+    std::optional<qint64> atMs;
+    if (options.form && !(atMs = readExpiry(args, options.time, *options.form, true, slot, reply)))
+        return std::nullopt;
+    if (value.size() > slot.valueBytesMax()) {
+        reply.error(kValueTooLarge);
+        return std::nullopt;
+    }
+    if (options.returnsOld)
+        tellValue(slot, reply);
+    if (slot.exists() ? options.ifMissing : options.ifPresent)
+        return false;
+    slot.edit() = value;
+    if (atMs)
+        slot.expireAt(*atMs);
+    else if (!options.hasExpiryWord)
+        slot.persist();
+    return true;
+}
+
+} // namespace
+
+void handlers::get(const Args &, Slot &slot, Reply &reply)
+{
+    tellValue(slot, reply);
+}
+
+void handlers::set(const Args &args, Slot &slot, Reply &reply)
+{
+    const auto options = readSetOptions(args, true);
+    if (!options)
+        return reply.error(kSyntaxError);
+    const auto isStored = store(args, args[2], *options, slot, reply);
+    if (isStored && !options->returnsOld)
+        *isStored ? reply.ok() : reply.null();
+}
+
+void handlers::setex(const Args &args, Slot &slot, Reply &reply)
+{
+    if (store(args, args[3], {.form = TimeForm{1000}, .time = args[2]}, slot, reply))
+        reply.ok();
+}
+
+void handlers::psetex(const Args &args, Slot &slot, Reply &reply)
+{
+    if (store(args, args[3], {.form = TimeForm{1}, .time = args[2]}, slot, reply))
+        reply.ok();
+}
+
+void handlers::setnx(const Args &args, Slot &slot, Reply &reply)
+{
+    if (const auto isStored = store(args, args[2], {.ifMissing = true}, slot, reply))
+        reply.integer(*isStored ? 1 : 0);
+}
+
+void handlers::getset(const Args &args, Slot &slot, Reply &reply)
+{
+    store(args, args[2], {.returnsOld = true}, slot, reply);
+}
+
+void handlers::getdel(const Args &, Slot &slot, Reply &reply)
+{
+    tellValue(slot, reply);
+    slot.remove();
+}
+
+void handlers::getex(const Args &args, Slot &slot, Reply &reply)
+{
+    const auto options = readSetOptions(args, false);
+    if (!options)
+        return reply.error(kSyntaxError);
+    if (!slot.exists())
+        return reply.null();
+    std::optional<qint64> atMs;
+    if (options->form &&
+        !(atMs = readExpiry(args, options->time, *options->form, true, slot, reply)))
+        return;
+    tellValue(slot, reply);
+    if (atMs)
+        slot.expireAt(*atMs);
+    else if (options->hasExpiryWord)
+        slot.persist();
+}
+
+void handlers::mget(const Args &args, Slot &slot, Reply &reply)
+{
+    if ((std::ssize(args) - 2) * slot.value().size() > slot.valueBytesMax()) {
+        slot.fault = kReplyTooLarge;
+        return;
+    }
+    reply.array(std::ssize(args) - 1);
+    for (std::size_t i = 1; i < args.size(); ++i)
+        tellValue(slot, reply);
+}
+
+void handlers::mset(const Args &args, Slot &slot, Reply &reply)
+{
+    if (args.size() % 2 == 0)
+        reply.error(wrongArity("mset"));
+    else if (store(args, args.back(), {}, slot, reply))
+        reply.ok();
+}
+
+void handlers::del(const Args &, Slot &slot, Reply &reply)
+{
+    reply.integer(slot.exists() ? 1 : 0);
+    slot.remove();
+}
+
+void handlers::exists(const Args &args, Slot &slot, Reply &reply)
+{
+    reply.integer(slot.exists() ? std::ssize(args) - 1 : 0);
+}
+
+void handlers::type(const Args &, Slot &slot, Reply &reply)
+{
+    reply.status(slot.exists() ? "string" : "none");
+}
+
+void handlers::strlen(const Args &, Slot &slot, Reply &reply)
+{
+    reply.integer(slot.value().size());
+}
+
+void handlers::append(const Args &args, Slot &slot, Reply &reply)
+{
+    if (slot.value().size() + args[2].size() > slot.valueBytesMax())
+        return reply.error(kValueTooLarge);
+    reply.integer(slot.edit().append(args[2]).size());
+}
+
+void handlers::getrange(const Args &args, Slot &slot, Reply &reply)
+{
+    const auto from = toInteger(args[2]);
+    const auto to = toInteger(args[3]);
+    if (!from || !to)
+        return reply.error(kNotAnInteger);
+    const qint64 size = slot.value().size();
+    const auto indexOf = [size](qint64 at) { return std::max<qint64>(at < 0 ? size + at : at, 0); };
+    const qint64 first = indexOf(*from);
+    const qint64 last = std::min(indexOf(*to), size - 1);
+    const bool isEmpty = first > last || (*from < 0 && *to < *from);
+    reply.bulk(isEmpty ? QByteArrayView()
+                       : QByteArrayView(slot.value()).sliced(first, last - first + 1));
+}
+
+void handlers::setrange(const Args &args, Slot &slot, Reply &reply)
+{
+    const auto offset = toInteger(args[2]);
+    const QByteArray &part = args[3];
+    if (!offset)
+        return reply.error(kNotAnInteger);
+    if (*offset < 0)
+        return reply.error("ERR offset is out of range");
+    if (part.isEmpty())
+        return reply.integer(slot.value().size());
+    if (*offset > slot.valueBytesMax() - part.size())
+        return reply.error(kValueTooLarge);
+    QByteArray &value = slot.edit();
+    value.append(std::max<qsizetype>(*offset + part.size() - value.size(), 0), '\0');
+    std::ranges::copy(part, value.begin() + *offset);
+    reply.integer(value.size());
+}
+
+} // namespace dynakv::redis

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/redis/stepped_node.h"
+
+#include "daemon/core/replication/update_round.h"
+
+namespace dynakv::test {
+
+SteppedNode::SteppedNode()
+{
+    core::ClusterView view{.readiness = core::Readiness::Ready};
+    view.lease.untilMs.fill(core::ReadLease::kForever);
+    m_view = std::make_shared<const core::ClusterView>(view);
+}
+
+std::shared_ptr<const core::ClusterView> SteppedNode::clusterView() const
+{
+    const std::scoped_lock lock(m_mutex);
+    return m_view;
+}
+
+void SteppedNode::hold(bool isOn)
+{
+    const std::scoped_lock lock(m_mutex);
+    m_isHeld = isOn;
+}
+
+std::size_t SteppedNode::waiting() const
+{
+    const std::scoped_lock lock(m_mutex);
+    return m_waiting.size();
+}
+
+void SteppedNode::finish(std::size_t index, std::optional<core::WriteOutcome::Status> failure)
+{
+    const std::scoped_lock lock(m_mutex);
+    const Call<core::WriteRequest> call = std::move(m_waiting.at(index));
+    m_waiting.erase(m_waiting.begin() + static_cast<std::ptrdiff_t>(index));
+    call.done(failure ? core::WriteOutcome{.status = *failure, .detail = "why"}
+                      : apply(call.request));
+}
+
+void SteppedNode::endLease(bool hasMajority)
+{
+    const std::scoped_lock lock(m_mutex);
+    m_view = std::make_shared<const core::ClusterView>(
+        core::ClusterView{.readiness = core::Readiness::Ready});
+    m_isStale = !hasMajority;
+}
+
+void SteppedNode::begin(AnyCall call)
+{
+    const std::scoped_lock lock(m_mutex);
+    if (auto *write = std::get_if<Call<core::WriteRequest>>(&call)) {
+        m_waiting.push_back(std::move(*write));
+        if (!m_isHeld)
+            finish(m_waiting.size() - 1);
+    } else if (const auto *group = std::get_if<Call<core::WriteGroup>>(&call)) {
+        core::WriteGroup::Outcome outcomes;
+        for (const core::WriteRequest &each : group->request.writes)
+            outcomes.push_back(apply(each));
+        group->done(outcomes);
+    } else if (const auto *read = std::get_if<Call<core::ReadRequest>>(&call)) {
+        read->done({.record = table.find(read->request.key), .isStale = m_isStale});
+    } else {
+        const auto &listing = std::get<Call<core::ListingRequest>>(call);
+        listing.done(
+            {.page = core::ListedPage{table.list(listing.request.query)}, .isStale = m_isStale});
+    }
+}
+
+core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
+{
+    static const core::UpdateFunctions functions{{redis::kUpdateFunction, redis::runAsUpdate}};
+    core::UpdateRound round(table.find(write.key), {++m_clock, 7}, 1, wallMs);
+    core::UpdateRound::Step step = round.run(write, functions);
+    if (step.next)
+        round.apply(*step.next);
+    if (round.hasChanged())
+        table.apply(round.proposal());
+    return step.outcome;
+}
+
+SteppedClient::SteppedClient(SteppedNode &node)
+    : session(
+          node.context, [this](auto task) { tasks.push_back(std::move(task)); }, *this, output)
+{
+}
+
+QByteArray SteppedClient::send(const QByteArray &input)
+{
+    reader.append(input);
+    return settle();
+}
+
+QByteArray SteppedClient::settle()
+{
+    for (;;) {
+        session.store.refresh();
+        session.proceed();
+        while (auto args = session.canTake() ? reader.next() : std::nullopt)
+            session.take(*std::move(args));
+        session.proceed();
+        if (tasks.empty())
+            return std::exchange(output, {});
+        for (const auto &task : std::exchange(tasks, {}))
+            task();
+    }
+}
+
+} // namespace dynakv::test

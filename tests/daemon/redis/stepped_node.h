@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/redis/command_reader.h"
+#include "daemon/redis/session.h"
+#include "daemon/table/table.h"
+
+#include <deque>
+#include <mutex>
+
+namespace dynakv::test {
+
+/// A single node without a thread. It runs each write as an update: at once, or when a test says
+/// so.
+///
+/// Thread: any.
+class SteppedNode final : public core::Coordinator
+{
+public:
+    SteppedNode();
+
+    [[nodiscard]] std::shared_ptr<const core::ClusterView> clusterView() const override;
+    [[nodiscard]] qint64 monoMs() const override { return 0; }
+
+    /// Makes writes wait for finish().
+    void hold(bool isOn = true);
+    [[nodiscard]] std::size_t waiting() const;
+    /// Runs the waiting write at \a index, or answers it with \a failure.
+    void finish(std::size_t index = 0, std::optional<core::WriteOutcome::Status> failure = {});
+    /// Ends the lease. \a hasMajority: otherwise reads and lists are marked as stale.
+    void endLease(bool hasMajority);
+
+    table::Table table = {};
+    std::atomic<qint64> wallMs = 1'700'000'000'000;
+    redis::Context context{table, *this, [this] { return wallMs.load(); }};
+
+private:
+    void begin(AnyCall call) override;
+    core::WriteOutcome apply(const core::WriteRequest &write);
+
+    mutable std::recursive_mutex m_mutex;
+    std::shared_ptr<const core::ClusterView> m_view;
+    std::deque<Call<core::WriteRequest>> m_waiting;
+    bool m_isHeld = false;
+    bool m_isStale = false;
+    quint64 m_clock = 0;
+};
+
+/// A session without a socket. Its tasks run in settle().
+class SteppedClient final : public redis::SessionHost
+{
+public:
+    explicit SteppedClient(SteppedNode &node);
+
+    /// Gives the session the commands in \a input. Returns what settle() returns.
+    QByteArray send(const QByteArray &input);
+    /// Runs all that can run. Returns the new replies.
+    QByteArray settle();
+
+    [[nodiscard]] bool isProtected() const override { return false; }
+    [[nodiscard]] const security::Rights *rights() const override { return &granted; }
+    QByteArray logIn(const QByteArray &) override { return {}; }
+    void logOut() override {}
+    void logRefusal(const QByteArray &code) override { log += code; }
+    void logOperation(const QByteArray &command, const QByteArray &result) override
+    {
+        log += command + ": " + result;
+    }
+    void progressed() override {}
+
+    security::Rights granted{.isUnlimited = true};
+    QByteArrayList log = {};
+    QByteArray output = {};
+    std::deque<std::function<void()>> tasks = {};
+    redis::CommandReader reader = redis::CommandReader();
+    redis::Session session;
+};
+
+} // namespace dynakv::test

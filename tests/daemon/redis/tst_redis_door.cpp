@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/connection.h"
+#include "tests/daemon/redis/stepped_node.h"
+#include "tests/daemon/rest/server_fixture.h"
+
+#include <QTcpServer>
+#include <QTest>
+
+using namespace dynakv;
+
+namespace {
+
+constexpr int kPatienceMs = 20'000;
+
+/// A real server with both ports.
+struct DoorFixture
+{
+    explicit DoorFixture(rest::RestServerConfig config = {})
+    {
+        config.listen = {"127.0.0.1", 0};
+        // Another test may take the port in between.
+        do {
+            QTcpServer probe;
+            probe.listen(QHostAddress::LocalHost);
+            port = probe.serverPort();
+            probe.close();
+            config.door.secondPort = redis::makeDoor(port, node.context);
+            server.emplace(config, node.table, node, file);
+        } while (!server->start());
+    }
+
+    test::SteppedNode node = {};
+    test::FakeFileKeeper file = {};
+    quint16 port = 0;
+    std::optional<rest::RestServer> server = {};
+};
+
+struct RedisClient
+{
+    explicit RedisClient(const DoorFixture &door)
+    {
+        socket.connectToHost(QHostAddress::LocalHost, door.port);
+        socket.waitForConnected(kPatienceMs);
+    }
+    void send(const QByteArray &input)
+    {
+        socket.write(input);
+        while (socket.bytesToWrite() > 0 && socket.waitForBytesWritten(kPatienceMs)) {
+        }
+    }
+    /// Returns the next line without its end, or nothing if the connection ends.
+    QByteArray line()
+    {
+        while (!socket.canReadLine() && socket.waitForReadyRead(kPatienceMs)) {
+        }
+        return socket.readLine().trimmed();
+    }
+    QByteArray ask(const QByteArray &command)
+    {
+        send(command + "\r\n");
+        return line();
+    }
+    bool isClosed() { return line().isEmpty() && socket.state() != QTcpSocket::ConnectedState; }
+
+    QTcpSocket socket;
+};
+
+/// Accepts the token "x" while \a isValid is set.
+rest::RestServerConfig withToken(const std::atomic<bool> &isValid)
+{
+    return test::withDoor([&isValid](http::FrontDoorConfig &door) {
+        door.isRevoked = [](quint64) { return false; };
+        door.rightsOf = [&isValid](QByteArrayView token) {
+            return token == "x" && isValid ? security::unlimitedRights() : nullptr;
+        };
+    });
+}
+
+} // namespace
+
+class TestRedisDoor : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void longPipelineIsAnsweredAfterTheClientHasClosedItsSide();
+    void protocolErrorComesAfterEarlierReplies();
+    void clientThatNeverReadsIsCutAndOthersGoOn();
+    void endlessPipelineWaitsForTheNode();
+    void idleClientsStayButLeaveRoomForRest();
+    void strangerCanOnlyLogIn();
+    void connectionEndsWithItsToken();
+    void plainClientIsToldToUseTls();
+    void stopAnswersTheCommandsThatHaveBegun();
+};
+
+void TestRedisDoor::longPipelineIsAnsweredAfterTheClientHasClosedItsSide()
+{
+    DoorFixture door(test::withDoor([](auto &config) { config.abandonedMs = kPatienceMs; }));
+    RedisClient client(door);
+    constexpr int kCommands = 20'000;
+    client.send(QByteArray("incr a\r\n").repeated(kCommands));
+    net::closeWriting(client.socket.socketDescriptor());
+    for (int i = 1; i <= kCommands; ++i)
+        QCOMPARE(client.line(), ':' + QByteArray::number(i));
+    QVERIFY(client.isClosed());
+}
+
+void TestRedisDoor::protocolErrorComesAfterEarlierReplies()
+{
+    DoorFixture door;
+    RedisClient client(door);
+    QCOMPARE(client.ask("incr a\r\n*1\r\n$99999999999\r\nincr a"), ":1");
+    QCOMPARE(client.line(), "-ERR Protocol error: invalid bulk length");
+    QVERIFY(client.isClosed());
+    QCOMPARE(RedisClient(door).ask("incr a"), ":2");
+}
+
+void TestRedisDoor::clientThatNeverReadsIsCutAndOthersGoOn()
+{
+    DoorFixture door(test::withDoor([](auto &config) { config.writeStallMs = 200; }));
+    RedisClient other(door);
+    QCOMPARE(other.ask("setrange a 999999 x"), ":1000000");
+    RedisClient client(door);
+    client.socket.setReadBufferSize(1);
+    client.send(QByteArray("get a\r\n").repeated(5000));
+    const auto &gets = door.node.context.calls.at(
+        static_cast<std::size_t>(redis::findCommand("get") - redis::commands().data()));
+    QTRY_VERIFY_WITH_TIMEOUT(gets > 0 && door.node.context.clients == 1, kPatienceMs);
+    QVERIFY(gets < 100);
+    QCOMPARE(other.ask("ping"), "+PONG");
+}
+
+void TestRedisDoor::endlessPipelineWaitsForTheNode()
+{
+    DoorFixture door;
+    door.node.hold();
+    RedisClient client(door);
+    QByteArray input;
+    for (int i = 0; i < 2000; ++i)
+        input += "incr " + QByteArray::number(i) + "\r\n";
+    client.send(input);
+    QTRY_COMPARE_WITH_TIMEOUT(door.node.waiting(), 64, kPatienceMs);
+    QCOMPARE(RedisClient(door).ask("ping"), "+PONG");
+    QCOMPARE(door.node.waiting(), 64);
+    door.node.hold(false);
+    while (door.node.waiting() > 0)
+        door.node.finish();
+    for (int i = 0; i < 2000; ++i)
+        QCOMPARE(client.line(), ":1");
+}
+
+void TestRedisDoor::idleClientsStayButLeaveRoomForRest()
+{
+    DoorFixture door(test::withDoor([](auto &config) {
+        config.connectionsMax = 8;
+        config.idleTimeoutMs = 500;
+    }));
+    std::deque<RedisClient> clients;
+    for (int i = 0; i < 6; ++i)
+        QCOMPARE(clients.emplace_back(door).ask("ping"), "+PONG");
+    QVERIFY(RedisClient(door).ask("ping").startsWith("-ERR max number of clients reached"));
+    QVERIFY(test::RawClient(door.server->port()).isClosedByServer(kPatienceMs));
+    for (RedisClient &client : clients)
+        QCOMPARE(client.ask("ping"), "+PONG");
+}
+
+void TestRedisDoor::strangerCanOnlyLogIn()
+{
+    const std::atomic<bool> isValid = true;
+    DoorFixture door(withToken(isValid));
+    RedisClient client(door);
+    for (const redis::Command &command : redis::commands()) {
+        const QByteArray words = QByteArray(" 1").repeated(std::abs(command.arity) - 1);
+        if (!command.has(redis::Command::NeedsNoToken))
+            QVERIFY(client.ask(command.name.toByteArray() + words).startsWith("-NOAUTH"));
+    }
+    QVERIFY(client.ask("hello 3").startsWith("-NOAUTH"));
+    QVERIFY(client.ask("auth y").startsWith("-WRONGPASS"));
+    QCOMPARE(client.ask("auth x\r\nincr a\r\nreset\r\nincr a"), "+OK");
+    QCOMPARE(client.line(), ":1");
+    QCOMPARE(client.line(), "+RESET");
+    QVERIFY(client.line().startsWith("-NOAUTH"));
+    QCOMPARE(client.ask("*2\r\n$4\r\nauth\r\n$99999"), "-ERR Protocol error: invalid bulk length");
+}
+
+void TestRedisDoor::connectionEndsWithItsToken()
+{
+    std::atomic<bool> isValid = true;
+    DoorFixture door(withToken(isValid));
+    RedisClient busy(door);
+    RedisClient idle(door);
+    QCOMPARE(busy.ask("auth x"), "+OK");
+    QCOMPARE(idle.ask("auth anybody x"), "+OK");
+    isValid = false;
+    QCOMPARE(busy.ask("incr a"), "");
+    QVERIFY(idle.isClosed());
+    QVERIFY(!door.node.table.find("redis/0/a"));
+}
+
+void TestRedisDoor::plainClientIsToldToUseTls()
+{
+    DoorFixture door(test::encrypted({}));
+    QVERIFY(RedisClient(door).ask("*1\r\n$4\r\nping").contains("rediss://"));
+}
+
+void TestRedisDoor::stopAnswersTheCommandsThatHaveBegun()
+{
+    DoorFixture door;
+    door.node.hold();
+    RedisClient idle(door);
+    RedisClient busy(door);
+    QCOMPARE(idle.ask("ping"), "+PONG");
+    busy.send("incr a\r\n");
+    QTRY_COMPARE_WITH_TIMEOUT(door.node.waiting(), 1, kPatienceMs);
+    std::thread stopper([&door] { door.server->stop(); });
+    const bool isIdleClosed = idle.isClosed();
+    door.node.finish();
+    stopper.join();
+    QVERIFY(isIdleClosed);
+    QCOMPARE(busy.line(), ":1");
+}
+
+QTEST_GUILESS_MAIN(TestRedisDoor)
+#include "tst_redis_door.moc"

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/redis/stepped_node.h"
+
+#include <QTest>
+
+#include <set>
+
+using namespace dynakv;
+using test::SteppedClient;
+using test::SteppedNode;
+using Status = core::WriteOutcome::Status;
+
+class TestRedisSession : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void differentKeysRunAtOnceAndAnswerInOrder();
+    void commandsOfOneKeyKeepTheirOrder();
+    void commandsThatDoNotFitIntoAnUpdateRunOnce();
+    void failuresSayWhetherSomethingMayHaveChanged();
+    void staleReadsAreErrors();
+    void bytesComeBackUnchanged_data();
+    void bytesComeBackUnchanged();
+    void jsonStringOfRestIsUnquotedAndSurvivesExpire();
+    void counterKeepsItsExpiryExactly();
+    void watchSeesEachChange();
+    void transactionOverSeveralKeysChangesNothing();
+    void flushDeletesOnlyDatabases();
+    void scanReturnsEachKeyOnceThroughAnyConnection();
+    void tokenLimitsEachWayToAKey();
+    void webPageCannotSendCommands();
+    void largeRepliesAreRefused();
+    void malformedUpdateOfAPeerChangesNothing();
+};
+
+void TestRedisSession::differentKeysRunAtOnceAndAnswerInOrder()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.hold();
+    QCOMPARE(client.send("incr a\nincrby b 5\nget c\nping\n"), "");
+    QCOMPARE(node.waiting(), 2);
+    node.finish(1);
+    QCOMPARE(client.settle(), "");
+    node.finish(0);
+    QCOMPARE(client.settle(), ":1\r\n:5\r\n$-1\r\n+PONG\r\n");
+}
+
+void TestRedisSession::commandsOfOneKeyKeepTheirOrder()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.hold();
+    QCOMPARE(client.send("set a 1\n"), "");
+    QCOMPARE(client.send("incr a\nincr a\nget a\ndel a\n"), "");
+    QByteArray replies;
+    for (int update = 0; update < 3; ++update) { // Both INCR share one.
+        QCOMPARE(node.waiting(), 1);
+        node.finish();
+        replies += client.settle();
+    }
+    QCOMPARE(replies, "+OK\r\n:2\r\n:3\r\n$1\r\n3\r\n:1\r\n");
+}
+
+void TestRedisSession::commandsThatDoNotFitIntoAnUpdateRunOnce()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    QCOMPARE(client.send("setrange a 599999 x\n"), ":600000\r\n");
+    QCOMPARE(client.send(QByteArray("append a y\n").repeated(5)),
+             ":600001\r\n:600002\r\n:600003\r\n:600004\r\n:600005\r\n");
+}
+
+void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.hold();
+    const auto replyAfter = [&](Status status) {
+        client.send("incr a\n");
+        node.finish(0, status);
+        return client.settle();
+    };
+    QCOMPARE(replyAfter(Status::NotReady), "-TRYAGAIN why\r\n");
+    QVERIFY(replyAfter(Status::NoSpace).startsWith("-OOM"));
+    QVERIFY(replyAfter(Status::TooFewReplicas).startsWith("-ERR outcome unknown"));
+    QVERIFY(replyAfter(Status::Failed).startsWith("-ERR outcome unknown"));
+    client.send("mset a 1 b 2\n");
+    node.finish();
+    node.finish(0, Status::NotReady);
+    QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
+    QVERIFY(!client.session.hasEnded());
+    QCOMPARE(node.context.unknownOutcomes, 2);
+}
+
+void TestRedisSession::staleReadsAreErrors()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("set a 1\n");
+    node.endLease(true);
+    QCOMPARE(client.send("get a\ndbsize\n"), "$1\r\n1\r\n:1\r\n");
+    node.endLease(false);
+    for (const char *command :
+         {"get a\n", "mget a\n", "exists a b\n", "scan 0\n", "flushdb\n", "watch a\n"})
+        QVERIFY2(client.send(command).startsWith("-TRYAGAIN"), command);
+    QCOMPARE(client.send("multi\nset a 2\nexec\n"), "+OK\r\n+QUEUED\r\n*-1\r\n");
+}
+
+void TestRedisSession::bytesComeBackUnchanged_data()
+{
+    QTest::addColumn<QByteArray>("value");
+    QTest::addColumn<bool>("isJson");
+    for (const char *json : {"12", "1e5", "{\"a\": 1}", "null"})
+        QTest::newRow(json) << QByteArray(json) << true;
+    for (const char *raw : {"", "\"quoted\"", " 1", "1\n", "012", "{\"a\":1,\"a\":2}", "text"})
+        QTest::newRow(QByteArray(raw).toHex().prepend("raw ").constData())
+            << QByteArray(raw) << false;
+}
+
+void TestRedisSession::bytesComeBackUnchanged()
+{
+    QFETCH(QByteArray, value);
+    QFETCH(bool, isJson);
+    SteppedNode node;
+    SteppedClient client(node);
+    QByteArray wire;
+    redis::appendCommand(wire, {"set", "a", value});
+    QCOMPARE(client.send(wire + "get a\n"),
+             "+OK\r\n$" + QByteArray::number(value.size()) + "\r\n" + value + "\r\n");
+    QCOMPARE(node.table.find("redis/0/a")->contentType.isEmpty(), isJson);
+}
+
+void TestRedisSession::jsonStringOfRestIsUnquotedAndSurvivesExpire()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.table.apply(core::Record{.key = "redis/0/a", .value = "\"h\\u0069\""});
+    QCOMPARE(client.send("expire a 5\nget a\n"), ":1\r\n$2\r\nhi\r\n");
+    QCOMPARE(node.table.find("redis/0/a")->value, "\"h\\u0069\"");
+}
+
+void TestRedisSession::counterKeepsItsExpiryExactly()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("set a 1 px 400\n");
+    node.wallMs += 399;
+    QCOMPARE(client.send("incr a\npttl a\n"), ":2\r\n:1\r\n");
+    node.wallMs += 1;
+    QCOMPARE(client.send("get a\nincr a\nttl a\n"), "$-1\r\n:1\r\n:-1\r\n");
+}
+
+void TestRedisSession::watchSeesEachChange()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    SteppedClient other(node);
+    for (const char *change :
+         {"set a 1\n", "set a 1\n", "expire a 9\n", "expire a 9\n", "del a\n"}) {
+        client.send("watch a\nmulti\nset a 2\n");
+        other.send(change);
+        QCOMPARE(client.send("exec\n"), "*-1\r\n");
+    }
+    client.send("watch a\nmulti\nset a 2\n");
+    QCOMPARE(client.send("exec\n"), "*1\r\n+OK\r\n");
+}
+
+void TestRedisSession::transactionOverSeveralKeysChangesNothing()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    for (const char *begin :
+         {"multi\nset a 1\nset b 1\n", "watch b\nmulti\nset a 1\n", "watch a b\nmulti\nset a 1\n",
+          "multi\nmset a 1 b 1\n", "multi\nset a 1\neval \"redis.pcall('set','b',1)\" 0\n"}) {
+        client.send(begin);
+        QVERIFY2(client.send("exec\n").startsWith("-CROSSSLOT"), begin);
+    }
+    QCOMPARE(client.send("dbsize\n"), ":0\r\n");
+}
+
+void TestRedisSession::flushDeletesOnlyDatabases()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.table.apply(core::Record{.key = "config/a", .value = "1"});
+    node.table.apply(core::Record{.key = "redis/host", .value = "1"});
+    client.send("select 10\nset a 1\nselect 1\n");
+    for (int i = 0; i < 2500; ++i)
+        client.send("set " + QByteArray::number(i) + " 1\n");
+    QCOMPARE(client.send("dbsize\nflushdb\ndbsize\nselect 10\ndbsize\nflushall\ndbsize\n"),
+             ":2500\r\n+OK\r\n:0\r\n+OK\r\n:1\r\n+OK\r\n:0\r\n");
+    QCOMPARE(node.table.liveCount(), 2);
+    QCOMPARE(client.log.value(1), "FLUSHDB of redis/1/: done");
+}
+
+void TestRedisSession::scanReturnsEachKeyOnceThroughAnyConnection()
+{
+    SteppedNode node;
+    constexpr int kKeys = 9000;
+    for (int i = 0; i < kKeys; ++i)
+        node.table.apply(core::Record{.key = "redis/0/k" + QByteArray::number(i), .value = "1"});
+    std::multiset<QByteArray> found;
+    QByteArray cursor = "0";
+    do {
+        const QByteArrayList lines = SteppedClient(node).send("scan " + cursor + '\n').split('\n');
+        cursor = lines.at(2).trimmed();
+        QVERIFY(lines.size() < 2100);
+        for (qsizetype i = 5; i < lines.size(); i += 2)
+            found.insert(lines[i]);
+    } while (cursor != "0");
+    QCOMPARE(found.size(), kKeys);
+    QCOMPARE(std::set(found.begin(), found.end()).size(), kKeys);
+}
+
+void TestRedisSession::tokenLimitsEachWayToAKey()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("set r 1\nset secret 1\n");
+    client.granted = {.readPrefixes = {"redis/0/r"}, .writePrefixes = {"redis/0/w"}};
+    for (const char *input :
+         {"get secret\n", "set r 2\n", "mget w secret\n", "mset w 1 r 2\n", "del w r\n",
+          "getex r persist\n", "watch secret\n", "scan 0\n", "keys s*\n", "dbsize\n", "flushdb\n",
+          "script flush\n", "eval 'return 1' 1 r\n",
+          "multi\nget r\neval \"redis.call('del','r')\" 0\nexec\n", "select 1\nget w\nselect 0\n"})
+        QVERIFY2(client.send(input).contains("-NOPERM"), input);
+    QCOMPARE(client.send("mget r w\nset w 1\nkeys r*\n"),
+             "*2\r\n$1\r\n1\r\n$-1\r\n+OK\r\n*1\r\n$1\r\nr\r\n");
+    QVERIFY(client.log.contains("NOPERM"));
+}
+
+void TestRedisSession::webPageCannotSendCommands()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    for (const char *head : {"POST / HTTP/1.1\r\n", "GET / HTTP/1.1\r\nHost: a\r\n"}) {
+        SteppedClient page(node);
+        page.send(head + QByteArray("\r\nset a 1\r\n"));
+        QVERIFY(page.session.hasEnded());
+    }
+    QCOMPARE(client.send("dbsize\n"), ":0\r\n");
+}
+
+void TestRedisSession::largeRepliesAreRefused()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("setrange a 1000000 x\n");
+    QVERIFY(client.send("mget" + QByteArray(" a").repeated(100) + '\n')
+                .startsWith("-ERR the reply would be too large"));
+    client.send("multi\nappend a y\n" + QByteArray("get a\n").repeated(100));
+    QVERIFY(client.send("exec\n").startsWith("-ERR the transaction handles more than"));
+    QCOMPARE(client.send("strlen a\n"), ":1000001\r\n");
+    QCOMPARE(client.session.commandBytes() + client.session.replyBytes(), 0);
+}
+
+void TestRedisSession::malformedUpdateOfAPeerChangesNothing()
+{
+    const core::WriteRequest good = redis::toUpdate({"redis/0/a", "set a 1\n", false, 100});
+    QCOMPARE(redis::runAsUpdate(good, nullptr, 1).kind, core::Change::Kind::Value);
+    for (const char *commands :
+         {"set a\n", "set b 1\n", "flushdb\n", "*1\r\n$", "\n", "eval a\n"}) {
+        core::WriteRequest write = good;
+        write.value = commands;
+        QCOMPARE(redis::runAsUpdate(write, nullptr, 1).kind, core::Change::Kind::None);
+    }
+    QCOMPARE(redis::runAsUpdate({.key = "a"}, nullptr, 1).kind, core::Change::Kind::None);
+}
+
+QTEST_GUILESS_MAIN(TestRedisSession)
+#include "tst_redis_session.moc"

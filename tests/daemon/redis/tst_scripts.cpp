@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/script.h"
+#include "tests/daemon/redis/stepped_node.h"
+
+#include <QTest>
+
+using namespace dynakv;
+using test::SteppedClient;
+using test::SteppedNode;
+
+namespace {
+
+QByteArray evalOf(const QByteArray &source)
+{
+    QByteArray wire;
+    redis::appendCommand(wire, {"eval", source, "1", "a"});
+    return wire;
+}
+
+} // namespace
+
+class TestScripts : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void hostileScriptIsStoppedAndChangesNothing_data();
+    void hostileScriptIsStoppedAndChangesNothing();
+    void sandboxHasNoWayOut();
+    void ordinaryWorkFits();
+    void loadedScriptIsKnownElsewhere();
+    void scriptOfEvalExpires();
+    void connectionsTakeTurnsWithTheirScripts();
+};
+
+void TestScripts::hostileScriptIsStoppedAndChangesNothing_data()
+{
+    QTest::addColumn<QByteArray>("source");
+    const auto row = [](const char *name, const QByteArray &source) {
+        QTest::newRow(name) << source;
+    };
+    row("loop", "while true do end");
+    row("loop that catches", "while true do pcall(function() while true do end end) end");
+    row("tail calls", "local function f() return f() end f()");
+    row("recursion", "local function f() return 1 + f() end pcall(f)");
+    row("recursion through gsub", "local function f() string.gsub('a', 'a', f) end f()");
+    row("doubling", "local s = 'a' while true do s = s .. s end");
+    row("memory that is caught", "pcall(string.rep, 'abcdefgh', 1000000) return 1");
+    row("empty repetition", "string.rep('', 1e18)");
+    row("backtracking", "string.find(string.rep('a', 99), string.rep('a*', 20) .. 'b')");
+    row("options",
+        "string.match(string.rep('a', 40), string.rep('a?', 40) .. string.rep('a', 40))");
+    row("plain search", "local s = string.rep('a', 99999) string.find(s .. s, s .. 'b', 1, true)");
+    row("replacement", "string.gsub(string.rep('a', 99999), '', string.rep('%0', 99999))");
+    row("comparisons", "local s = string.rep('\\0', 500000) while s <= s do end");
+    row("sorting",
+        "local s, t = string.rep('\\0', 500000), {} for i = 1, 9000 do t[i] = s end table.sort(t)");
+    row("arguments", "local s, t = string.rep('\\0', 500000), {} for i = 1, 900 do t[i] = s end "
+                     "math.max(unpack(t))");
+    row("reply that grows", "local t = {} for i = 1, 30 do t = {t, t} end return t");
+    row("reply without end", "local t = {} t[1] = t return t");
+}
+
+void TestScripts::hostileScriptIsStoppedAndChangesNothing()
+{
+    QFETCH(QByteArray, source);
+    SteppedNode node;
+    SteppedClient client(node);
+    const QByteArray reply = client.send(evalOf("redis.call('set', KEYS[1], 1) " + source));
+    QVERIFY2(reply.startsWith("-ERR the script was stopped"), reply.left(200).constData());
+    QCOMPARE(client.send("exists a\n"), ":0\r\n");
+}
+
+void TestScripts::sandboxHasNoWayOut()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    for (const char *name :
+         {"os", "io", "debug", "package", "require", "load", "loadstring", "loadfile", "dofile",
+          "print", "coroutine", "collectgarbage", "setmetatable", "getmetatable", "xpcall", "warn"})
+        QVERIFY2(client.send(evalOf("return " + QByteArray(name))).contains("nonexistent global"),
+                 name);
+    QCOMPARE(client.send(evalOf("return string.dump or ('').pack or table.move")), "$-1\r\n");
+    QVERIFY(client.send(evalOf("\x1bLuaT")).contains("attempt to load a binary chunk"));
+    client.send(evalOf("string.left = 1"));
+    QCOMPARE(client.send(evalOf("return string.left")), "$-1\r\n");
+}
+
+void TestScripts::ordinaryWorkFits()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("setrange a 1048575 x\n");
+    QCOMPARE(client.send(evalOf("return #redis.call('get', KEYS[1])")), ":1048576\r\n");
+    QCOMPARE(
+        client.send(evalOf("return {string.match('1700000000000:17:abcdef', '^(%d+):(%d+):')}")),
+        "*2\r\n$13\r\n1700000000000\r\n$2\r\n17\r\n");
+    QCOMPARE(client.send(evalOf(
+                 "local t = {3, 1, 2} table.sort(t) return table.concat(t) .. tostring(8 / 2)")),
+             "$4\r\n1234\r\n");
+    QCOMPARE(
+        client.send(evalOf("return string.find(string.rep(' ', 90000) .. 'a', '([a-z0-9]+)')")),
+        ":90001\r\n");
+}
+
+void TestScripts::loadedScriptIsKnownElsewhere()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    const QByteArray sha = redis::shaOf("return 7");
+    const QByteArray call = "evalsha " + sha + " 0\n";
+    client.send("script load 'return 7'\n");
+    node.wallMs += 1'000'000'000;
+    QCOMPARE(SteppedClient(node).send(call), ":7\r\n");
+    node.table.apply(
+        core::Record{.key = redis::kScriptsPrefix + sha, .version = {99, 1}, .value = "return 8"});
+    QVERIFY(SteppedClient(node).send(call).startsWith("-NOSCRIPT"));
+}
+
+void TestScripts::scriptOfEvalExpires()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    const QByteArray call = "evalsha " + redis::shaOf("return 7") + " 0\n";
+    QCOMPARE(client.send("eval 'return 7' 0\n"), ":7\r\n");
+    QCOMPARE(SteppedClient(node).send(call), ":7\r\n");
+    node.wallMs += 86'400'000;
+    QVERIFY(SteppedClient(node).send(call).startsWith("-NOSCRIPT"));
+}
+
+void TestScripts::connectionsTakeTurnsWithTheirScripts()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    SteppedClient other(node);
+    client.send("eval 'return 1' 0\n");
+    node.hold();
+    for (int i = 0; i < 100; ++i)
+        client.send("eval 'return 1' 1 " + QByteArray::number(i) + '\n');
+    QCOMPARE(node.waiting(), redis::Turnstile::kPlaces);
+    other.send("eval 'return 1' 1 other\n");
+    for (int i = 0; i < 2; ++i) {
+        node.finish();
+        client.settle();
+        other.settle();
+    }
+    QCOMPARE(node.waiting(), redis::Turnstile::kPlaces);
+    node.finish(node.waiting() - 1);
+    QCOMPARE(other.settle(), ":1\r\n");
+    node.hold(false);
+    while (node.waiting() > 0)
+        node.finish();
+    QVERIFY(client.settle().endsWith(":1\r\n"));
+    QVERIFY(client.session.isIdle());
+}
+
+QTEST_GUILESS_MAIN(TestScripts)
+#include "tst_scripts.moc"

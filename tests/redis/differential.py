@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Sends the same random commands to Redis and to DynaKV, and compares the replies.
+
+differences.py lists the intended differences. Needs Linux, iproute2, redis-server and the right to make namespaces.
+"""
+
+import argparse
+import random
+import shutil
+import sys
+import tempfile
+from collections import Counter
+from pathlib import Path
+
+import commands
+from differences import STATED, agree
+from resp import Connection, Reply, to_bytes
+from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost, enter_namespaces, start_cluster, wait_until
+
+MAX_DIFFERENCES = 20
+MAX_UNAVAILABLE = 5  # On a busy machine, a command can time out.
+
+
+def show(command):
+    return " ".join(f"{repr(to_bytes(word))[1:]:.120}" for word in command)
+
+
+def scan(connection, options):
+    """Returns the keys of a complete iteration as one reply."""
+    cursor, keys = b"0", set()
+    for _ in range(10000):
+        reply = connection.call("SCAN", cursor, *options)
+        if reply.is_error():
+            return reply
+        cursor = reply.value[0].value
+        keys.update(reply.value[1].value)
+        if cursor == b"0":
+            return Reply("*", sorted(keys))
+    return Reply("-", b"the iteration does not end")
+
+
+class Comparison:
+    def __init__(self, redis, nodes):
+        # Each pair of connections has its own database, protocol and name.
+        self.pairs = [(Connection(redis.address), Connection(node.address)) for node in nodes * 2]
+        self.ran, self.succeeded = Counter(), Counter()
+        self.differences = self.unavailable = 0
+
+    def check_stated_differences(self):
+        for rule, steps in STATED.items():
+            for step, reply in zip(steps, self.pairs[0][1].pipeline([step[:-1] for step in steps])):
+                if not (reply.kind.encode() + to_bytes(reply.value)).startswith(step[-1].encode()):
+                    print(f"{rule}: {show(step[:-1])}\n    expected {step[-1]}\n    DynaKV   {reply!r:.300}")
+                    self.differences += 1
+        self.reset()
+
+    def reset(self):
+        """Gives both servers the same state again, so that one difference does not cause more."""
+        for connection in sum(self.pairs, ()):
+            connection.call("RESET")
+            wait_until(lambda: not any(map(Reply.is_error, connection.pipeline([["FLUSHALL"], ["SCRIPT", "FLUSH"]]))),
+                       "the server is empty")
+
+    def compare(self, pipeline, redis_replies, dynakv_replies):
+        queued = []
+        for position, (command, redis, dynakv) in enumerate(zip(pipeline, redis_replies, dynakv_replies)):
+            name = command[0].upper()
+            self.ran[name] += 1
+            parts = [(command, redis, dynakv)]
+            if redis == ("+", b"QUEUED"):
+                queued.append(command)
+            elif not redis.is_error():
+                self.succeeded[name] += 1
+                if name == "MULTI":
+                    queued = []
+                if name == "EXEC" and redis.kind == dynakv.kind == "*" and redis.value and dynakv.value:
+                    if len(redis.value) == len(dynakv.value):
+                        parts = zip(queued, redis.value, dynakv.value)
+            for part, theirs, ours in parts:
+                if not agree(part[0].upper(), theirs, ours):
+                    return self.report(pipeline[:position], redis_replies, part, theirs, ours)
+
+    def report(self, earlier, earlier_replies, command, redis, dynakv):
+        if dynakv.is_error(UNKNOWN, *REFUSED):
+            self.unavailable += 1
+        else:
+            self.differences += 1
+        print(f"command {self.ran.total()}: {show(command)}\n    Redis  {redis!r:.300}\n    DynaKV {dynakv!r:.300}")
+        for before, reply in list(zip(earlier, earlier_replies))[-6:]:
+            print(f"    after  {show(before)} -> {reply!r:.80}")
+        self.reset()
+
+    def run(self, count):
+        self.check_stated_differences()
+        while self.ran.total() < count and self.differences < MAX_DIFFERENCES and self.unavailable <= MAX_UNAVAILABLE:
+            pair = random.choice(self.pairs)
+            pipeline = commands.pipeline()
+            self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
+            if random.random() < 0.1:
+                options = commands.scan_options()
+                self.compare([["SCAN", 0, *options]], *([scan(connection, options)] for connection in pair))
+
+    def judge(self):
+        """Prints the result and returns whether the run has passed."""
+        print("succeeded/ran:", ", ".join(f"{name} {self.succeeded[name]}/{self.ran[name]}" for name in commands.NAMES))
+        missing = [name for name in commands.NAMES if not self.succeeded[name]]
+        if missing:
+            print("never succeeded:", *missing)
+        print(f"{self.ran.total()} commands, {self.differences} differences, {self.unavailable} times unavailable")
+        return not missing and not self.differences and self.unavailable <= MAX_UNAVAILABLE
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("dynakvd", type=Path)
+    parser.add_argument("--commands", type=int, default=100000, help="number of commands (100000)")
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="decides all commands (random)")
+    parser.add_argument("--nodes", type=int, default=1, help="number of nodes; each pipeline goes to a random one (1)")
+    options = parser.parse_args()
+    enter_namespaces()
+    random.seed(options.seed)
+    directory = Path(tempfile.mkdtemp(prefix="dynakv-differential."))
+    print(f"seed {options.seed}, logs: {directory}", flush=True)
+    redis = RedisHost(0, directory)
+    redis.start()
+    nodes = [DynaKVHost(n + 1, options.dynakvd, directory, "--durability", "os") for n in range(options.nodes)]
+    start_cluster(nodes)
+    redis.wait_until_ready()
+    comparison = Comparison(redis, nodes)
+    comparison.run(options.commands)
+    for host in redis, *nodes:
+        host.stop()
+    if not comparison.judge():
+        sys.exit(1)
+    shutil.rmtree(directory)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Tests the Redis protocol with the dynakvd and dynakv of the PATH. Installs the clients for Node.js in
+# build/ from the configured npm registry. `.ci/run redis` builds the programs and calls this.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+readonly out=$PWD/build/redis
+dynakvd=$(command -v dynakvd)
+
+cmake/install-dependencies.sh test redis
+# Install the Debian packages only if npm is missing, because Node.js may come from another source.
+command -v npm >/dev/null || cmake/install-dependencies.sh contract
+mkdir -p "$out"
+cp tests/redis/clients/package.json tests/redis/clients/package-lock.json "$out/"
+(cd "$out" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error)
+
+failed=0
+check() { # COMMAND...
+    echo "== $*"
+    timeout 900 "$@" || failed=1
+}
+check tests/redis/differential.py "$dynakvd"
+check tests/redis/differential.py "$dynakvd" --nodes 4 --commands 30000
+check python3 tests/redis/clients/tst_redis_clients.py
+check tests/redis/faults.py "$dynakvd" --seconds 30
+exit "$failed"
