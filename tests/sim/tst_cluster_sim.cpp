@@ -30,6 +30,7 @@ class TestClusterSim : public QObject
 
 private Q_SLOTS:
     void writesReachAllNodes();
+    void quorumWritesThatWaitTogetherShareOnePush();
     void laterWriteWinsOnNodeWithSlowClock();
     void crashedProcessIsDownWithinTwoSeconds();
     void deadHostIsDownWithinSevenSeconds();
@@ -64,6 +65,24 @@ void TestClusterSim::writesReachAllNodes()
         QCOMPARE(result.outcome.status, WriteStatus::Done);
     QVERIFY(cluster.recordsAgree());
     QCOMPARE(cluster.records(1).liveCount(), 3);
+}
+
+void TestClusterSim::quorumWritesThatWaitTogetherShareOnePush()
+{
+    SimCluster cluster(3);
+    QVERIFY(cluster.form(3));
+    cluster.run(2000);
+    cluster.resetSent();
+    const auto keyOf = [](int i) { return "key" + QByteArray::number(i); };
+    for (int i = 0; i < 30; ++i)
+        cluster.put(0, keyOf(i), "1", {dynakv::core::WriteConcern::Kind::Quorum});
+    cluster.run(200);
+
+    QVERIFY(cluster.sent<dynakv::core::Push>() <= 4); // The first write has its own question.
+    for (int i = 0; const auto &result : cluster.allWrites()) {
+        QCOMPARE(result.outcome.status, WriteStatus::Done);
+        QCOMPARE(result.outcome.version, cluster.records(1).find(keyOf(i++)).value().version);
+    }
 }
 
 void TestClusterSim::laterWriteWinsOnNodeWithSlowClock()

@@ -37,13 +37,10 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
 }
 
 /// Returns the plain write that has stored \a record.
-WriteRequest writeOf(const Record &record, const Turn &turn)
+WriteRequest writeOf(const Record &record)
 {
     WriteRequest write{record.key, record.kind, record.value, record.contentType};
-    if (record.expiresAtMs != 0) {
-        write.ttlMs = std::clamp(record.expiresAtMs - turn.wallMs(), base::limits::kTtlMsMin,
-                                 base::limits::kTtlMsMax);
-    }
+    write.expiresAtMs = record.expiresAtMs;
     write.origin = originOf(record);
     return write;
 }
@@ -357,7 +354,7 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
             hasHope(pending, nowMs))
             return;
         if (isOutbid)
-            handOver(pending, turn);
+            handOver(pending);
         else
             answer(pending, WriteOutcome::Status::Done, {}, turn);
     } else if (isDue || missing > std::ssize(pending.shares)) {
@@ -374,7 +371,7 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
     m_pending.erase(write);
 }
 
-void Replicator::handOver(Pending &pending, const Turn &turn)
+void Replicator::handOver(Pending &pending)
 {
     Outbid group{std::move(pending.answer), takeOutcomes(pending, WriteOutcome::Status::Done, {})};
     group.deadlineMs = pending.deadlineMs;
@@ -384,7 +381,7 @@ void Replicator::handOver(Pending &pending, const Turn &turn)
         const std::size_t index = record++;
         if (acceptedBy(pending, pending.outbidAt[index]) >= majorityOf(pending.shared.replicas))
             continue;
-        WriteRequest &write = group.writes.emplace_back(writeOf(pending.records[index], turn));
+        WriteRequest &write = group.writes.emplace_back(writeOf(pending.records[index]));
         write.concern = pending.concern;
         write.durability = pending.durability;
         write.asOfClock = pending.asOfClock;

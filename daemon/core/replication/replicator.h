@@ -187,7 +187,7 @@ private:
     [[nodiscard]] bool hasHope(const Pending &pending, qint64 nowMs) const;
     [[nodiscard]] int acceptedBy(const Pending &pending, const std::set<NodeId> &outbidAt) const;
     void proceed(Writes::iterator write, const Turn &turn);
-    void handOver(Pending &pending, const Turn &turn);
+    void handOver(Pending &pending);
     static WriteGroup::Outcome takeOutcomes(Pending &pending, WriteOutcome::Status status,
                                             const QByteArray &detail);
     static void answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
