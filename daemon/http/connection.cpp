@@ -54,8 +54,7 @@ Connection::Connection(qintptr descriptor, FrontDoor &door)
     const net::Ends ends = m_client.ends();
     setPeerAddress(ends.peer);
     setPeerPort(ends.peerPort);
-    setLocalAddress(ends.local);
-    setLocalPort(ends.localPort);
+    // No local address: Qt would write it into a URL for each request, a tenth of a GET.
     setOpenMode(QIODevice::ReadWrite);
     setSocketState(ConnectedState);
     connect(&m_client, &ClientSocket::readable, this, &Connection::onReadable);

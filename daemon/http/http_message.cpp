@@ -2,9 +2,11 @@
 #include "daemon/http/http_message.h"
 
 #include <QDate>
+#include <QVarLengthArray>
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 
 namespace dynakv::http {
 namespace {
@@ -14,21 +16,36 @@ bool hasBody(int status)
     return status != 204 && status != 304;
 }
 
-void startHead(QByteArray &wire, int status, qsizetype bodyBytes, const AnswerFrame &frame)
+/// Collects texts, and appends them at once. QByteArray::append() takes 150 instructions for each.
+class Pieces
 {
-    wire.append("HTTP/1.1 ").append(QByteArray::number(status)).append(' ');
-    wire.append(reasonPhrase(status)).append("\r\nDate: ").append(frame.date);
-    if (frame.isEndless && !frame.isHttp10)
-        wire.append("\r\nTransfer-Encoding: chunked");
-    else if (!frame.isEndless && hasBody(status))
-        wire.append("\r\nContent-Length: ").append(QByteArray::number(bodyBytes));
-    if (!frame.requestId.isEmpty())
-        wire.append("\r\nX-Request-Id: ").append(frame.requestId);
-    if (frame.closes)
-        wire.append("\r\nConnection: close");
-    else if (frame.isHttp10)
-        wire.append("\r\nConnection: keep-alive");
-    wire.append("\r\n");
+public:
+    void add(std::initializer_list<QByteArrayView> texts)
+    {
+        m_texts.append(texts.begin(), std::ssize(texts));
+    }
+    void appendTo(QByteArray &wire) const
+    {
+        const qsizetype before = wire.size();
+        qsizetype size = before;
+        for (const QByteArrayView text : m_texts)
+            size += text.size();
+        if (wire.capacity() < size)
+            wire.reserve(std::max(size, 2 * before));
+        wire.resize(size);
+        char *end = wire.data() + before;
+        for (const QByteArrayView text : m_texts)
+            end = std::copy(text.begin(), text.end(), end);
+    }
+
+private:
+    QVarLengthArray<QByteArrayView, 48> m_texts;
+};
+
+/// Writes \a number to \a digits.
+QByteArrayView decimalOf(qint64 number, std::array<char, 20> &digits)
+{
+    return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr};
 }
 
 } // namespace
@@ -78,19 +95,28 @@ QByteArrayView reasonPhrase(int status)
 
 void appendReply(QByteArray &wire, const HttpReply &reply, const AnswerFrame &frame)
 {
-    const bool sendsBody = !frame.isHead && !frame.isEndless && hasBody(reply.status);
-    constexpr qsizetype headBytes = 512; // An estimate.
-    const qsizetype needed = wire.size() + headBytes + (sendsBody ? reply.body.size() : 0);
-    if (wire.capacity() < needed)
-        wire.reserve(std::max(needed, 2 * wire.size()));
-    startHead(wire, reply.status, reply.body.size(), frame);
+    std::array<char, 20> status{};
+    std::array<char, 20> length{};
+    Pieces pieces;
+    pieces.add({"HTTP/1.1 ", decimalOf(reply.status, status), " ", reasonPhrase(reply.status),
+                "\r\nDate: ", frame.date});
+    if (frame.isEndless && !frame.isHttp10)
+        pieces.add({"\r\nTransfer-Encoding: chunked"});
+    else if (!frame.isEndless && hasBody(reply.status))
+        pieces.add({"\r\nContent-Length: ", decimalOf(reply.body.size(), length)});
+    if (!frame.requestId.isEmpty())
+        pieces.add({"\r\nX-Request-Id: ", frame.requestId});
+    if (frame.closes)
+        pieces.add({"\r\nConnection: close"});
+    else if (frame.isHttp10)
+        pieces.add({"\r\nConnection: keep-alive"});
     if (!reply.contentType.isEmpty())
-        wire.append("Content-Type: ").append(reply.contentType).append("\r\n");
+        pieces.add({"\r\nContent-Type: ", reply.contentType});
     for (const auto &[name, value] : reply.headers)
-        wire.append(name).append(": ").append(value).append("\r\n");
-    wire.append("\r\n");
-    if (sendsBody)
-        wire.append(reply.body);
+        pieces.add({"\r\n", name, ": ", value});
+    const bool sendsBody = !frame.isHead && !frame.isEndless && hasBody(reply.status);
+    pieces.add({"\r\n\r\n", sendsBody ? QByteArrayView(reply.body) : QByteArrayView()});
+    pieces.appendTo(wire);
 }
 
 QByteArray toHttpDate(qint64 unixSeconds)

@@ -97,14 +97,12 @@ Transfer transferred(Call transfer)
     }
 }
 
-using NameOf = decltype(&::getpeername);
-
-void readEnd(qintptr descriptor, NameOf nameOf, QHostAddress &address, quint16 &port)
+void readPeer(qintptr descriptor, QHostAddress &address, quint16 &port)
 {
     sockaddr_storage storage = {};
     socklen_t length = sizeof(storage);
     auto *const general = reinterpret_cast<sockaddr *>(&storage);
-    if (nameOf(handleOf(descriptor), general, &length) != 0)
+    if (::getpeername(handleOf(descriptor), general, &length) != 0)
         return;
     address.setAddress(general);
     if (storage.ss_family == AF_INET)
@@ -137,8 +135,7 @@ bool prepare(qintptr descriptor)
 Ends endsOf(qintptr descriptor)
 {
     Ends ends;
-    readEnd(descriptor, &::getpeername, ends.peer, ends.peerPort);
-    readEnd(descriptor, &::getsockname, ends.local, ends.localPort);
+    readPeer(descriptor, ends.peer, ends.peerPort);
     return ends;
 }
 

@@ -24,8 +24,6 @@ struct Ends
 {
     QHostAddress peer = {};
     quint16 peerPort = 0;
-    QHostAddress local = {};
-    quint16 localPort = 0;
 };
 
 /// Makes \a descriptor non-blocking and sends small answers without delay. Writing to a closed

@@ -135,8 +135,6 @@ void TestClientSocket::returnsAddressesOfBothEnds()
     const net::Ends told = ends.server->ends();
     QCOMPARE(told.peer, QHostAddress(QHostAddress::LocalHost));
     QCOMPARE(told.peerPort, ends.client.localPort());
-    QCOMPARE(told.local, QHostAddress(QHostAddress::LocalHost));
-    QCOMPARE(told.localPort, ends.listener.serverPort());
 }
 
 void TestClientSocket::isSilentWhileReadingIsOff()
