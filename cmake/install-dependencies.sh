@@ -35,6 +35,7 @@ Groups:
   contract        Node.js, for the tools that compare the API document with the daemon
   clients         Node.js and Go, to test the clients
   redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
+  instructions    valgrind, to count the instructions of a request
   examples        Prometheus and Python's packaging, to check deploy/ and the packages of the clients
 TEXT
 }
@@ -70,6 +71,7 @@ packages_of() {
         echo "redis-server redis-tools python3-redis python3-django python3-django-redis"
         echo "php-cli php-redis ruby ruby-redis ruby-activesupport"
         ;;
+    instructions) echo "valgrind python3" ;;
     examples) echo "prometheus openssl python3-setuptools python3-wheel" ;;
     *)
         echo "install-dependencies: unknown group '$1'" >&2

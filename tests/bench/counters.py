@@ -93,7 +93,8 @@ def ask_etcd(url, path, body):
         return {}
 
 
-def etcd(program, pairs):
+def start_etcd(stack, directory):
+    """Starts three nodes. Returns a function that finds the URL of their leader."""
     members = [(f"n{i}", *(f"http://127.0.0.1:{take_port()}" for _ in range(2))) for i in range(3)]
 
     def leader():
@@ -102,6 +103,16 @@ def etcd(program, pairs):
             if status and status.get("leader") == status["header"]["member_id"]:
                 return url
 
+    for name, url, peer_url in members:
+        start(stack, "etcd", "--name", name, "--data-dir", directory / name,
+              "--listen-client-urls", url, "--advertise-client-urls", url,
+              "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
+              "--initial-cluster", ",".join(f"{name}={peer_url}" for name, _, peer_url in members))
+    wait_until(leader, "etcd has a leader")
+    return leader
+
+
+def etcd(program, pairs):
     def rate():
         def writes():
             return int(ask_etcd(url, "/v3/kv/range", b'{"key":"Y291bnRlcg=="}').get("kvs", [{}])[0].get("version", 0))
@@ -113,12 +124,7 @@ def etcd(program, pairs):
 
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(Cluster(program, 3))
-        for name, url, peer_url in members:
-            start(stack, "etcd", "--name", name, "--data-dir", cluster.directory / name,
-                  "--listen-client-urls", url, "--advertise-client-urls", url,
-                  "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
-                  "--initial-cluster", ",".join(f"{name}={peer_url}" for name, _, peer_url in members))
-        wait_until(leader, "etcd has a leader")
+        leader = start_etcd(stack, cluster.directory)
         compare("etcd", pairs, cluster, rate)
 
 

@@ -1,0 +1,99 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Counts the instructions of a request with callgrind, and fails if they differ from the recorded ones by 5 %.
+
+The counts do not depend on how busy the machine is. They cover all nodes, without the kernel. One client sends its
+requests one after the other, so none shares a turn or a sync with another. What the nodes do in the same time without
+requests is subtracted.
+
+The recorded counts are those of the preset `release` on Debian 12 for x86-64. After a wanted change, run this
+program with --record. With --keep, `callgrind_annotate` can show where the instructions go. Needs valgrind.
+"""
+
+import argparse
+import json
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from partitions import VALUE, Cluster
+
+RECORD = Path(__file__).with_suffix(".json")
+REQUESTS = 2000
+TOLERANCE = 0.05
+BODY = json.dumps({"value": VALUE})
+# The number of nodes, and for each kind of request its method and its query.
+KINDS = {1: {"GET": ("GET", ""), "PUT": ("PUT", "")}, 3: {"PUT with w=quorum": ("PUT", "?w=quorum")}}
+
+
+def send(node, method, query):
+    for i in range(REQUESTS):
+        status, _ = node.ask(method, f"/key/key-{i % 500:012}{query}", BODY if method == "PUT" else None)
+        if status != 200:
+            raise RuntimeError(f"{method} has failed with {status}")
+
+
+def count(cluster, dumps, name, work):
+    """Returns the instructions of all nodes during `work`, and its seconds."""
+    def control(option):
+        subprocess.run(["callgrind_control", option, *(str(node.process.pid) for node in cluster.nodes)],
+                       check=True, capture_output=True)
+
+    control("--zero")
+    begin = time.monotonic()
+    work()
+    seconds = time.monotonic() - begin
+    control(f"--dump={name}")
+    texts = [text for text in map(Path.read_text, dumps.glob("out.*.*")) if f"Trigger: dump {name}\n" in text]
+    if len(texts) != len(cluster.nodes):
+        raise RuntimeError("callgrind has not written the counts of each node")
+    return sum(int(re.search(r"^totals: (\d+)", text, re.MULTILINE)[1]) for text in texts), seconds
+
+
+def measure(dynakvd, dumps):
+    program = dumps / "dynakvd"
+    program.write_text(f"#!/bin/sh\nexec valgrind -q --tool=callgrind --callgrind-out-file={dumps}/out.%p "
+                       f'{shlex.quote(str(dynakvd))} "$@"\n')
+    program.chmod(0o755)
+    for size, kinds in KINDS.items():
+        with Cluster(program, size, "--slow-request-ms", "0") as cluster:
+            node = cluster.nodes[0]
+            send(node, "PUT", "?timeout=60000")  # This makes the keys, and lets valgrind translate the code.
+            idle, idle_seconds = count(cluster, dumps, f"idle{size}", lambda: time.sleep(5))
+            for name, request in kinds.items():
+                total, seconds = count(cluster, dumps, name.replace(" ", "-"), lambda: send(node, *request))
+                yield name, round((total - idle * seconds / idle_seconds) / REQUESTS)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("dynakvd", type=Path)
+    parser.add_argument("--record", action="store_true", help="make these counts the recorded ones")
+    parser.add_argument("--keep", action="store_true", help="keep the files of callgrind")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    dumps = Path(tempfile.mkdtemp(prefix="dynakv-instructions."))
+    counts = dict(measure(options.dynakvd.resolve(), dumps))
+    if options.keep:
+        print("the files of callgrind are in", dumps)
+    else:
+        shutil.rmtree(dumps)
+    if options.record:
+        RECORD.write_text(json.dumps(counts, indent=2) + "\n")
+    recorded = json.loads(RECORD.read_text())
+    changes = {name: counts[name] / recorded[name] - 1 for name in counts}
+    for name, change in changes.items():
+        print(f"{name}: {counts[name]:,} instructions, {change:+.1%}")
+    # A gain that is not recorded would hide a later loss.
+    if any(abs(change) >= TOLERANCE for change in changes.values()):
+        sys.exit("A count has changed by 5 % or more. If that is wanted, run this program with --record.")
+
+
+if __name__ == "__main__":
+    main()
