@@ -28,7 +28,7 @@ public:
     std::optional<Args> next(qsizetype bytesMax = kCommandBytesMax);
     /// Returns why the input is invalid, or nothing. A fault is final.
     [[nodiscard]] const QByteArray &fault() const { return m_fault; }
-    /// Returns the bytes that belong to no complete command yet.
+    /// Returns the bytes of the input that next() has not returned yet.
     [[nodiscard]] qsizetype heldBytes() const { return m_input.size() - m_at + m_argsBytes; }
 
 private:

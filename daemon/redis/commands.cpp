@@ -16,7 +16,7 @@ using enum Command::Flag;
 
 // Name, number of words, flags, first key, distance of the keys, on a key, on the session.
 constexpr Command kCommands[] = {
-    {"append", 3, Writes, 1, 0, h::append},
+    {"append", 3, Writes | Heavy, 1, 0, h::append},
     {"auth", -2, Alone | NeedsNoToken, 0, 0, nullptr, h::auth},
     {"client", -2, 0, 0, 0, nullptr, h::client},
     {"command", -1, 0, 0, 0, nullptr, h::command},
@@ -37,10 +37,10 @@ constexpr Command kCommands[] = {
     {"flushall", -1, Writes | Alone, 0, 0, nullptr, h::flushall},
     {"flushdb", -1, Writes | Alone, 0, 0, nullptr, h::flushdb},
     {"get", 2, 0, 1, 0, h::get},
-    {"getdel", 2, Writes, 1, 0, h::getdel},
-    {"getex", -2, Writes, 1, 0, h::getex},
+    {"getdel", 2, Writes | Heavy, 1, 0, h::getdel},
+    {"getex", -2, Writes | Heavy, 1, 0, h::getex},
     {"getrange", 4, 0, 1, 0, h::getrange},
-    {"getset", 3, Writes, 1, 0, h::getset},
+    {"getset", 3, Writes | Heavy, 1, 0, h::getset},
     {"hello", -1, Alone | NeedsNoToken, 0, 0, nullptr, h::hello},
     {"incr", 2, Writes, 1, 0, h::incr},
     {"incrby", 3, Writes, 1, 0, h::incrby},
@@ -55,15 +55,15 @@ constexpr Command kCommands[] = {
     {"pexpireat", -3, Writes, 1, 0, h::pexpireat},
     {"pexpiretime", 2, 0, 1, 0, h::pexpiretime},
     {"ping", -1, 0, 0, 0, h::ping},
-    {"psetex", 4, Writes, 1, 0, h::psetex},
+    {"psetex", 4, Writes | Replaces, 1, 0, h::psetex},
     {"pttl", 2, 0, 1, 0, h::pttl},
     {"quit", -1, NeedsNoToken | NotQueued, 0, 0, nullptr, h::quit},
     {"reset", 1, Alone | NeedsNoToken | NotQueued, 0, 0, nullptr, h::reset},
     {"scan", -2, Alone, 0, 0, nullptr, h::scan},
     {"script", -2, Alone, 0, 0, nullptr, h::script},
     {"select", 2, 0, 0, 0, nullptr, h::select},
-    {"set", -3, Writes, 1, 0, h::set},
-    {"setex", 4, Writes, 1, 0, h::setex},
+    {"set", -3, Writes | Replaces, 1, 0, h::set},
+    {"setex", 4, Writes | Replaces, 1, 0, h::setex},
     {"setnx", 3, Writes, 1, 0, h::setnx},
     {"setrange", 4, Writes | Heavy, 1, 0, h::setrange},
     {"strlen", 2, 0, 1, 0, h::strlen},
@@ -87,6 +87,22 @@ std::size_t Command::keysEnd(const Args &args) const
         return count > 0 && count <= std::ssize(args) - 3 ? 3 + static_cast<std::size_t>(count) : 0;
     }
     return firstKey == 0 ? 0 : keyStep == 0 ? 2 : args.size();
+}
+
+bool Command::isHeavy(const Args &args) const
+{
+    const auto returnsOld = [](const QByteArray &word) { return isWord(word, "get"); };
+    return has(Heavy) ||
+           (has(Replaces) && std::any_of(args.begin() + std::abs(arity), args.end(), returnsOld));
+}
+
+bool Command::isPlainWrite(const Args &args) const
+{
+    const auto needsOld = [](const QByteArray &word) {
+        return isWord(word, "nx") || isWord(word, "xx") || isWord(word, "get") ||
+               isWord(word, "keepttl");
+    };
+    return has(Replaces) && std::none_of(args.begin() + std::abs(arity), args.end(), needsOld);
 }
 
 std::span<const Command> commands()

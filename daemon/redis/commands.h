@@ -22,12 +22,14 @@ struct Command
 {
     enum Flag : quint8 {
         Writes = 1,
-        /// Can take long at the home of its key. It runs in an update of its own, see Turnstile.
+        /// Can take long at the home of its key, or have a large reply. It runs in an update of its
+        /// own, see Turnstile.
         Heavy = 2,
         Alone = 4, ///< Begins when all earlier commands of its connection have ended.
         NeedsNoToken = 8,
         NotQueued = 16, ///< Runs at once between MULTI and EXEC.
         Script = 32,    ///< Its third word is the number of its keys.
+        Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
     };
 
     QByteArrayView name = {}; ///< In lower case.
@@ -53,6 +55,9 @@ struct Command
         }
         return true;
     }
+    [[nodiscard]] bool isHeavy(const Args &args) const;
+    /// Returns whether the old value of the key matters neither for the new one nor for the reply.
+    [[nodiscard]] bool isPlainWrite(const Args &args) const;
     /// Returns the index behind the last key.
     [[nodiscard]] std::size_t keysEnd(const Args &args) const;
 };

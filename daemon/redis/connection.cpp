@@ -60,7 +60,7 @@ void Connection::pump()
     readInput();
     if (!hasSocket() || hasLostToken())
         return leave();
-    const bool hasMore = !isBackedUp() && takeCommands();
+    const bool hasMore = isBackedUp() || takeCommands();
     if (!holdInput(m_reader.heldBytes() + m_session->commandBytes())) {
         m_door.metrics().addRefusal("overload");
         // An error now would be taken for the reply of a command that is under way.
@@ -74,7 +74,7 @@ void Connection::pump()
     const bool wantsInput = !m_hasInputEnded && m_reader.heldBytes() < aheadBytesMax();
     m_client.setReading(wantsInput);
     if (isBackedUp())
-        return;
+        return; // onWritten() goes on.
     if (hasMore && !isKnown())
         m_client.awaitTurn();
     else if (hasMore || (wantsInput && m_hasInput))
@@ -274,7 +274,7 @@ QByteArray Connection::logIn(const QByteArray &token)
         return "WRONGPASS invalid username-password pair or user is disabled. The password is a "
                "token of DynaKV.";
     }
-    if (!countFor(granted->id) || !becomeKnown()) {
+    if (!countFor(granted->id) || m_isSurplus || !becomeKnown()) {
         logOut();
         m_session->end();
         return kTooManyClients;

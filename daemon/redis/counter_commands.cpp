@@ -14,8 +14,10 @@
 namespace dynakv::redis {
 namespace {
 
-/// The longest text of a floating-point number. Each long double fits, without an exponent.
-constexpr qsizetype kFloatBytesMax = 5 * 1024;
+/// The longest text of a floating-point number. Each double fits, without an exponent.
+constexpr qsizetype kFloatBytesMax = 400;
+/// Printing a larger long double takes up to a millisecond, and some systems have none.
+constexpr long double kFloatMax = std::numeric_limits<double>::max();
 
 /// Stores \a number. Returns false after an error.
 bool storeNumber(const QByteArray &number, Slot &slot, Reply &reply)
@@ -98,7 +100,7 @@ void handlers::incrbyfloat(const Args &args, Slot &slot, Reply &reply)
     const auto amount = toFloat(args[2]);
     if (!old || !amount)
         reply.error("ERR value is not a valid float");
-    else if (!std::isfinite(*old + *amount))
+    else if (!std::isfinite(*old + *amount) || std::abs(*old + *amount) > kFloatMax)
         reply.error("ERR increment would produce NaN or Infinity");
     else if (storeNumber(floatText(*old + *amount), slot, reply))
         reply.bulk(slot.value());

@@ -143,8 +143,16 @@ void flushNextPage(Flush job, Session &session)
         if (page.keys.empty())
             return flushNextPage(job, session);
         job.hasBegun = true;
-        session.store.remove(page, session.author(), [job, &session](bool, auto &failure) {
-            failure.isEmpty() ? flushNextPage(job, session) : endFlush(job, failure, session);
+        std::vector<core::WriteRequest> deletes;
+        for (const core::ListedKey &row : page.keys) {
+            deletes.push_back({.key = row.key,
+                               .kind = core::RecordKind::Tombstone,
+                               .concern = {core::WriteConcern::Kind::Quorum},
+                               .author = session.author()});
+        }
+        session.store.write(std::move(deletes), [job, &session](const auto &errors) {
+            const auto failed = std::ranges::find_if_not(errors, &QByteArray::isEmpty);
+            failed == errors.end() ? flushNextPage(job, session) : endFlush(job, *failed, session);
         });
     });
 }

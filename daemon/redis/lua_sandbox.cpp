@@ -3,6 +3,8 @@
 
 #include "shared/base/monotonic_clock.h"
 
+#include <QRandomGenerator>
+
 #include <lua.hpp>
 
 #include <algorithm>
@@ -19,7 +21,7 @@ namespace {
 constexpr int kCallDepthMax = 100;
 constexpr std::size_t kArgumentBytesMax = std::size_t{1} << 20;
 constexpr lua_Unsigned kTableItemsMax = 50'000;
-constexpr double kPatternStepsMax = 4e6;
+constexpr double kPatternStepsMax = 8e6;
 constexpr const char *kTooMuchMemory = "it uses too much memory";
 
 /// Returns the bytes of all strings that a function gets, except the longest.
@@ -77,16 +79,19 @@ int search(lua_State *lua, bool isPlain, bool mayBeAnchored, std::size_t replace
     std::size_t patternBytes = 0;
     luaL_checklstring(lua, 1, &textBytes);
     const char *const pattern = luaL_checklstring(lua, 2, &patternBytes);
-    double steps = static_cast<double>(patternBytes + replacementBytes) + 1;
+    double ways = 1; // In which the search can reach the current part of the pattern.
     double repetitions = 0;
     const auto addRepetition = [&] {
         repetitions += 1;
-        steps *= (static_cast<double>(textBytes) + repetitions) / repetitions;
+        ways *= (static_cast<double>(textBytes) + repetitions) / repetitions;
     };
-    const std::size_t last = std::string_view(pattern, patternBytes).find_last_not_of(')');
     if (isPlain || !mayBeAnchored || pattern[0] != '^')
         addRepetition();
-    for (std::size_t i = 0; !isPlain && i < patternBytes && steps <= kPatternStepsMax; ++i) {
+    double steps = ways * static_cast<double>(replacementBytes + (isPlain ? patternBytes : 0));
+    const std::size_t last = std::string_view(pattern, patternBytes).find_last_not_of(')');
+    for (std::size_t i = 0, previous = 0; !isPlain && i < patternBytes && steps <= kPatternStepsMax;
+         ++i) {
+        const std::size_t begin = i;
         if (pattern[i] == '%') {
             const char letter = pattern[++i]; // A Lua string ends with a zero.
             if (letter == 'b' || (letter >= '1' && letter <= '9'))
@@ -95,11 +100,16 @@ int search(lua_State *lua, bool isPlain, bool mayBeAnchored, std::size_t replace
                 i += 2;
         } else if (pattern[i] == '[') {
             i = endOfSet({pattern, patternBytes}, i);
-        } else if ((pattern[i] == '*' || pattern[i] == '+' || pattern[i] == '-') && i != last) {
-            addRepetition();
+        } else if (pattern[i] == '*' || pattern[i] == '+' || pattern[i] == '-') {
+            if (i != last)
+                addRepetition();
+            steps +=
+                std::max(ways, static_cast<double>(textBytes)) * static_cast<double>(i - previous);
         } else if (pattern[i] == '?') {
-            steps *= 2;
+            ways *= 2;
         }
+        steps += ways * static_cast<double>(i - begin + 1);
+        previous = begin;
     }
     if (steps > kPatternStepsMax)
         return LuaSandbox::of(lua).stop("a pattern could take too long for its text");
@@ -225,6 +235,10 @@ int openLibraries(lua_State *lua)
     lua_setglobal(lua, "unpack");
     luaL_requiref(lua, LUA_MATHLIBNAME, luaopen_math, 1);
     guard(lua, "pow", oldPow);
+    // Lua's own seed is the same for all scripts of one second.
+    lua_getfield(lua, -1, "randomseed");
+    lua_pushinteger(lua, static_cast<lua_Integer>(QRandomGenerator::global()->generate64()));
+    lua_call(lua, 1, 0);
     return 0;
 }
 

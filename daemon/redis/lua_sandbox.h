@@ -21,7 +21,7 @@ struct ScriptBudget
     }
 
     qsizetype blockBytesMax; ///< For one string or table.
-    qsizetype bytesLeft;     ///< Memory that is freed does not count again, so this limits copying.
+    qsizetype bytesLeft;     ///< For all allocations together, so it also limits copying.
     qint64 steps = 0;        ///< Instructions and calls.
     /// A few steps can be slow, such as comparisons of long strings, so time counts too. The
     /// longest step does not count, because the system may have paused the thread in it.

@@ -7,6 +7,8 @@ namespace {
 constexpr int kRunningMax = 64;
 constexpr std::size_t kAnswersMax = 256;
 constexpr qsizetype kPipelineBytesMax = qsizetype{1} << 20;
+/// Limit for the values that one start() copies from the table.
+constexpr qsizetype kReadBytesMax = 256 * 1024;
 /// Limit for the commands that share one update.
 constexpr qsizetype kSharedBytesMax = 16 * 1024;
 
@@ -54,15 +56,49 @@ void Pipeline::add(std::span<Task> tasks, Join join)
 
 void Pipeline::start(const core::Author &author)
 {
-    for (; m_running < kRunningMax && !m_ready.empty(); m_ready.pop_front()) {
+    std::vector<core::WriteRequest> writes;
+    std::vector<QByteArray> replies;
+    qsizetype readBytes = 0;
+    for (; m_running < kRunningMax && readBytes < kReadBytesMax && !m_ready.empty();
+         m_ready.pop_front()) {
         ++m_running;
-        run(m_lanes[m_ready.front()], author);
+        const Lane &lane = m_lanes[m_ready.front()];
+        core::Change change = lane.size() == 1 && lane.front().isPlain
+                                  ? runProgram(lane.front().program, nullptr, m_store.wallMs())
+                                  : core::Change{};
+        if (change.kind != core::Change::Kind::Value) {
+            readBytes += run(lane, author);
+            continue;
+        }
+        writes.push_back({.key = m_ready.front(),
+                          .value = std::move(change.value),
+                          .contentType = std::move(change.contentType),
+                          .concern = {core::WriteConcern::Kind::Quorum},
+                          .expiresAtMs = change.expiresAtMs,
+                          .author = author});
+        replies.push_back(std::move(change.reply));
     }
+    if (!writes.empty())
+        put(std::move(writes), std::move(replies));
+}
+
+/// \a replies: for each write, if it succeeds.
+void Pipeline::put(std::vector<core::WriteRequest> writes, std::vector<QByteArray> replies)
+{
+    std::vector<QByteArray> keys;
+    keys.reserve(writes.size());
+    for (const core::WriteRequest &write : writes)
+        keys.push_back(write.key);
+    m_store.write(std::move(writes), [this, keys = std::move(keys), replies = std::move(replies)](
+                                         const std::vector<QByteArray> &errors) {
+        for (std::size_t i = 0; i < keys.size(); ++i)
+            finish(keys[i], 1, replies[i], errors[i]);
+    });
 }
 
 /// Runs the first tasks of \a lane as one program. The protocol is the same for all of them,
-/// because HELLO waits until the pipeline is idle.
-void Pipeline::run(const Lane &lane, const core::Author &author)
+/// because HELLO waits until the pipeline is idle. Returns the bytes that it has read at once.
+qsizetype Pipeline::run(const Lane &lane, const core::Author &author)
 {
     const Waiting &first = lane.front();
     Program program = first.program;
@@ -75,16 +111,18 @@ void Pipeline::run(const Lane &lane, const core::Author &author)
         program.commands += next.program.commands;
     }
     if (first.isWrite) {
-        return m_store.update(program, first.isHeavy, author,
-                              [this, key = program.key, count](auto &replies, auto &error) {
-                                  finish(key, count, replies, error);
-                              });
+        m_store.update(program, first.isHeavy, author,
+                       [this, key = program.key, count](auto &replies, auto &error) {
+                           finish(key, count, replies, error);
+                       });
+        return 0;
     }
-    m_store.read(program.key, [this, program, count](const Store::Found &found, auto &error) {
-        finish(program.key, count,
-               error.isEmpty() ? runAsRead(program, found.live(), found.wallMs) : QByteArray(),
-               error);
-    });
+    return m_store.read(
+        program.key, [this, program, count](const Store::Found &found, auto &error) {
+            finish(program.key, count,
+                   error.isEmpty() ? runAsRead(program, found.live(), found.wallMs) : QByteArray(),
+                   error);
+        });
 }
 
 void Pipeline::finish(const QByteArray &key, std::size_t tasks, QByteArrayView replies,

@@ -9,6 +9,7 @@ namespace dynakv::redis {
 
 /// The commands of one connection that are under way. Different keys run at once. The commands of
 /// one key keep their order, and those that wait share one update. Replies leave in order.
+/// A plain write that is the only command of its key needs no update, which saves a round of Paxos.
 ///
 /// Thread: the connection's.
 class Pipeline
@@ -20,6 +21,7 @@ public:
         Program program = {};
         bool isWrite = false;
         bool isHeavy = false; ///< See Command::Heavy.
+        bool isPlain = false; ///< See Command::isPlainWrite().
     };
     /// How the replies of several tasks become one.
     enum class Join : quint8 { Same, Array, Sum };
@@ -32,7 +34,7 @@ public:
     void answer(QByteArrayView reply);
     /// Adds a reply that waits for \a tasks. There must be at least one.
     void add(std::span<Task> tasks, Join join);
-    /// Begins the tasks that can run now. Their updates are signed by \a author.
+    /// Begins the tasks that can run now. Their writes are signed by \a author.
     void start(const core::Author &author);
 
     [[nodiscard]] bool isIdle() const { return m_answers.empty(); }
@@ -59,7 +61,8 @@ private:
     };
     using Lane = std::vector<Waiting>;
 
-    void run(const Lane &lane, const core::Author &author);
+    void put(std::vector<core::WriteRequest> writes, std::vector<QByteArray> replies);
+    qsizetype run(const Lane &lane, const core::Author &author);
     void finish(const QByteArray &key, std::size_t tasks, QByteArrayView replies,
                 const QByteArray &error);
     void fill(const Waiting &task, QByteArrayView reply);

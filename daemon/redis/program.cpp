@@ -51,7 +51,7 @@ void runTransaction(const Program &program, Slot &slot, Reply &reply)
     }
 }
 
-QByteArray runProgram(const Program &program, Slot &slot)
+QByteArray runOnSlot(const Program &program, Slot &slot)
 {
     QByteArray replies;
     Reply reply(replies, program.isResp3);
@@ -106,8 +106,13 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                           std::clamp<qint64>(write.arguments[1], 0, base::limits::kValueBytesMax),
                           write.arguments[2] != 0,
                           write.contentType};
+    return runProgram(program, live, wallMs);
+}
+
+core::Change runProgram(const Program &program, const core::Record *live, qint64 wallMs)
+{
     Slot slot(program.key, live, wallMs, program.valueBytesMax);
-    QByteArray replies = runProgram(program, slot);
+    QByteArray replies = runOnSlot(program, slot);
     if (replies.size() > base::limits::kValueBytesMax)
         return {.reply = onlyError(kReplyTooLarge)};
     core::Change change = slot.fault.isEmpty() ? slot.change() : core::Change{};
@@ -118,7 +123,7 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
 QByteArray runAsRead(const Program &program, const core::Record *live, qint64 wallMs)
 {
     Slot slot(program.key, live, wallMs, program.valueBytesMax);
-    return runProgram(program, slot);
+    return runOnSlot(program, slot);
 }
 
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies)

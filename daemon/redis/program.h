@@ -27,6 +27,8 @@ struct Program
 inline constexpr char kUpdateFunction[] = "redis";
 
 core::WriteRequest toUpdate(const Program &program);
+/// Returns what \a program does with a key that has the value \a live, or none.
+core::Change runProgram(const Program &program, const core::Record *live, qint64 wallMs);
 /// Runs what toUpdate() has made. See core::UpdateFunction.
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs);
 /// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.

@@ -10,6 +10,7 @@
 
 #include <lua.hpp>
 
+#include <algorithm>
 #include <cmath>
 #include <limits>
 
@@ -27,6 +28,7 @@ struct ScriptRun
     Slot *slot = nullptr;   ///< Null: the script is only compiled.
     Reply *reply = nullptr; ///< Writes to `result`.
     QByteArray result = {};
+    QByteArrayView unread = source; ///< By the compiler.
     bool isCompiled = false;
     Args call = {};
     QByteArray callReply = {};
@@ -276,14 +278,25 @@ void setGlobals(lua_State *lua, const ScriptRun &run)
     lua_pop(lua, 1);
 }
 
+/// Gives the compiler the next piece of the source. Some sources take it a time that grows with the
+/// square of their size, so each piece is a step.
+const char *readSource(lua_State *lua, void *, std::size_t *size)
+{
+    LuaSandbox::of(lua).step();
+    QByteArrayView &unread = ScriptRun::of(lua).unread;
+    const QByteArrayView piece = unread.first(std::min<qsizetype>(unread.size(), 256));
+    unread = unread.sliced(piece.size());
+    *size = static_cast<std::size_t>(piece.size());
+    return piece.data();
+}
+
 int scriptMain(lua_State *lua)
 {
     ScriptRun &run = ScriptRun::of(lua);
     if (run.source.size() > kScriptBytesMax)
         return luaL_error(lua, "a script has at most 64 KiB");
     // "t" refuses bytecode, which Lua does not check.
-    if (luaL_loadbufferx(lua, run.source.constData(), static_cast<std::size_t>(run.source.size()),
-                         "@user_script", "t") != LUA_OK)
+    if (lua_load(lua, readSource, nullptr, "@user_script", "t") != LUA_OK)
         return lua_error(lua);
     run.isCompiled = true;
     if (run.slot == nullptr)

@@ -24,12 +24,13 @@ const char *keyCountFault(const Args &args)
     return *count < 0 ? "ERR Number of keys can't be negative" : nullptr;
 }
 
-/// Scripts belong to all databases. So a token may store them if it may change any Redis key.
-bool mayStoreScripts(const security::Rights &rights)
+/// Scripts belong to all databases. So a token may load and run them if it may change any Redis
+/// key. Answers if it returns false.
+bool allowsScripts(Session &session)
 {
-    return rights.mayWrite(kScriptsPrefix) ||
-           std::ranges::any_of(rights.writePrefixes,
-                               [](const QByteArray &each) { return each.startsWith("redis/"); });
+    return std::ranges::any_of(session.host.rights()->writePrefixes,
+                               [](const QByteArray &each) { return each.startsWith("redis/"); }) ||
+           session.allows(kScriptsPrefix, true);
 }
 
 /// Gives the stored script \a sha, or nothing. A client of REST may have changed the key.
@@ -68,7 +69,7 @@ void runEval(const Args &args, Session &session)
 
 void loadNew(const QByteArray &source, Session &session)
 {
-    if (!mayStoreScripts(*session.host.rights()) && !session.allows(kScriptsPrefix, true))
+    if (!allowsScripts(session))
         return;
     if (const QByteArray fault = compileFault(source); !fault.isEmpty())
         return session.reject(fault);
@@ -116,6 +117,8 @@ void handlers::missingScript(const Args &args, Slot &, Reply &reply)
 
 void handlers::prepareEval(Args &args, Session &session)
 {
+    if (!allowsScripts(session))
+        return;
     if (keyCountFault(args) || args[1].size() > kScriptBytesMax)
         return runEval(args, session);
     session.pause();
@@ -126,8 +129,7 @@ void handlers::prepareEval(Args &args, Session &session)
     };
     loadScript(shaOf(args[1]), session,
                [run, source = args[1], &session](auto &stored, auto &error) {
-                   if (stored || !error.isEmpty() || !mayStoreScripts(*session.host.rights()) ||
-                       !compileFault(source).isEmpty())
+                   if (stored || !error.isEmpty() || !compileFault(source).isEmpty())
                        return run();
                    storeScript(source, false, session, run);
                });
@@ -135,6 +137,8 @@ void handlers::prepareEval(Args &args, Session &session)
 
 void handlers::prepareEvalsha(Args &args, Session &session)
 {
+    if (!allowsScripts(session))
+        return;
     session.pause();
     loadScript(args[1].toLower(), session, [args, &session](auto &source, auto &error) mutable {
         if (source) {

@@ -18,6 +18,13 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     , id(++shared.lastClientId)
     , m_pipeline(store, output, [this] { host.progressed(); })
 {
+    // A read can see a write that is under way, and the next one can miss it. Then the client
+    // computes its transaction from a value that EXEC does not check.
+    store.onRead = [this](const QByteArray &key, const Store::Found &found) {
+        if (state.watch && state.watch->key == key && state.watch->state != Watch::kUnread &&
+            state.watch->state != Slot::stateOf(found.live()))
+            state.watch->state = Watch::kChanged;
+    };
 }
 
 void Session::proceed()
@@ -117,7 +124,7 @@ bool Session::allows(const QByteArray &prefix, bool isWrite)
     host.logRefusal("NOPERM");
     reject("NOPERM this user has no permissions to access one of the keys used as arguments: the "
            "token must allow " +
-           QByteArray(isWrite ? "changing" : "reading") + " them under " + state.prefix);
+           QByteArray(isWrite ? "changing" : "reading") + " the prefix " + prefix.left(128));
     return false;
 }
 
@@ -152,7 +159,8 @@ void Session::runOnKey(const Command &command, const Args &args)
         }
     }
     Pipeline::Task task = taskFor(key, command.has(Command::Writes));
-    task.isHeavy = command.has(Command::Heavy);
+    task.isHeavy = command.isHeavy(args);
+    task.isPlain = command.isPlainWrite(args);
     task.program.commands.reserve(bytesOf(args));
     appendCommand(task.program.commands, args);
     run({&task, 1}, Pipeline::Join::Same);

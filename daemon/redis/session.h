@@ -46,6 +46,10 @@ public:
     };
     struct Watch
     {
+        /// No key has these states, so EXEC fails.
+        static constexpr char kUnread[] = "unread";
+        static constexpr char kChanged[] = "changed";
+
         QByteArray key = {};
         QByteArray state = {}; ///< See Slot::stateOf().
         bool hasSeveralKeys = false;

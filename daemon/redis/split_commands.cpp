@@ -9,12 +9,14 @@ namespace {
 /// Runs the command \a name for each group of \a words in \a args.
 void split(const Args &args, const char *name, int words, Pipeline::Join join, Session &session)
 {
-    const bool isWrite = findCommand(name)->has(Command::Writes);
+    const Command &command = *findCommand(name);
     std::vector<Pipeline::Task> tasks;
     for (auto first = args.begin() + 1; first != args.end(); first += words) {
         Args single{name};
         single.insert(single.end(), first, first + words);
-        tasks.push_back(session.taskFor(session.state.prefix + *first, isWrite));
+        tasks.push_back(
+            session.taskFor(session.state.prefix + *first, command.has(Command::Writes)));
+        tasks.back().isPlain = command.isPlainWrite(single);
         appendCommand(tasks.back().program.commands, single);
     }
     session.run(tasks, join);

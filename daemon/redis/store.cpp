@@ -38,9 +38,10 @@ void Store::submit(Request request, bool hasPlace, auto then)
 {
     auto done = [line = m_line, hasPlace, beganUs = base::monotonicUs(),
                  then = std::move(then)](typename Request::Outcome outcome) mutable {
-        if (hasPlace)
-            line->context.turnstile.leave();
-        line->post([line, beganUs, then = std::move(then), outcome = std::move(outcome)]() mutable {
+        line->post([line, hasPlace, beganUs, then = std::move(then),
+                    outcome = std::move(outcome)]() mutable {
+            if (hasPlace)
+                line->context.turnstile.leave();
             line->context.waitedUs += base::monotonicUs() - beganUs;
             if (line->store != nullptr)
                 then(outcome);
@@ -85,23 +86,29 @@ std::optional<Store::Found> Store::readAlone(const QByteArray &key) const
     Found found{m_line->context.table.find(key), m_wallMs};
     if (found.record && !found.record->isLive(m_wallMs))
         found.record.reset();
+    onRead(key, found);
     return found;
 }
 
-void Store::read(const QByteArray &key, Then<Found> then)
+qsizetype Store::read(const QByteArray &key, Then<Found> then)
 {
-    if (auto found = readAlone(key))
-        return later([found = *std::move(found), then = std::move(then)] { then(found, {}); });
+    if (auto found = readAlone(key)) {
+        const qsizetype bytes = found->record ? found->record->value.size() : 0;
+        later([found = *std::move(found), then = std::move(then)] { then(found, {}); });
+        return bytes;
+    }
     const auto memory = std::make_shared<core::RequestMemory>(m_line->context.memory);
     submit(core::ReadRequest{.key = key, .memory = memory}, false,
-           [this, memory, then = std::move(then)](core::ReadOutcome &outcome) {
+           [this, key, memory, then = std::move(then)](core::ReadOutcome &outcome) {
                if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
                    return then({}, refusal(outcome.isStale ? kStale : outcome.detail));
                Found found{std::move(outcome.record), m_line->context.wallMs()};
                if (found.record && !found.record->isLive(found.wallMs))
                    found.record.reset();
+               onRead(key, found);
                then(found, {});
            });
+    return 0;
 }
 
 void Store::update(const Program &program, bool isHeavy, core::Author author, Then<QByteArray> then)
@@ -161,23 +168,23 @@ void Store::list(core::ListQuery query, Then<core::Listing> then)
            });
 }
 
-void Store::remove(const core::Listing &page, const core::Author &author, Then<bool> then)
+void Store::write(std::vector<core::WriteRequest> writes,
+                  std::function<void(const std::vector<QByteArray> &errors)> then)
 {
-    core::WriteGroup group;
-    for (const core::ListedKey &listed : page.keys) {
-        group.writes.push_back({.key = listed.key,
-                                .kind = core::RecordKind::Tombstone,
-                                .concern = core::kDefaultWriteConcern,
-                                .isForHome = true,
-                                .author = author});
+    // Only a single write follows the updates of its key, and is tried at a second member.
+    if (writes.size() == 1) {
+        return submit(
+            std::move(writes.front()), false,
+            [this, then = std::move(then)](const auto &outcome) { then({errorOf(outcome)}); });
     }
-    submit(std::move(group), false, [this, then = std::move(then)](const auto &outcomes) {
-        for (const core::WriteOutcome &outcome : outcomes) {
-            if (outcome.status != core::WriteOutcome::Status::Done)
-                return then(false, errorOf(outcome));
-        }
-        then(true, {});
-    });
+    submit(core::WriteGroup{std::move(writes)}, false,
+           [this, then = std::move(then)](const auto &outcomes) {
+               std::vector<QByteArray> errors;
+               errors.reserve(outcomes.size());
+               for (const core::WriteOutcome &outcome : outcomes)
+                   errors.push_back(errorOf(outcome));
+               then(errors);
+           });
 }
 
 } // namespace dynakv::redis

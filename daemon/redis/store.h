@@ -12,8 +12,8 @@ namespace dynakv::redis {
 /// `TRYAGAIN` and `OOM` if nothing was changed, `ERR outcome unknown` otherwise. Where REST would
 /// mark an answer as stale, that is an error too.
 ///
-/// Each `then` runs later in a task of its own, and only if the store still exists. If its error
-/// is not empty, its other argument means nothing.
+/// Each `then` runs later in a task of its own, and only if the store still exists. If a Then gets
+/// an error, its value means nothing.
 ///
 /// Thread: the connection's.
 class Store
@@ -32,6 +32,9 @@ public:
         [[nodiscard]] const core::Record *live() const { return record ? &*record : nullptr; }
     };
 
+    /// Gets the result of each read, before its caller does.
+    std::function<void(const QByteArray &key, const Found &found)> onRead = [](auto &, auto &) {};
+
     /// \a context outlives the store, and the coordinator's last answer.
     Store(Context &context, Post post);
     ~Store() { m_line->store = nullptr; }
@@ -45,12 +48,14 @@ public:
 
     /// Reads \a key from this node's table. Returns nothing without a lease.
     [[nodiscard]] std::optional<Found> readAlone(const QByteArray &key) const;
-    void read(const QByteArray &key, Then<Found> then);
+    /// Returns the size of the value if it was read at once, from this node's table.
+    qsizetype read(const QByteArray &key, Then<Found> then);
     /// Runs \a program at the home of its key. Gives the replies, see splitReplies().
     void update(const Program &program, bool isHeavy, core::Author author, Then<QByteArray> then);
     void list(core::ListQuery query, Then<core::Listing> then);
-    /// Deletes the keys of \a page, each by an update. There must be at least one.
-    void remove(const core::Listing &page, const core::Author &author, Then<bool> then);
+    /// Stores plain writes together. There must be at least one. Gives the error of each.
+    void write(std::vector<core::WriteRequest> writes,
+               std::function<void(const std::vector<QByteArray> &errors)> then);
 
 private:
     /// What requests under way share with the store.

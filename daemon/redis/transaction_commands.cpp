@@ -48,14 +48,14 @@ void handlers::watch(Args &args, Session &session)
     if (session.state.transaction)
         return session.reply().error("ERR WATCH inside MULTI is not allowed");
     const bool isNew = !session.state.watch;
-    if (isNew) // If the key cannot be read, EXEC must not run. No key has this state.
-        session.state.watch = {session.state.prefix + args[1], "unread"};
+    if (isNew)
+        session.state.watch = {session.state.prefix + args[1], Session::Watch::kUnread};
     Session::Watch &watched = *session.state.watch;
     for (const QByteArray &name : std::span(args).subspan(1))
         watched.hasSeveralKeys |= session.state.prefix + name != watched.key;
     if (watched.hasSeveralKeys)
         return session.reply().error(kCrossSlot);
-    if (!isNew && watched.state != "unread")
+    if (!isNew && watched.state != Session::Watch::kUnread)
         return session.reply().ok();
     session.pause();
     session.store.read(watched.key, [&](const Store::Found &found, const QByteArray &error) {

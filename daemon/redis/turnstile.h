@@ -9,8 +9,9 @@
 
 namespace dynakv::redis {
 
-/// Limits the scripts and transactions that the clients of this node have under way. Each can keep
-/// a node thread busy for milliseconds, and heartbeats and other requests wait behind them.
+/// Limits the heavy updates, such as scripts, that the clients of this node have under way. Each
+/// can have a reply of megabytes, or keep a node thread busy for milliseconds while heartbeats
+/// wait.
 ///
 /// Thread: any.
 class Turnstile

@@ -97,7 +97,9 @@ void ClusterPageTest::newNodeGetsPartitionsAndKeysAreFound()
     const QByteArray large = '"' + QByteArray(500'000, 'x') + '"';
     for (int i = 0; i < 100; ++i)
         QVERIFY(rest().putValue("large" + QByteArray::number(i), large));
-    m_cluster->add().setOptions({QStringLiteral("--zone=east")});
+    const QByteArray redisPort = QByteArray::number(freeAddress().port);
+    m_cluster->add().setOptions(
+        {QStringLiteral("--zone=east"), QString::fromLatin1("--redis-port=" + redisPort)});
     bool hasSeenMove = false;
     QObject context;
     connect(&m_driver->window().session(), &Session::clusterUpdated, &context, [&] {
@@ -115,7 +117,7 @@ void ClusterPageTest::newNodeGetsPartitionsAndKeysAreFound()
     QTest::keyClick(&card(3), Qt::Key_Space);
     const qint64 partitions = qint64(map().lit.count());
     QVERIFY(partitions > 100 && partitions < 256);
-    QCOMPARE(label("nodeTitle"), "Node " + address(3));
+    QCOMPARE(label("nodeTitle"), "Node " + address(3) + "  ·  Redis port " + redisPort);
     QTest::keyClick(&card(3), Qt::Key_Escape);
     QVERIFY(map().lit.all());
 

@@ -33,6 +33,7 @@ STATED = {
         ("MULTI", "+OK"), *[("PING", "+QUEUED")] * 1000, ("PING", "-ERR"), ("EXEC", "-EXECABORT")],
     "a value has at most 1 MiB": [("SETRANGE", "a", MIB, "x", TOO_LARGE), ("SET", "a", "x" * (MIB + 1), TOO_LARGE)],
     "a key has at most about 1000 bytes": [("SET", "k" * 1100, 1, "-ERR")],
+    "a float has the range of a double": [("INCRBYFLOAT", "a float", "1e400", "-ERR increment would produce")],
     "an expiry ends with the year 9999": [("SET", "a", 1, "EXAT", 253402300801, "-ERR invalid expire time")],
 }
 

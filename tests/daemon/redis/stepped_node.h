@@ -31,6 +31,7 @@ public:
     void endLease(bool hasMajority);
 
     table::Table table = {};
+    core::WriteRequest last = {}; ///< The write that has run last. Not for other threads.
     std::atomic<qint64> wallMs = 1'700'000'000'000;
     redis::Context context{table, *this, [this] { return wallMs.load(); }};
 

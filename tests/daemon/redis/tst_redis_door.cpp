@@ -85,9 +85,11 @@ private Q_SLOTS:
     void longPipelineIsAnsweredAfterTheClientHasClosedItsSide();
     void protocolErrorComesAfterEarlierReplies();
     void clientThatNeverReadsIsCutAndOthersGoOn();
+    void pipelineGoesOnAfterLargeReplies();
     void endlessPipelineWaitsForTheNode();
     void idleClientsStayButLeaveRoomForRest();
     void strangerCanOnlyLogIn();
+    void oneTokenGetsHalfOfTheConnections();
     void connectionEndsWithItsToken();
     void plainClientIsToldToUseTls();
     void stopAnswersTheCommandsThatHaveBegun();
@@ -128,6 +130,17 @@ void TestRedisDoor::clientThatNeverReadsIsCutAndOthersGoOn()
     QTRY_VERIFY_WITH_TIMEOUT(gets > 0 && door.node.context.clients == 1, kPatienceMs);
     QVERIFY(gets < 100);
     QCOMPARE(other.ask("ping"), "+PONG");
+}
+
+void TestRedisDoor::pipelineGoesOnAfterLargeReplies()
+{
+    DoorFixture door(test::withDoor([](auto &config) { config.backlogBytesMax = 100; }));
+    RedisClient client(door);
+    QCOMPARE(client.ask("setrange a 999 x"), ":1000");
+    client.send("getex a\r\ndbsize\r\n");
+    QCOMPARE(client.line(), "$1000");
+    QVERIFY(client.line().endsWith('x'));
+    QCOMPARE(client.line(), ":1");
 }
 
 void TestRedisDoor::endlessPipelineWaitsForTheNode()
@@ -181,6 +194,22 @@ void TestRedisDoor::strangerCanOnlyLogIn()
     QCOMPARE(client.line(), "+RESET");
     QVERIFY(client.line().startsWith("-NOAUTH"));
     QCOMPARE(client.ask("*2\r\n$4\r\nauth\r\n$99999"), "-ERR Protocol error: invalid bulk length");
+}
+
+void TestRedisDoor::oneTokenGetsHalfOfTheConnections()
+{
+    DoorFixture door(test::withDoor([](http::FrontDoorConfig &config) {
+        config.connectionsMax = 8;
+        config.rightsOf = [](QByteArrayView token) {
+            return std::make_shared<const security::Rights>(
+                security::Rights{.id = static_cast<quint64>(token.size())});
+        };
+    }));
+    std::deque<RedisClient> clients;
+    for (int i = 0; i < 4; ++i)
+        QCOMPARE(clients.emplace_back(door).ask("auth x"), "+OK");
+    QVERIFY(RedisClient(door).ask("auth x").startsWith("-ERR max number of clients reached"));
+    QCOMPARE(RedisClient(door).ask("auth other"), "+OK");
 }
 
 void TestRedisDoor::connectionEndsWithItsToken()

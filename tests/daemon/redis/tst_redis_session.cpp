@@ -16,6 +16,7 @@ class TestRedisSession : public QObject
 private Q_SLOTS:
     void differentKeysRunAtOnceAndAnswerInOrder();
     void commandsOfOneKeyKeepTheirOrder();
+    void onlySetWithoutOldValueIsAPlainWrite();
     void commandsThatDoNotFitIntoAnUpdateRunOnce();
     void failuresSayWhetherSomethingMayHaveChanged();
     void staleReadsAreErrors();
@@ -24,6 +25,8 @@ private Q_SLOTS:
     void jsonStringOfRestIsUnquotedAndSurvivesExpire();
     void counterKeepsItsExpiryExactly();
     void watchSeesEachChange();
+    void execFailsIfAReadMissedWhatWatchSaw();
+    void largeValuesAreReadAFewAtATime();
     void transactionOverSeveralKeysChangesNothing();
     void flushDeletesOnlyDatabases();
     void scanReturnsEachKeyOnceThroughAnyConnection();
@@ -62,6 +65,24 @@ void TestRedisSession::commandsOfOneKeyKeepTheirOrder()
     QCOMPARE(replies, "+OK\r\n:2\r\n:3\r\n$1\r\n3\r\n:1\r\n");
 }
 
+void TestRedisSession::onlySetWithoutOldValueIsAPlainWrite()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    for (const char *command :
+         {"set a get\n", "set a 1 px 5\n", "setex a 1 nx\n", "mset a 1 b 2\n"}) {
+        QCOMPARE(client.send(command), "+OK\r\n");
+        QVERIFY2(!node.last.isUpdate(), command);
+        QCOMPARE(node.last.concern.kind, core::WriteConcern::Kind::Quorum);
+    }
+    for (const char *command :
+         {"set a 1 NX\n", "set a 1 ex 5 xx\n", "set a 1 get\n", "set a 1 keepttl\n",
+          "set a 1 pxat 1\n", "setnx a 1\n", "getset a 1\n"}) {
+        client.send(command);
+        QVERIFY2(node.last.isUpdate(), command);
+    }
+}
+
 void TestRedisSession::commandsThatDoNotFitIntoAnUpdateRunOnce()
 {
     SteppedNode node;
@@ -85,7 +106,7 @@ void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
     QVERIFY(replyAfter(Status::NoSpace).startsWith("-OOM"));
     QVERIFY(replyAfter(Status::TooFewReplicas).startsWith("-ERR outcome unknown"));
     QVERIFY(replyAfter(Status::Failed).startsWith("-ERR outcome unknown"));
-    client.send("mset a 1 b 2\n");
+    client.send("del a b\n");
     node.finish();
     node.finish(0, Status::NotReady);
     QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
@@ -164,6 +185,33 @@ void TestRedisSession::watchSeesEachChange()
     }
     client.send("watch a\nmulti\nset a 2\n");
     QCOMPARE(client.send("exec\n"), "*1\r\n+OK\r\n");
+}
+
+void TestRedisSession::execFailsIfAReadMissedWhatWatchSaw()
+{
+    for (const bool hasLease : {true, false}) {
+        SteppedNode node;
+        SteppedClient client(node);
+        if (!hasLease)
+            node.endLease(true);
+        client.send("set a 2\nwatch a\n");
+        const core::Record watched = node.table.find("redis/0/a").value();
+        node.table.drop(core::slotOf(watched.key).partition);
+        QCOMPARE(client.send("get a\n"), "$-1\r\n");
+        node.table.apply(watched);
+        QCOMPARE(client.send("multi\nset a 1\nexec\n"), "+OK\r\n+QUEUED\r\n*-1\r\n");
+    }
+}
+
+void TestRedisSession::largeValuesAreReadAFewAtATime()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("setrange a 999999 x\nsetrange b 999999 x\n");
+    client.session.take({"mget", "a", "b"});
+    client.session.proceed();
+    QCOMPARE(client.tasks.size(), 1);
+    QVERIFY(client.settle().size() > 2'000'000);
 }
 
 void TestRedisSession::transactionOverSeveralKeysChangesNothing()

@@ -56,6 +56,7 @@ void TestScripts::hostileScriptIsStoppedAndChangesNothing_data()
         "local s, t = string.rep('\\0', 500000), {} for i = 1, 9000 do t[i] = s end table.sort(t)");
     row("arguments", "local s, t = string.rep('\\0', 500000), {} for i = 1, 900 do t[i] = s end "
                      "math.max(unpack(t))");
+    row("slow to compile", "return " + QByteArray("''or").repeated(16'000) + "''");
     row("reply that grows", "local t = {} for i = 1, 30 do t = {t, t} end return t");
     row("reply without end", "local t = {} t[1] = t return t");
 }
@@ -100,6 +101,14 @@ void TestScripts::ordinaryWorkFits()
     QCOMPARE(
         client.send(evalOf("return string.find(string.rep(' ', 90000) .. 'a', '([a-z0-9]+)')")),
         ":90001\r\n");
+    QCOMPARE(
+        client.send(evalOf("return #string.match(' ' .. string.rep('a', 200), '^%s*(.-)%s*$')")),
+        ":200\r\n");
+    QCOMPARE(client.send(evalOf("return #string.match('123e4567-e89b-12d3-a456-426614174000', "
+                                "'^%x+%-%x+%-%x+%-%x+%-%x+$')")),
+             ":36\r\n");
+    QVERIFY(client.send(evalOf("return math.random(1e15)")) !=
+            client.send(evalOf("return math.random(1e15)")));
 }
 
 void TestScripts::loadedScriptIsKnownElsewhere()

@@ -103,6 +103,16 @@ class ProtectedCluster(ClientTests, real_nodes.NodeTest):
             connection.call("RESET")
             self.assert_error(connection.call("GET", "ready"), b"NOAUTH")
 
+    def test_token_command_prints_what_client_needs(self):
+        lines = self.dynakv("token", "shop.access", "--write", "redis/0/").decode().partition("CA file:\n")[2]
+        self.assertEqual(subprocess.check_output(["sh", "-ec", lines]), b"PONG\n")
+
+    def test_metrics_count_commands(self):
+        self.connect(self.password).call("STRLEN", "ready")
+        text = subprocess.check_output(["curl", "-sf", "--noproxy", "*", "--cacert", "app.access", "-H", "@app.access",
+                                        f"https://{HOSTS[1]}:6660/metrics"])
+        self.assertIn(b'dynakv_redis_commands_total{command="strlen"} 1\n', text)
+
     def test_reader_changes_nothing(self):
         reader = self.connect(self.token("reader", "--read", "redis/0/"))
         for command in "SET ready 2", "DEL ready", "INCR ready", "GETDEL ready", "GETEX ready PXAT 1", "FLUSHDB":
