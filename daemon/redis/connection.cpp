@@ -39,8 +39,8 @@ Connection::Connection(qintptr descriptor, http::FrontDoor &door, Context &conte
                       m_client.unsent());
     if (!hasSocket())
         return;
-    net::keepAlive(
-        descriptor); // Otherwise the connection of a vanished machine would stay for ever.
+    // Otherwise the connection of a vanished machine would stay for ever.
+    net::keepAlive(descriptor);
     m_peer = m_client.ends().peer;
     if (!isProtected())
         m_rights = security::unlimitedRights();

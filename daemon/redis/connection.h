@@ -57,8 +57,8 @@ private:
     bool m_needsInput = true;      ///< The reader has no complete command.
     bool m_mayBeAbandoned = false; ///< The next write may have waited unread, see isAbandoned().
     bool m_isPumpPosted = false;
-    bool m_isLingering =
-        false;             ///< All replies are written. Input is dropped until the client closes.
+    /// All replies are written. Input is dropped until the client closes.
+    bool m_isLingering = false;
     qint64 m_activeMs = 0; ///< When the client last sent or read something.
 };
 

@@ -88,8 +88,8 @@ void TestRedisSession::commandsThatDoNotFitIntoAnUpdateRunOnce()
     SteppedNode node;
     SteppedClient client(node);
     QCOMPARE(client.send("setrange a 599999 x\n"), ":600000\r\n");
-    QCOMPARE(client.send(QByteArray("append a y\n").repeated(5)),
-             ":600001\r\n:600002\r\n:600003\r\n:600004\r\n:600005\r\n");
+    QCOMPARE(client.send(QByteArray("expire a 9 nx\npersist a\n").repeated(3)),
+             QByteArray(":1\r\n").repeated(6));
 }
 
 void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
@@ -276,6 +276,8 @@ void TestRedisSession::tokenLimitsEachWayToAKey()
     QCOMPARE(client.send("mget r w\nset w 1\nkeys r*\n"),
              "*2\r\n$1\r\n1\r\n$-1\r\n+OK\r\n*1\r\n$1\r\nr\r\n");
     QVERIFY(client.log.contains("NOPERM"));
+    client.granted = {.readPrefixes = {""}, .writePrefixes = {"config/"}};
+    QVERIFY(client.send("eval 'return 1' 0\n").startsWith("-NOPERM"));
 }
 
 void TestRedisSession::webPageCannotSendCommands()
