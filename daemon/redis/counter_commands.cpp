@@ -17,7 +17,7 @@ namespace {
 /// The longest text of a floating-point number. Each double fits, without an exponent.
 constexpr qsizetype kFloatBytesMax = 400;
 /// Printing a larger long double takes up to a millisecond, and some systems have none.
-constexpr long double kFloatMax = std::numeric_limits<double>::max();
+constexpr long double kFloatMax = static_cast<long double>(std::numeric_limits<double>::max());
 
 /// Stores \a number. Returns false after an error.
 bool storeNumber(const QByteArray &number, Slot &slot, Reply &reply)

@@ -2,6 +2,7 @@
 -- Script for wrk. The first argument selects the requests. Prints one line at the end: requests per second,
 -- p50, p99 and p99.9 in milliseconds, and the number of failed requests.
 --   get | paced MS | put [QUERY] | paced-put MS | post | webdis | etcd | etcd-get | etcd-count | batch LINES
+--   random-put KEYS VALUE_BYTES
 
 wrk.headers["Authorization"] = os.getenv("DYNAKV_BENCH_AUTHORIZATION")
 if (os.getenv("DYNAKV_BENCH_CLOSE") or "") ~= "" then wrk.headers["Connection"] = "close" end
@@ -64,6 +65,11 @@ function init(args)
     delay = function() return pause end
   elseif kind == "post" then
     wrk.method, wrk.body = "POST", ""
+  elseif kind == "random-put" then
+    local keys, body = tonumber(args[2]), '{"value":"' .. string.rep("v", tonumber(args[3])) .. '"}'
+    request = function()
+      return wrk.format("PUT", string.format("/key/key-%012d", math.random(keys) - 1), nil, body)
+    end
   elseif kind == "etcd-count" then
     count_in_etcd()
   elseif kind ~= "get" then

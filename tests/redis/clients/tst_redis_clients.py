@@ -109,7 +109,8 @@ class ProtectedCluster(ClientTests, real_nodes.NodeTest):
 
     def test_metrics_count_commands(self):
         self.connect(self.password).call("STRLEN", "ready")
-        text = subprocess.check_output(["curl", "-sf", "--noproxy", "*", "--cacert", "app.access", "-H", "@app.access",
+        self.token("m", "--monitor")
+        text = subprocess.check_output(["curl", "-sf", "--noproxy", "*", "--cacert", "m.access", "-H", "@m.access",
                                         f"https://{HOSTS[1]}:6660/metrics"])
         self.assertIn(b'dynakv_redis_commands_total{command="strlen"} 1\n', text)
 
