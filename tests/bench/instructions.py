@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Counts the instructions of a request with callgrind, and fails if they differ from the recorded ones by 5 %.
 
-The counts do not depend on how busy the machine is. They cover all nodes, without the kernel. One client sends its
-requests one after the other, so none shares a turn or a sync with another. What the nodes do in the same time without
-requests is subtracted.
+The counts cover all nodes, but not the kernel. They must not depend on how busy the machine is. So they leave out the
+event loops and the timers, and one client sends its requests one after the other. What the nodes do in the same time
+without requests is subtracted.
 
 The recorded counts are those of the preset `release` on Debian 12 for x86-64. After a wanted change, run this
 program with --record. With --keep, `callgrind_annotate` can show where the instructions go. Needs valgrind.
@@ -12,6 +12,7 @@ program with --record. With --keep, `callgrind_annotate` can show where the inst
 
 import argparse
 import json
+import os
 import re
 import shlex
 import shutil
@@ -25,8 +26,11 @@ from pathlib import Path
 from partitions import VALUE, Cluster
 
 RECORD = Path(__file__).with_suffix(".json")
-REQUESTS = 2000
+REQUESTS = 1000
 TOLERANCE = 0.05
+# All work for a request begins in one of these functions. None of them calls another one.
+COUNTED = ["http::Connection::onReadable()", "base::Mailbox::drain()", "cluster::Link::read()",
+           "storage::StorageWorker::commitBatch(*"]
 BODY = json.dumps({"value": VALUE})
 # The number of nodes, and for each kind of request its method and its query.
 KINDS = {1: {"GET": ("GET", ""), "PUT": ("PUT", "")}, 3: {"PUT with w=quorum": ("PUT", "?w=quorum")}}
@@ -58,8 +62,9 @@ def count(cluster, dumps, name, work):
 
 def measure(dynakvd, dumps):
     program = dumps / "dynakvd"
-    program.write_text(f"#!/bin/sh\nexec valgrind -q --tool=callgrind --callgrind-out-file={dumps}/out.%p "
-                       f'{shlex.quote(str(dynakvd))} "$@"\n')
+    command = ["valgrind", "-q", "--tool=callgrind", f"--callgrind-out-file={dumps}/out.%p",
+               *(f"--toggle-collect=dynakv::{name}" for name in COUNTED), str(dynakvd)]
+    program.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
     program.chmod(0o755)
     for size, kinds in KINDS.items():
         with Cluster(program, size, "--slow-request-ms", "0") as cluster:
@@ -78,6 +83,7 @@ def main():
     parser.add_argument("--keep", action="store_true", help="keep the files of callgrind")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    os.environ["TMPDIR"] = "/dev/shm"  # A slow disk would add more of the work that depends on time.
     dumps = Path(tempfile.mkdtemp(prefix="dynakv-instructions."))
     counts = dict(measure(options.dynakvd.resolve(), dumps))
     if options.keep:

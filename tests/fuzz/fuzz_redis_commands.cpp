@@ -28,7 +28,9 @@ static void takeReply(QByteArrayView &wire)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size)
 {
     const QByteArray input(reinterpret_cast<const char *>(data), static_cast<qsizetype>(size));
-    test::SteppedNode node;
+    static test::SteppedNode node; // A new table would take longer than the commands.
+    for (const core::ListedKey &left : node.table.list({.limit = 1000, .hasDead = true}).keys)
+        node.table.drop(core::slotOf(left.key).partition);
     node.context.valueBytesMax = 1000;
     test::SteppedClient client(node);
     const QByteArray replies = client.send(input);
