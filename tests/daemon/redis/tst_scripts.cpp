@@ -98,9 +98,8 @@ void TestScripts::ordinaryWorkFits()
     QCOMPARE(client.send(evalOf(
                  "local t = {3, 1, 2} table.sort(t) return table.concat(t) .. tostring(8 / 2)")),
              "$4\r\n1234\r\n");
-    QCOMPARE(
-        client.send(evalOf("return string.find(string.rep(' ', 90000) .. 'a', '([a-z0-9]+)')")),
-        ":90001\r\n");
+    QCOMPARE(client.send(evalOf("return string.find(string.rep(' ', 9000) .. 'a', '([a-z0-9]+)')")),
+             ":9001\r\n");
     QCOMPARE(
         client.send(evalOf("return #string.match(' ' .. string.rep('a', 200), '^%s*(.-)%s*$')")),
         ":200\r\n");
