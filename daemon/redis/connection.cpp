@@ -33,6 +33,7 @@ Connection::Connection(qintptr descriptor, http::FrontDoor &door, Context &conte
     : QObject(&door)
     , Client(descriptor, door, kNeedsTls)
     , m_context(context)
+    , m_openedMs(door.nowMs())
     , m_activeMs(door.nowMs())
 {
     m_session.emplace(context, std::move(post), static_cast<SessionHost &>(*this),
@@ -113,7 +114,13 @@ bool Connection::takeCommands()
 {
     Session &session = *m_session;
     session.store.refresh();
+    // A new connection waits for a node that is catching up, as long as a request would. After a
+    // quick restart a proxy still sends clients here, and they do not repeat a refused command.
+    m_awaitsNode = session.store.view().isOutside() &&
+                   m_door.nowMs() - m_openedMs < base::limits::kRequestTimeoutMsDefault;
     session.proceed();
+    if (m_awaitsNode)
+        return false;
     const qsizetype begin = m_client.bytesToWrite() - m_reader.heldBytes();
     bool hasMore = false;
     for (int count = 0; !m_needsInput && session.canTake(); ++count) {
@@ -224,6 +231,8 @@ void Connection::sweep(qint64 nowMs)
         return;
     if (hasLostToken())
         return leave();
+    if (m_awaitsNode)
+        return pump();
     const http::FrontDoorConfig &config = m_door.config();
     const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;
     std::optional<http::Cut> cut;

@@ -56,9 +56,11 @@ private:
     bool m_hasInputEnded = false;  ///< The client has closed its side.
     bool m_needsInput = true;      ///< The reader has no complete command.
     bool m_mayBeAbandoned = false; ///< The next write may have waited unread, see isAbandoned().
+    bool m_awaitsNode = false;     ///< See takeCommands().
     bool m_isPumpPosted = false;
     /// All replies are written. Input is dropped until the client closes.
     bool m_isLingering = false;
+    const qint64 m_openedMs;
     qint64 m_activeMs = 0; ///< When the client last sent or read something.
 };
 

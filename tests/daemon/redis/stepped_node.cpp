@@ -39,11 +39,10 @@ void SteppedNode::finish(std::size_t index, std::optional<core::WriteOutcome::St
                       : apply(call.request));
 }
 
-void SteppedNode::endLease(bool hasMajority)
+void SteppedNode::endLease(bool hasMajority, core::Readiness readiness)
 {
     const std::scoped_lock lock(m_mutex);
-    m_view = std::make_shared<const core::ClusterView>(
-        core::ClusterView{.readiness = core::Readiness::Ready});
+    m_view = std::make_shared<const core::ClusterView>(core::ClusterView{.readiness = readiness});
     m_isStale = !hasMajority;
 }
 

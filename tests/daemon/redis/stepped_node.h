@@ -28,7 +28,7 @@ public:
     /// Runs the waiting write at \a index, or answers it with \a failure.
     void finish(std::size_t index = 0, std::optional<core::WriteOutcome::Status> failure = {});
     /// Ends the lease. \a hasMajority: otherwise reads and lists are marked as stale.
-    void endLease(bool hasMajority);
+    void endLease(bool hasMajority, core::Readiness readiness = core::Readiness::Ready);
 
     table::Table table = {};
     core::WriteRequest last = {}; ///< The write that has run last. Not for other threads.

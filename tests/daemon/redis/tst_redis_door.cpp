@@ -91,6 +91,7 @@ private Q_SLOTS:
     void strangerCanOnlyLogIn();
     void oneTokenGetsHalfOfTheConnections();
     void connectionEndsWithItsToken();
+    void newConnectionWaitsForNodeThatCatchesUp();
     void plainClientIsToldToUseTls();
     void stopAnswersTheCommandsThatHaveBegun();
 };
@@ -224,6 +225,16 @@ void TestRedisDoor::connectionEndsWithItsToken()
     QCOMPARE(busy.ask("incr a"), "");
     QVERIFY(idle.isClosed());
     QVERIFY(!door.node.table.find("redis/0/a"));
+}
+
+void TestRedisDoor::newConnectionWaitsForNodeThatCatchesUp()
+{
+    DoorFixture door;
+    door.node.endLease(false, core::Readiness::CatchingUp);
+    QElapsedTimer waited;
+    waited.start();
+    QVERIFY(RedisClient(door).ask("get a").startsWith("-TRYAGAIN"));
+    QVERIFY(waited.elapsed() >= base::limits::kRequestTimeoutMsDefault - 10);
 }
 
 void TestRedisDoor::plainClientIsToldToUseTls()
