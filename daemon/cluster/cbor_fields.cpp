@@ -3,29 +3,92 @@
 
 #include <QtEndian>
 
+#include <utility>
+
 namespace dynakv::cluster::cbor {
 namespace {
 
 constexpr quint64 kMapEntriesMax = 64;
 /// Nesting limit for the values of unknown keys.
 constexpr int kUnknownDepthMax = 16;
+/// The first byte of a head holds a number below this. Or it says that 1, 2, 4 or 8 bytes follow.
+constexpr quint64 kFollows = 24;
+constexpr Fault kCutShort = "the CBOR is cut short";
+constexpr Fault kOutOfRange = "a number is out of range";
 
 bool isControl(char c)
 {
     return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
 }
 
-Fault advance(Input &in)
+struct Head
 {
-    return in.reader().next() ? nullptr : "the CBOR is damaged";
+    Major major = Major::Unsigned;
+    quint64 number = 0; ///< The value or the length.
+};
+
+/// Reads the head of an item. Its length must be known and fit the input: each byte and each
+/// element takes at least one byte.
+Fault takeHead(Input &in, Head &head)
+{
+    if (in.rest.isEmpty())
+        return kCutShort;
+    const auto first = static_cast<quint8>(in.rest.front());
+    head = {static_cast<Major>(first >> 5U), first & 0x1fU};
+    if (head.number > kFollows + 3)
+        return "the CBOR is damaged, or has an unknown length";
+    const qsizetype follow = head.number < kFollows ? 0 : 1 << (head.number - kFollows);
+    if (follow >= in.rest.size())
+        return kCutShort;
+    if (follow > 0)
+        head.number = 0;
+    for (const char byte : in.rest.sliced(1, follow))
+        head.number = head.number << 8U | static_cast<quint8>(byte);
+    if (head.major == Major::Simple && follow > 0)
+        head.number = kFollows; // No field is a float, whose bits could look like a boolean.
+    in.rest = in.rest.sliced(1 + follow);
+    const bool isLength = head.major >= Major::Bytes && head.major <= Major::Map;
+    return isLength && head.number > quint64(in.rest.size()) ? kCutShort : nullptr;
+}
+
+/// Reads a head of the type \a major, whose \a number is at most \a max.
+Fault takeHead(Input &in, Major major, quint64 max, quint64 &number, Fault otherType,
+               Fault tooLarge)
+{
+    Head head;
+    if (const Fault fault = takeHead(in, head))
+        return fault;
+    if (head.major != major)
+        return otherType;
+    if (head.number > max)
+        return tooLarge;
+    number = head.number;
+    return nullptr;
+}
+
+Fault skipItem(Input &in, int depthLeft)
+{
+    Head head;
+    Fault fault = takeHead(in, head);
+    if (fault)
+        return fault;
+    if (head.major == Major::Bytes || head.major == Major::Text)
+        in.rest = in.rest.sliced(qsizetype(head.number));
+    quint64 items = head.major == Major::Array ? head.number
+                    : head.major == Major::Map ? 2 * head.number
+                    : head.major == Major::Tag ? 1
+                                               : 0;
+    if (items > 0 && depthLeft == 0)
+        return "an unknown field is nested too deeply";
+    for (; items > 0 && !fault; --items)
+        fault = skipItem(in, depthLeft - 1);
+    return fault;
 }
 
 } // namespace
 
 void putHead(Output &out, Major major, quint64 number)
 {
-    // The first byte holds a number below 24. Or it says that 1, 2, 4 or 8 bytes follow.
-    constexpr quint64 kFollows = 24;
     const unsigned order = number <= 0xff ? 0 : number <= 0xffff ? 1 : number <= 0xffffffff ? 2 : 3;
     out.bytes.append(char(quint64(major) << 5U | (number < kFollows ? number : kFollows + order)));
     const quint64 bigEndian = qToBigEndian(number);
@@ -42,64 +105,41 @@ void putBytes(Output &out, QByteArrayView bytes)
 
 Fault takeUnsigned(Input &in, quint64 max, quint64 &number)
 {
-    if (!in.reader().isUnsignedInteger())
-        return "not an unsigned number";
-    const quint64 value = in.reader().toUnsignedInteger();
-    if (value > max)
-        return "a number is out of range";
-    number = value;
-    return advance(in);
+    return takeHead(in, Major::Unsigned, max, number, "not an unsigned number", kOutOfRange);
 }
 
 Fault take(Input &in, qint64 &number)
 {
-    if (!in.reader().isInteger())
+    Head head;
+    if (const Fault fault = takeHead(in, head))
+        return fault;
+    if (head.major > Major::Negative)
         return "not a number";
-    constexpr auto kMax = quint64(std::numeric_limits<qint64>::max());
-    if (in.reader().isUnsignedInteger()) {
-        if (in.reader().toUnsignedInteger() > kMax)
-            return "a number is out of range";
-        number = qint64(in.reader().toUnsignedInteger());
-        return advance(in);
-    }
-    // CBOR encodes a negative number as n = -1 - number. Qt returns n + 1, which overflows to 0 for
-    // the lowest possible number.
-    const quint64 above = quint64(in.reader().toNegativeInteger()) - 1;
-    if (above > kMax)
-        return "a number is out of range";
-    number = -1 - qint64(above);
-    return advance(in);
+    if (!std::in_range<qint64>(head.number))
+        return kOutOfRange;
+    number = head.major == Major::Negative ? -1 - qint64(head.number) : qint64(head.number);
+    return nullptr;
 }
 
 Fault take(Input &in, bool &flag)
 {
-    if (!in.reader().isBool())
-        return "not a boolean";
-    flag = in.reader().toBool();
-    return advance(in);
+    Head head;
+    if (const Fault fault = takeHead(in, head))
+        return fault;
+    flag = head.number == kTrue;
+    return head.major == Major::Simple && (flag || head.number == kFalse) ? nullptr
+                                                                          : "not a boolean";
 }
 
 Fault takeBytes(Input &in, qsizetype max, QByteArray &bytes)
 {
-    QCborStreamReader &reader = in.reader();
-    if (!reader.isByteArray() || !reader.isLengthKnown())
-        return "not a byte string";
-    const quint64 length = reader.length();
-    if (length > quint64(max))
-        return "a byte string is too long";
-    if (length > quint64(std::max<qint64>(in.bytesLeft(), 0)))
-        return "the CBOR is cut short";
-    bytes.resize(qsizetype(length));
-    qsizetype filled = 0;
-    for (;;) {
-        const auto chunk = reader.readStringChunk(bytes.data() + filled, bytes.size() - filled);
-        if (chunk.status == QCborStreamReader::Error)
-            return "the CBOR is damaged";
-        if (chunk.status == QCborStreamReader::EndOfString)
-            break;
-        filled += chunk.data;
-    }
-    return filled == bytes.size() ? nullptr : "the CBOR is cut short";
+    quint64 length = 0;
+    if (const Fault fault = takeHead(in, Major::Bytes, quint64(max), length, "not a byte string",
+                                     "a byte string is too long"))
+        return fault;
+    bytes = length == 0 ? QByteArray() : in.rest.first(qsizetype(length)).toByteArray();
+    in.rest = in.rest.sliced(qsizetype(length));
+    return nullptr;
 }
 
 Fault textFault(const QByteArray &text)
@@ -136,34 +176,12 @@ Fault keyFault(const QByteArray &key)
 
 Fault enterArray(Input &in, quint64 max, quint64 &count)
 {
-    QCborStreamReader &reader = in.reader();
-    if (!reader.isArray() || !reader.isLengthKnown())
-        return "not an array";
-    count = reader.length();
-    if (count > max)
-        return "an array is too long";
-    // Each element has at least one byte.
-    if (count > quint64(std::max<qint64>(in.bytesLeft(), 0)))
-        return "the CBOR is cut short";
-    return reader.enterContainer() ? nullptr : "the CBOR is damaged";
+    return takeHead(in, Major::Array, max, count, "not an array", "an array is too long");
 }
 
-Fault leaveContainer(Input &in)
+Fault enterMap(Input &in, quint64 &count)
 {
-    // The reader's hasNext() is false at the end, but also after an error. So check for errors.
-    if (in.reader().lastError() != QCborError::NoError || !in.reader().leaveContainer())
-        return "the CBOR is damaged";
-    return nullptr;
-}
-
-Fault enterMap(Input &in)
-{
-    QCborStreamReader &reader = in.reader();
-    if (!reader.isMap() || !reader.isLengthKnown())
-        return "not a map";
-    if (reader.length() > kMapEntriesMax)
-        return "a map is too long";
-    return reader.enterContainer() ? nullptr : "the CBOR is damaged";
+    return takeHead(in, Major::Map, kMapEntriesMax, count, "not a map", "a map is too long");
 }
 
 Fault takeMapKey(Input &in, quint64 &key)
@@ -175,9 +193,7 @@ Fault takeMapKey(Input &in, quint64 &key)
 
 Fault skipValue(Input &in)
 {
-    if (!in.reader().hasNext())
-        return "the CBOR is cut short";
-    return in.reader().next(kUnknownDepthMax) ? nullptr : "the CBOR is damaged";
+    return skipItem(in, kUnknownDepthMax);
 }
 
 } // namespace dynakv::cluster::cbor

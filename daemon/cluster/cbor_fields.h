@@ -7,7 +7,6 @@
 #include "shared/base/result.h"
 
 #include <QByteArray>
-#include <QCborStreamReader>
 
 #include <algorithm>
 #include <concepts>
@@ -102,20 +101,10 @@ concept Of = std::same_as<std::remove_const_t<T>, M>;
 template <typename T>
 concept Number = std::unsigned_integral<T> && !std::same_as<T, bool>;
 
-class Input
+/// Reads CBOR from the start of some bytes. QCborStreamReader took a fifth of a quorum write.
+struct Input
 {
-public:
-    explicit Input(const QByteArray &bytes)
-        : m_reader(bytes)
-        , m_bytes(bytes.size())
-    {
-    }
-    QCborStreamReader &reader() { return m_reader; }
-    [[nodiscard]] qint64 bytesLeft() const { return m_bytes - m_reader.currentOffset(); }
-
-private:
-    QCborStreamReader m_reader;
-    qint64 m_bytes = 0;
+    QByteArrayView rest;
 };
 
 /// Writes CBOR to the end of a byte array. QCborStreamWriter needs a QIODevice for that, which
@@ -125,7 +114,9 @@ struct Output
     QByteArray &bytes;
 };
 /// The major types of RFC 8949, section 3.1.
-enum class Major : quint8 { Unsigned, Negative, Bytes, Array = 4, Map, Simple = 7 };
+enum class Major : quint8 { Unsigned, Negative, Bytes, Text, Array, Map, Tag, Simple };
+inline constexpr quint64 kFalse = 20; ///< Of the major type Simple.
+inline constexpr quint64 kTrue = 21;
 /// Writes the head of an item in its shortest form. \a number is the value or the length.
 void putHead(Output &out, Major major, quint64 number);
 void putBytes(Output &out, QByteArrayView bytes);
@@ -142,7 +133,7 @@ inline void put(Output &out, qint64 number)
 }
 inline void put(Output &out, bool flag)
 {
-    putHead(out, Major::Simple, quint64(flag ? QCborSimpleType::True : QCborSimpleType::False));
+    putHead(out, Major::Simple, flag ? kTrue : kFalse);
 }
 template <typename E>
 requires std::is_enum_v<E>
@@ -187,7 +178,6 @@ inline Fault take(Input &in, Text<QByteArray> field)
     return take(in, Bytes{field.text, field.max, textFault});
 }
 Fault enterArray(Input &in, quint64 max, quint64 &count);
-Fault leaveContainer(Input &in);
 
 template <Number T>
 Fault take(Input &in, T &number)
@@ -225,17 +215,18 @@ void writeMap(Output &out, const T &value)
 }
 
 /// Enters a map of at most 64 entries.
-Fault enterMap(Input &in);
+Fault enterMap(Input &in, quint64 &count);
 Fault takeMapKey(Input &in, quint64 &key);
 Fault skipValue(Input &in);
 
 template <typename T>
 Fault readMap(Input &in, T &value)
 {
-    if (const Fault fault = enterMap(in))
+    quint64 count = 0;
+    if (const Fault fault = enterMap(in, count))
         return fault;
     quint64 seen = 0;
-    while (in.reader().hasNext()) {
+    for (; count > 0; --count) {
         quint64 key = 0;
         Fault fault = takeMapKey(in, key);
         if (fault)
@@ -256,7 +247,7 @@ Fault readMap(Input &in, T &value)
     }
     quint64 wanted = 0;
     describe(value, [&](int known, const auto &) { wanted |= quint64{1} << known; });
-    return (seen & wanted) == wanted ? leaveContainer(in) : "a field is missing";
+    return (seen & wanted) == wanted ? nullptr : "a field is missing";
 }
 
 template <typename V>
@@ -292,17 +283,17 @@ Fault take(Input &in, List<V> list)
         if (fault)
             return fault;
     }
-    return leaveContainer(in);
+    return nullptr;
 }
 
 /// Reads \a bytes, which must be exactly one map.
 template <typename T>
 base::Result<T> parseMap(const QByteArray &bytes)
 {
-    Input in(bytes);
+    Input in{bytes};
     T value;
     Fault fault = readMap(in, value);
-    if (!fault && in.bytesLeft() != 0)
+    if (!fault && !in.rest.isEmpty())
         fault = "bytes follow the map";
     if (fault)
         return base::Error{base::ErrorCode::Corrupt, fault};

@@ -351,6 +351,9 @@ void TestMessageCodec::invalidFieldsAreRefused_data()
     raw("string of unknown length", MessageType::Refusal, "a20100025f4161ff");
     raw("array of unknown length", MessageType::FetchRequest, "a20105029fff");
     raw("wall below -2^63", MessageType::RootsRequest, "a1013bffffffffffffffff");
+    raw("reserved length", MessageType::RootsRequest, "a1011c");
+    raw("number cut short", MessageType::RootsRequest, "a1011a0000");
+    raw("float with the bits of true", MessageType::Gossip, "a2018002f90015");
     raw("nesting under an unknown key", MessageType::RootsRequest,
         "a201051832818181818181818181818181818181818181818181818181818100");
 }
