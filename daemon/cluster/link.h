@@ -6,6 +6,7 @@
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/send_queue.h"
 #include "daemon/core/data/event.h"
+#include "shared/base/mailbox.h"
 
 #include <QObject>
 #include <QTimer>
@@ -85,6 +86,7 @@ private:
 
     core::LinkId m_id;
     QTcpSocket *m_socket;
+    std::shared_ptr<base::Waker> m_flusher; ///< Runs at the end of a turn that has sent something.
     QByteArray m_peerText;
     Phase m_phase = Phase::Open;
     bool m_hasFrame = false; ///< The first frame of the peer has arrived.

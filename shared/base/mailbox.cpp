@@ -3,6 +3,8 @@
 
 #include "shared/base/platform.h"
 
+#include <QAbstractEventDispatcher>
+
 #include <algorithm>
 #include <utility>
 
@@ -26,8 +28,10 @@ Wakes::~Wakes()
 
 void Wakes::flush()
 {
-    for (const auto &waker : std::exchange(m_pending, {}))
-        waker->wake();
+    while (!m_pending.empty()) { // A wake may request another one.
+        for (const auto &waker : std::exchange(m_pending, {}))
+            waker->wake();
+    }
 }
 
 void Wakes::request(const std::shared_ptr<Waker> &waker)
@@ -36,18 +40,17 @@ void Wakes::request(const std::shared_ptr<Waker> &waker)
     if (!current)
         return waker->wake();
     auto &pending = current->m_pending; // A handful of entries, so a linear search is fast enough.
-    if (std::ranges::find(pending, waker) != pending.end())
-        return;
-    pending.push_back(waker);
-    if (pending.size() == 1)
-        current->onFirstRequest();
+    if (std::ranges::find(pending, waker) == pending.end())
+        pending.push_back(waker);
 }
 
 LoopWakes::LoopWakes()
 {
     platform::keepEventLoopFair(*this);
-    connect(
-        this, &LoopWakes::flushNeeded, this, [this] { flush(); }, Qt::QueuedConnection);
+    // A posted event would do the same, but costs three more system calls.
+    const QAbstractEventDispatcher *const loop = QAbstractEventDispatcher::instance();
+    connect(loop, &QAbstractEventDispatcher::aboutToBlock, this, [this] { flush(); });
+    connect(loop, &QAbstractEventDispatcher::awake, this, [this] { flush(); });
 }
 
 Mailbox::Mailbox(QObject *parent)

@@ -39,28 +39,17 @@ public:
     /// Wakes \a waker when the calling thread's turn ends, or at once without a Wakes object.
     static void request(const std::shared_ptr<Waker> &waker);
 
-protected:
-    /// Called when the first wake of a turn is collected. flush() has to be called later.
-    virtual void onFirstRequest() {}
-
 private:
     std::vector<std::shared_ptr<Waker>> m_pending;
     Wakes *m_outer; ///< The older object of the same thread, which collects again after this one.
 };
 
 /// Wakes for a thread with a Qt event loop: calls flush() by itself. A turn lasts until the loop
-/// handles posted events again, so it covers, for example, all sockets that were readable.
+/// waits or begins again, so it covers, for example, all sockets that were readable.
 class LoopWakes final : public QObject, public Wakes
 {
-    Q_OBJECT
 public:
     LoopWakes();
-
-Q_SIGNALS:
-    void flushNeeded();
-
-private:
-    void onFirstRequest() override { Q_EMIT flushNeeded(); }
 };
 
 /// Wakes the thread of one mailbox. It can outlive the mailbox: a thread that delays its wakes

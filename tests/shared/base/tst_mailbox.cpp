@@ -26,6 +26,7 @@ private Q_SLOTS:
     void wakeIsSentAtEndOfPostersTurn();
     void manyTasksAreWokenBeforeEndOfTurn();
     void eventLoopFlushesWakesItself();
+    void eventLoopFlushesWakesBeforeItWaits();
     void wakeAfterMailboxIsDeletedIsHarmless();
     void mailboxOfEndedThreadCanBeDeleted();
 };
@@ -142,6 +143,19 @@ void MailboxTest::eventLoopFlushesWakesItself()
         mailbox.post([&ran] { ++ran; });
         QTRY_COMPARE(ran, turn + 1);
     }
+}
+
+/// Only these tasks end the wait of the loop. Each is posted while the one before runs.
+void MailboxTest::eventLoopFlushesWakesBeforeItWaits()
+{
+    Mailbox mailbox;
+    QEventLoop loop;
+    const LoopWakes wakes;
+    int ran = 0;
+    Mailbox::Task task = [&] { ++ran < 100 ? mailbox.post(task) : loop.quit(); };
+    mailbox.post(task);
+    loop.exec();
+    QCOMPARE(ran, 100);
 }
 
 void MailboxTest::wakeAfterMailboxIsDeletedIsHarmless()
