@@ -374,6 +374,28 @@ void NodeDriver::throttlePeers()
     m_transport.setPaused(pause);
 }
 
+/// Keeps the callback of \a call until core answers. Returns the request for core.
+template <typename Request>
+core::Asked<Request> NodeDriver::awaitAnswer(core::Coordinator::Call<Request> &call)
+{
+    m_requests.emplace(++m_lastRequest,
+                       Waiting<Request>{std::move(call.done), sizeOf(call.request)});
+    return {m_lastRequest, std::move(call.request)};
+}
+
+void NodeDriver::submit(std::vector<core::Coordinator::Call<core::WriteRequest>> calls)
+{
+    core::AskedTogether asked;
+    asked.writes.reserve(calls.size());
+    for (auto &call : calls) {
+        if (m_phase == Phase::Running)
+            asked.writes.push_back(awaitAnswer(call));
+        else
+            call.done(core::refusalOf(call.request, kStopping));
+    }
+    enqueue(std::move(asked));
+}
+
 void NodeDriver::submit(core::Coordinator::AnyCall call)
 {
     const auto begin = [this]<typename Request>(core::Coordinator::Call<Request> &asked) {
@@ -388,9 +410,7 @@ void NodeDriver::submit(core::Coordinator::AnyCall call)
                     asked.request.announced[i] = *version;
             }
         }
-        m_requests.emplace(++m_lastRequest,
-                           Waiting<Request>{std::move(asked.done), sizeOf(asked.request)});
-        enqueue(core::Asked<Request>{m_lastRequest, std::move(asked.request)});
+        enqueue(awaitAnswer(asked));
     };
     std::visit(begin, call);
 }

@@ -44,6 +44,8 @@ public:
     [[nodiscard]] quint16 clusterPort() const { return m_transport.port(); }
 
     void submit(core::Coordinator::AnyCall call);
+    /// Passes \a calls to core in one event, see core::AskedTogether.
+    void submit(std::vector<core::Coordinator::Call<core::WriteRequest>> calls);
 
     /// Waits up to 2 s for running requests, answers the remaining ones with an unknown outcome and
     /// closes the links. Calls \a stopped after the last completion of the storage worker.
@@ -59,6 +61,8 @@ private:
         std::size_t size = 1; ///< Of a group.
     };
 
+    template <typename Request>
+    core::Asked<Request> awaitAnswer(core::Coordinator::Call<Request> &call);
     void enqueue(core::Event event);
     void tick();
     void handleEvents();

@@ -254,6 +254,28 @@ void NodeService::post(Call<Request> call)
     });
 }
 
+/// One task takes all single writes that have arrived until it runs.
+void NodeService::post(Call<core::WriteRequest> call)
+{
+    std::unique_lock lock(m_mutex);
+    m_writes.push_back(std::move(call));
+    if (m_writes.size() > 1)
+        return;
+    lock.unlock();
+    m_inbox.post([this] { submitWrites(); });
+}
+
+void NodeService::submitWrites()
+{
+    std::unique_lock lock(m_mutex);
+    auto calls = std::exchange(m_writes, {});
+    lock.unlock();
+    if (m_driver)
+        return m_driver->submit(std::move(calls));
+    for (auto &call : calls)
+        call.done(core::refusalOf(call.request, kStopping));
+}
+
 void NodeService::post(Call<core::WriteGroup> call)
 {
     auto parts =

@@ -82,6 +82,8 @@ private:
     void release(qsizetype bytes);
     template <typename Request>
     void post(Call<Request> call);
+    void post(Call<core::WriteRequest> call);
+    void submitWrites();
     void post(Call<core::WriteGroup> call);
     void submitNextPart(const std::shared_ptr<GroupInParts> &parts, qint64 beganMs);
 
@@ -99,6 +101,7 @@ private:
     int m_waitingRequests = 0;
     std::condition_variable m_allAnswered;
     qsizetype m_waitingBytes = 0;
+    std::vector<Call<core::WriteRequest>> m_writes; ///< They wait for submitWrites().
     std::shared_ptr<const core::ClusterView> m_view = std::make_shared<core::ClusterView>();
 };
 

@@ -257,7 +257,16 @@ size_t SimCluster::write(int node, const core::WriteRequest &request)
         return index;
     if (const auto stamp = records(node).stampOf(request.key))
         result.floor = stamp->version;
-    deliver(node, m_nodes[at(node)].boot, core::Asked<core::WriteRequest>{index, request});
+    const std::pair process(node, m_nodes[at(node)].boot);
+    const auto deliverAll = [this, process] {
+        deliver(process.first, process.second, std::move(m_gathered.extract(process).mapped()));
+    };
+    auto &writes = m_gathered[process].writes;
+    writes.push_back({index, request});
+    if (m_gatherMs == 0)
+        deliverAll();
+    else if (writes.size() == 1)
+        schedule(m_gatherMs, deliverAll);
     return index;
 }
 

@@ -189,6 +189,8 @@ public:
     /// twice as long each time that it is lost again. Later segments of the stream wait for it.
     void setLoss(int permille) { m_lossPermille = permille; }
 
+    /// A node gets its writes up to \a ms later, and together. Call this before the first write.
+    void setGatherMs(int ms) { m_gatherMs = ms; }
     /// Sends a write to a node and returns the number to pass to result().
     size_t put(int node, const QByteArray &key, const QByteArray &value,
                core::WriteConcern concern = {}, std::optional<core::Durability> durability = {});
@@ -424,6 +426,8 @@ private:
     int m_overflows = 0;
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;
+    int m_gatherMs = 0;
+    std::map<std::pair<int, quint64>, core::AskedTogether> m_gathered; ///< By node and boot.
     std::vector<ReadResult> m_reads;
     core::WriteGroup::Outcome m_groupWritten;
     core::ReadGroup::Outcome m_groupRead;

@@ -31,6 +31,7 @@ class TestClusterSim : public QObject
 private Q_SLOTS:
     void writesReachAllNodes();
     void quorumWritesThatWaitTogetherShareOnePush();
+    void writesThatArriveTogetherShareOnePush();
     void laterWriteWinsOnNodeWithSlowClock();
     void crashedProcessIsDownWithinTwoSeconds();
     void deadHostIsDownWithinSevenSeconds();
@@ -82,6 +83,32 @@ void TestClusterSim::quorumWritesThatWaitTogetherShareOnePush()
     for (int i = 0; const auto &result : cluster.allWrites()) {
         QCOMPARE(result.outcome.status, WriteStatus::Done);
         QCOMPARE(result.outcome.version, cluster.records(1).find(keyOf(i++)).value().version);
+    }
+}
+
+void TestClusterSim::writesThatArriveTogetherShareOnePush()
+{
+    SimCluster cluster(3);
+    cluster.setGatherMs(1);
+    QVERIFY(cluster.form(3));
+    cluster.run(2000);
+    cluster.resetSent();
+    const auto keyOf = [](int i) { return "key" + QByteArray::number(i % 20); };
+    for (int i = 0; i < 30; ++i)
+        cluster.put(0, keyOf(i), QByteArray::number(i));
+    // These cannot join: the options differ, or the kind does.
+    const std::size_t all = cluster.put(0, "all", "1", dynakv::sim::kAll);
+    const std::size_t removal = cluster.remove(0, keyOf(10));
+    cluster.run(200);
+
+    QCOMPARE(cluster.sent<dynakv::core::Push>(), 3 * 2);
+    QCOMPARE(cluster.result(all).outcome.acked, 3);
+    QVERIFY(cluster.result(removal).outcome.existed);
+    QCOMPARE(cluster.records(1).liveCount(), 20);
+    for (int i = 11; i < 30; ++i) { // The last write of each key has won.
+        const auto record = cluster.records(1).find(keyOf(i)).value();
+        QCOMPARE(record.value, QByteArray::number(i));
+        QCOMPARE(cluster.result(std::size_t(i)).outcome.version, record.version);
     }
 }
 

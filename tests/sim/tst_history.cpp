@@ -89,6 +89,7 @@ public:
         : m_cluster(seed)
         , m_hasRealParts(seed % 5 == 0)
     {
+        m_cluster.setGatherMs(seed % 2 == 0 ? 10 : 0);
     }
 
     /// Returns the first error, or nothing.

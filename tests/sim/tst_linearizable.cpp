@@ -111,6 +111,7 @@ public:
         , m_hasFullDisks(hasMoves && seed % 3 == 0)
         , m_counts(counts)
     {
+        m_cluster.setGatherMs(seed % 2 == 0 ? 10 : 0);
         if (seed % 8 == 0)
             useRealWire(m_cluster);
     }

@@ -18,6 +18,7 @@ public:
     PlainClients(quint64 seed, int nodes)
         : m_cluster(seed)
     {
+        m_cluster.setGatherMs(seed % 2 == 0 ? 10 : 0);
         m_cluster.setCopies(3);
         m_cluster.publishViews();
         for (int node = 0; node < nodes; ++node) {

@@ -41,6 +41,7 @@ public:
         , m_clients(m_cluster, kNodes, disks == RandomFaults::Disks::Lost)
         , m_sessions(m_cluster, kNodes)
     {
+        m_cluster.setGatherMs(seed % 2 == 0 ? 10 : 0);
     }
 
     /// Checks after each step during the faults that no rule is broken. Returns the first error, or

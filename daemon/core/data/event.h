@@ -105,6 +105,13 @@ struct Asked
     Request what = {};
 };
 
+/// Single writes that have arrived at the same time. Each has its own outcome, as if it had come
+/// alone, but they may share a commit and a push.
+struct AskedTogether
+{
+    std::vector<Asked<WriteRequest>> writes = {};
+};
+
 /// An Append has ended. On success the table holds each record, or a newer one of the same key.
 /// Appends of the same durability end in their order. One with a weaker durability may end before
 /// an earlier one that still waits for the disk.
@@ -137,7 +144,8 @@ struct Stopping
 {
 };
 
-using Event = ForEachRequest<Asked, Tick, LinkOpened, LinkClosed, DialFailed, Received,
-                             LinkOverflowed, Committed, StateSaved, Resumed, Stopping>;
+using Event =
+    ForEachRequest<Asked, Tick, LinkOpened, LinkClosed, DialFailed, Received, LinkOverflowed,
+                   Committed, StateSaved, Resumed, Stopping, AskedTogether>;
 
 } // namespace dynakv::core

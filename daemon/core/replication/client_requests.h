@@ -11,6 +11,7 @@
 #include "daemon/core/replication/update_judge.h"
 
 #include <memory>
+#include <span>
 
 namespace dynakv::core {
 
@@ -31,7 +32,7 @@ public:
                    Promises &promises, DiskSpace &disk, const ClusterMemory &clusterMemory,
                    HintedHandoff &handoff, Leases &leases);
 
-    void handle(Asked<WriteRequest> &asked, const Turn &turn);
+    void handle(std::span<Asked<WriteRequest>> writes, const Turn &turn);
     void handle(Asked<WriteGroup> &group, const Turn &turn);
     void handle(const Asked<ReadRequest> &asked, const Turn &turn);
     void handle(Asked<ReadGroup> &group, const Turn &turn);
@@ -175,6 +176,8 @@ private:
     Acceptor m_acceptor;
     Replicator m_replicator{m_node, m_clock, m_acceptor, m_leases};
     std::map<quint8, std::shared_ptr<ClockRound>> m_clockRounds; ///< By Placement::groupOf().
+    /// The plain writes that handle() is about to join, by Placement::groupOf(). Otherwise empty.
+    std::map<quint8, std::vector<Job<WriteGroup>>> m_arrived;
     Forwarder m_forwarder;
     UpdateJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/key_hash.h"
 #include "daemon/core/replication/client_requests.h"
+#include "daemon/core/replication/joined_writes.h"
 
 #include <algorithm>
 #include <cmath>
@@ -78,10 +79,14 @@ std::multiset<NodeId> brokenEndsOf(const NodeContext &node, quint8 partition)
 
 } // namespace
 
-void ClientRequests::handle(Asked<WriteRequest> &asked, const Turn &turn)
+void ClientRequests::handle(std::span<Asked<WriteRequest>> writes, const Turn &turn)
 {
-    route(groupOf(std::move(asked.what), answerTo<WriteRequest>(asked.request)), Origin::Client,
-          turn);
+    for (auto &[request, what] : writes)
+        route(groupOf(std::move(what), answerTo<WriteRequest>(request)), Origin::Client, turn);
+    for (auto &[partition, singles] : std::exchange(m_arrived, {})) {
+        for (Job<WriteGroup> &group : joinNeighbours(std::move(singles)))
+            write(std::move(group), turn);
+    }
 }
 
 void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
@@ -184,6 +189,8 @@ void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn
             judge(std::move(part), mayReturn, turn);
         else if (isSingle && origin != Origin::Batch && followsUpdates(first, turn))
             followUpdates(std::move(part), turn);
+        else if (origin == Origin::Client)
+            m_arrived[static_cast<quint8>(name - kFirstGroup)].push_back(std::move(part));
         else
             write(std::move(part), turn);
     });

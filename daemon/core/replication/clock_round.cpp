@@ -1,60 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/clock_round.h"
 
+#include "daemon/core/replication/joined_writes.h"
+
 #include <algorithm>
-#include <span>
 #include <utility>
 
 namespace dynakv::core {
-namespace {
-
-/// Returns whether \a next may become a part of the group that \a first begins. A group has the
-/// options of its first write, and a member that is full refuses values but no deletes.
-bool fitsWith(const WriteGroup &first, const WriteGroup &next)
-{
-    constexpr qsizetype kSmallBytes = 1024;
-    const WriteRequest &one = first.writes.front();
-    const WriteRequest &other = next.writes.front();
-    return first.writes.size() == 1 && next.writes.size() == 1 &&
-           std::max(one.value.size(), other.value.size()) <= kSmallBytes &&
-           one.kind == other.kind && one.concern == other.concern &&
-           one.durability == other.durability && one.author == other.author &&
-           one.timeoutMs <= other.timeoutMs && other.timeoutMs - one.timeoutMs < kTickMs;
-}
-
-/// Makes one group of \a singles, which have one write each.
-Job<WriteGroup> joined(std::span<Job<WriteGroup>> singles)
-{
-    Job<WriteGroup> group;
-    std::vector<Job<WriteGroup>::Answer> answers;
-    group.what.writes.reserve(singles.size());
-    answers.reserve(singles.size());
-    for (Job<WriteGroup> &single : singles) {
-        group.what.writes.push_back(std::move(single.what.writes.front()));
-        answers.push_back(std::move(single.answer));
-    }
-    group.answer = [answers = std::move(answers)](WriteGroup::Outcome outcomes, const Turn &later) {
-        for (std::size_t i = 0; i < answers.size(); ++i)
-            answers[i]({std::move(outcomes[i])}, later);
-    };
-    return group;
-}
-
-std::vector<Job<WriteGroup>> joinNeighbours(std::vector<Job<WriteGroup>> jobs)
-{
-    constexpr std::ptrdiff_t kJoinedMax = 64;
-    std::vector<Job<WriteGroup>> groups;
-    for (auto first = jobs.begin(); first != jobs.end();) {
-        const auto end =
-            std::find_if(first + 1, first + std::min(jobs.end() - first, kJoinedMax),
-                         [first](auto &next) { return !fitsWith(first->what, next.what); });
-        groups.push_back(end - first == 1 ? std::move(*first) : joined({first, end}));
-        first = end;
-    }
-    return groups;
-}
-
-} // namespace
 
 WriteOutcome noMajority(const QByteArray &why, int replicas)
 {

@@ -24,8 +24,7 @@ public:
     /// Returns the question that has to be asked now, if any, with a number of this class.
     std::optional<Asked<ReadRequest>> takeQuestion(qint64 nowMs);
     /// Returns the writes that may be stamped now, in their order, each with the time it has left.
-    /// Small writes with the same options become one group, which needs one commit and one push.
-    /// Refuses them if the question has failed.
+    /// They are joined, see joinNeighbours(). Refuses them if the question has failed.
     std::vector<Job<WriteGroup>> answered(RequestId question, const ReadOutcome &outcome,
                                           const Turn &turn);
     /// Takes out the writes without `w`, in their order. Those go on without the clocks too.
