@@ -66,7 +66,7 @@ enum class ChangeRead : quint8 {
 class ChangeRing
 {
 public:
-    static constexpr std::size_t kBytesMax = std::size_t{64} << 20;
+    static constexpr std::size_t kBytesMax = std::size_t{16} << 20;
 
     explicit ChangeRing(std::size_t bytesMax = kBytesMax);
     Q_DISABLE_COPY_MOVE(ChangeRing)
