@@ -1,7 +1,7 @@
 -- SPDX-License-Identifier: GPL-3.0-or-later
 -- Script for wrk. The first argument selects the requests. Prints one line at the end: requests per second,
 -- p50, p99 and p99.9 in milliseconds, and the number of failed requests.
---   get | paced MS | put [QUERY] | paced-put MS | post | webdis | etcd | etcd-get | etcd-count | batch LINES
+--   get | paced MS | put [QUERY] | paced-put MS | post | batch LINES
 --   random-put KEYS VALUE_BYTES
 
 wrk.headers["Authorization"] = os.getenv("DYNAKV_BENCH_AUTHORIZATION")
@@ -10,52 +10,17 @@ if (os.getenv("DYNAKV_BENCH_CLOSE") or "") ~= "" then wrk.headers["Connection"] 
 local bodies, at = {}, 0
 local value = string.rep("v", 100)
 
-local function base64(text)
-  local digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
-  return (text:gsub("..?.?", function(part)
-    local a, b, c = part:byte(1, 3)
-    local bits = a * 65536 + (b or 0) * 256 + (c or 0)
-    local out = ""
-    for shift = 3, 0, -1 do
-      local index = math.floor(bits / 64 ^ shift) % 64
-      out = out .. digits:sub(index + 1, index + 1)
-    end
-    return out:sub(1, #part + 1) .. string.rep("=", 3 - #part)
-  end))
-end
-
 -- `argument` is the query of a put, or the number of lines of a batch.
 local function make(kind, i, argument)
   local key = string.format("key-%012d", i)
   if kind == "put" then
     return wrk.format("PUT", "/key/" .. key .. (argument or ""), nil, '{"value":"' .. value .. '"}')
-  elseif kind == "webdis" then
-    return wrk.format("PUT", "/SET/" .. key, nil, value)
-  elseif kind == "etcd" then
-    return wrk.format("POST", "/v3/kv/put", nil,
-      '{"key":"' .. base64(key) .. '","value":"' .. base64(value) .. '"}')
-  elseif kind == "etcd-get" then
-    return wrk.format("POST", "/v3/kv/range", nil, '{"key":"' .. base64(key) .. '"}')
   end
   local body, lines = {}, tonumber(argument)
   for line = 1, lines do
     body[line] = string.format('{"op":"put","key":"key-%012d","value":"%s"}', i * lines + line, value)
   end
   return wrk.format("POST", "/v1/batch", nil, table.concat(body, "\n") .. "\n")
-end
-
--- A compare-and-swap loop with one request for each attempt: a failed one returns the current version. The key has
--- been written as often as its version says. Needs one thread for each connection.
-local function count_in_etcd()
-  local key, version = '"key":"' .. base64("counter") .. '"', 0
-  request = function()
-    return wrk.format("POST", "/v3/kv/txn", nil, string.format(
-      '{"compare":[{%s,"target":"VERSION","version":%d}],"success":[{"requestPut":{%s,"value":"%s"}}],' ..
-      '"failure":[{"requestRange":{%s}}]}', key, version, key, base64(tostring(version + 1)), key))
-  end
-  response = function(_, _, body)
-    version = tonumber(body:match('"version":"(%d+)"')) or version + 1
-  end
 end
 
 function init(args)
@@ -70,8 +35,6 @@ function init(args)
     request = function()
       return wrk.format("PUT", string.format("/key/key-%012d", math.random(keys) - 1), nil, body)
     end
-  elseif kind == "etcd-count" then
-    count_in_etcd()
   elseif kind ~= "get" then
     if kind == "paced-put" then
       local pause = tonumber(args[2])

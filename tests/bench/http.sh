@@ -1,13 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Compares the REST API with other servers on the same machine. Prints the median ratio of interleaved runs
+# Compares the REST API with plain HTTP servers on this machine. Prints the median ratio of interleaved runs
 # and the spread. All servers have one HTTP thread and share one CPU core, and wrk has another core. Only for
 # the batches, all programs may use all cores.
 #
-# Needs two cores and redis-server, webdis, etcd (etcd-server), nginx (nginx-light), wrk and curl. Takes about
-# five minutes.
+# Needs two cores and nginx (nginx-light), wrk and curl. Takes about five minutes.
 #
-#   tests/bench/http.sh [PAIRS [BUILD_DIR [PART...]]]      7 build/release get tls strangers put sync replicas batch crowd flood
+#   tests/bench/http.sh [PAIRS [BUILD_DIR [PART...]]]      7 build/release get tls strangers replicas batch crowd flood
 #
 # DYNAKV_BENCH_PORT     first of ten ports (17600)
 # DYNAKV_BENCH_SECONDS  duration of a run (2)
@@ -18,9 +17,9 @@ pairs=${1:-7}
 build=${2:-build/release}
 shift $(($# < 2 ? $# : 2))
 parts=("${@:-get}")
-(($# > 0)) || parts=(get tls strangers put sync replicas batch crowd flood)
+(($# > 0)) || parts=(get tls strangers replicas batch crowd flood)
 export PATH=$PATH:/usr/sbin
-for tool in redis-server redis-cli webdis etcd nginx wrk curl taskset; do
+for tool in nginx wrk curl taskset; do
     command -v "$tool" >/dev/null || { echo "$tool is not installed" >&2; exit 1; }
 done
 cmake --build "$build" -j2 --target dynakvd dynakv bench_answer bench_crowd >/dev/null
@@ -68,22 +67,6 @@ start_dynakv() {
     start "$cores" "$dynakvd" "127.0.0.1:$port" --data-dir "$work/data-$port" --log-level warning "$@"
     answers "http://127.0.0.1:$port/readyz"
     answers -X PUT -d "{\"value\":\"$value\"}" "http://127.0.0.1:$port/key/bench"
-}
-# start_webdis PORT REDIS_OPTION...
-start_webdis() {
-    local port=$1
-    shift
-    start 0 redis-server --port 0 --unixsocket "$work/redis.sock" --dir "$work" --save '' "$@"
-    for _ in $(seq 100); do
-        if redis-cli -s "$work/redis.sock" ping 2>/dev/null | grep -q PONG; then break; fi
-        sleep 0.1
-    done
-    cat >webdis.json <<JSON
-{"redis_host": "$work/redis.sock", "redis_port": 0, "http_host": "127.0.0.1", "http_port": $port,
- "threads": 1, "daemonize": false, "verbosity": 0, "logfile": "/dev/null"}
-JSON
-    start 0 webdis webdis.json
-    answers -X PUT -d "$value" "http://127.0.0.1:$port/SET/bench"
 }
 start_nginx() {
     mkdir -p www/key nginx
@@ -147,17 +130,15 @@ get() {
     start_answer plain $((base + 1))
     start_answer epoll $((base + 2))
     start_nginx $((base + 3))
-    start_webdis $((base + 4))
     for _ in $(seq "$pairs"); do
         run get-dynakv 32 "http://127.0.0.1:$base/key/bench" get
         run get-plain 32 "http://127.0.0.1:$((base + 1))/key/bench" get
-        run get-webdis 32 "http://127.0.0.1:$((base + 4))/GET/bench" get
         run get-nginx 32 "http://127.0.0.1:$((base + 3))/key/bench" get
         run get-epoll 32 "http://127.0.0.1:$((base + 2))/key/bench" get
     done
     stop_all
-    print_results get-dynakv get-plain get-webdis get-nginx get-epoll
-    for peer in plain webdis nginx epoll; do ratio 1 get-dynakv "get-$peer"; done
+    print_results get-dynakv get-plain get-nginx get-epoll
+    for peer in plain nginx epoll; do ratio 1 get-dynakv "get-$peer"; done
 }
 # start_protected: starts a node with a secret and sets the token for wrk.
 start_protected() {
@@ -213,38 +194,8 @@ strangers() {
     ratio 3 beside-kept alone
     ratio 3 beside-new alone
 }
-put() {
-    echo "== PUT, 32 connections, 10000 keys, values of 100 bytes, on disk within a second"
-    start_dynakv 0 "$base" --http-threads 1 --durability interval
-    start_webdis $((base + 4)) --appendonly yes --appendfsync everysec
-    for _ in $(seq "$pairs"); do
-        run put-dynakv 32 "http://127.0.0.1:$base" put
-        run put-webdis 32 "http://127.0.0.1:$((base + 4))" webdis
-    done
-    stop_all
-    print_results put-dynakv put-webdis
-    ratio 1 put-dynakv put-webdis
-}
-sync_put() {
-    echo "== PUT, 32 connections, 10000 keys, values of 100 bytes, on disk before the answer"
-    start_dynakv 0 "$base" --http-threads 1 --durability sync
-    start 0 etcd --name bench --data-dir "$work/etcd" --logger zap --log-level error \
-        --listen-client-urls "http://127.0.0.1:$((base + 5))" \
-        --advertise-client-urls "http://127.0.0.1:$((base + 5))" \
-        --listen-peer-urls "http://127.0.0.1:$((base + 6))" \
-        --initial-advertise-peer-urls "http://127.0.0.1:$((base + 6))" \
-        --initial-cluster "bench=http://127.0.0.1:$((base + 6))"
-    answers "http://127.0.0.1:$((base + 5))/health"
-    for _ in $(seq "$pairs"); do
-        run sync-dynakv 32 "http://127.0.0.1:$base" put
-        run sync-etcd 32 "http://127.0.0.1:$((base + 5))" etcd
-    done
-    stop_all
-    print_results sync-dynakv sync-etcd
-    ratio 1 sync-dynakv sync-etcd
-}
 replicas() {
-    local node column members=
+    local node
     echo "== three nodes that share one core, 32 connections, values of 100 bytes, on disk before the answer"
     start_dynakv 0 "$base" --http-threads 1
     for node in 1 2; do
@@ -252,33 +203,16 @@ replicas() {
             --data-dir "$work/data-$((base + node))" --log-level warning
         answers "http://127.0.0.1:$((base + node))/readyz"
     done
-    for node in 3 4 5; do members+="n$node=http://127.0.0.1:$((base + node + 3)),"; done
-    for node in 3 4 5; do
-        start 0 etcd --name "n$node" --data-dir "$work/etcd-$node" --logger zap --log-level error \
-            --listen-client-urls "http://127.0.0.1:$((base + node))" \
-            --advertise-client-urls "http://127.0.0.1:$((base + node))" \
-            --listen-peer-urls "http://127.0.0.1:$((base + node + 3))" \
-            --initial-advertise-peer-urls "http://127.0.0.1:$((base + node + 3))" \
-            --initial-cluster "${members%,}"
-    done
-    answers "http://127.0.0.1:$((base + 3))/health"
     for _ in $(seq "$pairs"); do
         run put-default 32 "http://127.0.0.1:$base" put
         run put-w1 32 "http://127.0.0.1:$base" put '?w=1'
         run put-quorum 32 "http://127.0.0.1:$base" put '?w=quorum'
-        run put-etcd 32 "http://127.0.0.1:$((base + 3))" etcd
         run get-quorum 32 "http://127.0.0.1:$base/key/bench?r=quorum" get
-        run get-etcd 32 "http://127.0.0.1:$((base + 3))" etcd-get
     done
     stop_all
-    print_results put-default put-w1 put-quorum put-etcd get-quorum get-etcd
+    print_results put-default put-w1 put-quorum get-quorum
     ratio 1 put-default put-w1
     ratio 2 put-default put-w1
-    for column in 1:rate 2:p50 3:p99; do
-        echo "  ${column#*:}:"
-        ratio "${column%:*}" put-quorum put-etcd
-        ratio "${column%:*}" get-quorum get-etcd
-    done
 }
 batch() {
     echo "== POST /v1/batch, 4 connections, 1000 puts of 100 bytes, on disk before the answer"
@@ -336,12 +270,10 @@ memory() {
 
 client_cores=1
 all_cores=0-$(($(nproc) - 1))
-echo "== $(nproc) cores, $pairs pairs of $seconds s, redis $(redis-server --version | sed 's|.* v=||; s| .*||'), $(etcd --version | sed -n 's|.*Version: |etcd |p' | head -1)," \
-    "nginx $(nginx -v 2>&1 | cut -d/ -f2)"
+echo "== $(nproc) cores, $pairs pairs of $seconds s, nginx $(nginx -v 2>&1 | cut -d/ -f2)"
 for part in "${parts[@]}"; do
     case $part in
-    get | tls | strangers | put | replicas | batch | crowd | flood) "$part" ;;
-    sync) sync_put ;;
+    get | tls | strangers | replicas | batch | crowd | flood) "$part" ;;
     *) echo "unknown part: $part" >&2; exit 2 ;;
     esac
 done

@@ -22,9 +22,10 @@ import signal
 import statistics
 import subprocess
 import sys
+import urllib.request
 from pathlib import Path
 
-from counters import CLIENT_CORE, SERVER_CORE, ask_etcd, on_core, start, start_etcd, take_port
+from counters import CLIENT_CORE, SERVER_CORE, on_core, start, take_port
 from partitions import VALUE, Cluster, result_of, spread, wait_until, wrk
 from redis_protocol import HOST, SET, Connection, benchmark, start_redis
 
@@ -67,6 +68,33 @@ def row(what, peer, pairs, ours, theirs):
             f"| {p99:.1f} and {peer_p99:.1f} |")
 
 
+def ask(url, path, body):
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url + path, body, 5) as answer:
+            return json.load(answer)
+    except OSError:
+        return {}
+
+
+def start_etcd(stack, directory):
+    """Starts three nodes. Returns a function that finds the URL of their leader."""
+    members = [(f"n{i}", *(f"http://127.0.0.1:{take_port()}" for _ in range(2))) for i in range(3)]
+
+    def leader():
+        for _, url, _ in members:
+            status = ask(url, "/v3/maintenance/status", b"{}")
+            if status and status.get("leader") == status["header"]["member_id"]:
+                return url
+
+    for name, url, peer_url in members:
+        start(stack, "etcd", "--name", name, "--data-dir", directory / name,
+              "--listen-client-urls", url, "--advertise-client-urls", url,
+              "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
+              "--initial-cluster", ",".join(f"{name}={peer_url}" for name, _, peer_url in members))
+    wait_until(leader, "etcd has a leader")
+    return leader
+
+
 def etcd(stack, options):
     cluster = stack.enter_context(Cluster(options.dynakvd, 3))
     leader = start_etcd(stack, cluster.directory)
@@ -74,7 +102,7 @@ def etcd(stack, options):
     def put():
         # h2load does not see the errors of gRPC.
         def revision():
-            return int(ask_etcd(leader(), "/v3/maintenance/status", b"{}")["header"]["revision"])
+            return int(ask(leader(), "/v3/maintenance/status", b"{}")["header"]["revision"])
 
         before, result = revision(), grpc(cluster.directory, leader(), "Put", "bench", VALUE)
         if revision() - before < 1.9 * result[0]:
@@ -110,7 +138,7 @@ def nginx(stack, options):
             f"server {{ listen {HOST}:{peer.port}; return 200 '{BODY}'; }} }}")
         start(stack, "/usr/sbin/nginx", "-p", cluster.directory, "-e", "stderr", "-c", configuration)
     cluster.nodes[0].ask("PUT", "/key/bench", BODY)
-    wait_until(lambda: ask_etcd(f"http://{HOST}:{peer.port}", "/", None), "nginx answers")
+    wait_until(lambda: ask(f"http://{HOST}:{peer.port}", "/", None), "nginx answers")
     with on_core(CLIENT_CORE):
         yield row("GET, one node", "nginx", options.pairs,
                   *(by_wrk(each, "/key/bench", "get") for each in (cluster.nodes[0], peer)))
