@@ -45,9 +45,9 @@ protected:
     void countTurn();
     /// Sets whether the client has sent a valid token. Without a secret, any request counts.
     void setKnown(bool isKnown);
-    /// Counts the connection for \a token. Returns false if the token has too many: one client must
-    /// not take all. It may use more than it may keep, so that its idle connections lock nobody
-    /// out.
+    /// Counts the connection for \a token, so that one client cannot take all connections. Above
+    /// half of the limit, the connection closes after its answer. Above three quarters, this
+    /// function returns false.
     [[nodiscard]] bool countFor(quint64 token);
     /// Counts \a bytes of input in place of those before. Returns false if there is no room.
     [[nodiscard]] bool holdInput(qsizetype bytes);

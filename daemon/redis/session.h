@@ -72,7 +72,8 @@ public:
     [[nodiscard]] bool canTake() const;
     /// Runs or begins a command. Needs canTake(), and a Store::refresh() after it has arrived.
     void take(Args args);
-    /// Takes no more commands. \a error, if any, is the last reply.
+    /// Ends the session after the replies that are due. Sends \a error after them, unless it is
+    /// empty.
     void end(const QByteArray &error = {});
     [[nodiscard]] bool hasEnded() const { return m_hasEnded; }
     /// Whether each command has its reply in the buffer.
