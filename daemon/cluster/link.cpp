@@ -7,7 +7,6 @@
 #include "shared/base/endpoint.h"
 
 #include <QHostAddress>
-#include <QPointer>
 #include <QTcpSocket>
 
 #include <algorithm>
@@ -40,25 +39,6 @@ QByteArray opening()
     return kPreamble.toByteArray() + paddingFrame();
 }
 
-/// Sends what a socket has buffered. Qt would first ask the system whether the socket is writable,
-/// together with all other sockets of the thread.
-class SocketFlusher final : public base::Waker
-{
-public:
-    explicit SocketFlusher(QTcpSocket *socket)
-        : m_socket(socket)
-    {
-    }
-    void wake() override
-    {
-        if (m_socket)
-            m_socket->flush();
-    }
-
-private:
-    QPointer<QTcpSocket> m_socket;
-};
-
 } // namespace
 
 Link::Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher,
@@ -66,7 +46,7 @@ Link::Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> ciph
     : QObject(parent)
     , m_id(id)
     , m_socket(socket)
-    , m_flusher(std::make_shared<SocketFlusher>(socket))
+    , m_flush([this] { m_socket->flush(); })
     , m_peerText(base::Endpoint{hostText(socket->peerAddress()), socket->peerPort()}.toString())
     , m_cipher(std::move(cipher))
     , m_backlog(std::move(backlogPool))
@@ -135,7 +115,7 @@ void Link::send(const core::Message &message, qint64 waitMs)
     else if (!m_queue.add(lane, encodeMessage(message)))
         return closeNow("it does not read its messages, and the send queue is full");
     write();
-    base::Wakes::request(m_flusher);
+    m_flush.request();
 }
 
 /// Adds \a message to the send queue or to the backlog, or drops it.

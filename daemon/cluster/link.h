@@ -86,7 +86,8 @@ private:
 
     core::LinkId m_id;
     QTcpSocket *m_socket;
-    std::shared_ptr<base::Waker> m_flusher; ///< Runs at the end of a turn that has sent something.
+    /// Without this, Qt would poll all sockets of the thread once more before it sends.
+    base::EndOfTurn m_flush;
     QByteArray m_peerText;
     Phase m_phase = Phase::Open;
     bool m_hasFrame = false; ///< The first frame of the peer has arrived.

@@ -123,7 +123,18 @@ void Connection::pump()
         else
             deliver(*std::get<HttpRequest *>(result));
     }
-    sendAnswers();
+    sendAnswersSoon();
+}
+
+/// Small answers of one turn leave together at its end. A program on this machine that waits for
+/// several of them, such as a proxy, is then woken only once.
+void Connection::sendAnswersSoon()
+{
+    constexpr qsizetype kSmallBytes = 4096;
+    if (const qsizetype bytes = m_client.bytesToWrite(); bytes > 0 && bytes <= kSmallBytes)
+        m_lateSend.request();
+    else
+        sendAnswers();
 }
 
 qsizetype Connection::backlogBytesMax() const

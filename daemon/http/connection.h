@@ -5,6 +5,7 @@
 #include "daemon/http/http_message.h"
 #include "daemon/http/qt_router.h"
 #include "daemon/http/request_reader.h"
+#include "shared/base/mailbox.h"
 
 #include <memory>
 #include <optional>
@@ -94,6 +95,7 @@ private:
     [[nodiscard]] bool staysOpen() const;
     void deliver(HttpRequest &request);
     void goOnAfterAnswer();
+    void sendAnswersSoon();
     void sendReply(const HttpReply &reply);
     [[nodiscard]] HttpReply replyFor(const Refusal &refusal) const;
     void refuse(const Refusal &refusal);
@@ -120,6 +122,7 @@ private:
     HttpRequest *m_untaken = nullptr; ///< The request, until the handler takes it.
     std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
+    base::EndOfTurn m_lateSend{[this] { sendAnswers(); }};
 };
 
 } // namespace dynakv::http

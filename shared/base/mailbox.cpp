@@ -53,6 +53,37 @@ LoopWakes::LoopWakes()
     connect(loop, &QAbstractEventDispatcher::awake, this, [this] { flush(); });
 }
 
+struct EndOfTurn::Call final : Waker
+{
+    void wake() override
+    {
+        if (std::exchange(isRequested, false))
+            function();
+    }
+
+    std::function<void()> function = {};
+    bool isRequested = false;
+};
+
+EndOfTurn::EndOfTurn(std::function<void()> function)
+    : m_call(std::make_shared<Call>())
+{
+    m_call->function = std::move(function);
+}
+
+EndOfTurn::~EndOfTurn()
+{
+    m_call->isRequested = false;
+}
+
+void EndOfTurn::request()
+{
+    if (!t_current)
+        m_call->function();
+    else if (!std::exchange(m_call->isRequested, true))
+        t_current->m_pending.push_back(m_call);
+}
+
 Mailbox::Mailbox(QObject *parent)
     : QObject(parent)
     , m_waker(std::make_shared<MailboxWaker>())

@@ -40,6 +40,8 @@ public:
     static void request(const std::shared_ptr<Waker> &waker);
 
 private:
+    friend class EndOfTurn;
+
     std::vector<std::shared_ptr<Waker>> m_pending;
     Wakes *m_outer; ///< The older object of the same thread, which collects again after this one.
 };
@@ -50,6 +52,25 @@ class LoopWakes final : public QObject, public Wakes
 {
 public:
     LoopWakes();
+};
+
+/// Calls a function at the end of each turn in which it was requested, see Wakes. After this object
+/// is destroyed, nothing is called.
+///
+/// Thread: the owner's.
+class EndOfTurn
+{
+public:
+    explicit EndOfTurn(std::function<void()> function);
+    ~EndOfTurn();
+    Q_DISABLE_COPY_MOVE(EndOfTurn)
+
+    /// Calls the function at once if this thread has no Wakes object.
+    void request();
+
+private:
+    struct Call;
+    const std::shared_ptr<Call> m_call;
 };
 
 /// Wakes the thread of one mailbox. It can outlive the mailbox: a thread that delays its wakes

@@ -25,6 +25,7 @@ private Q_SLOTS:
     void waitingTasksAreDeletedWithMailbox();
     void wakeIsSentAtEndOfPostersTurn();
     void manyTasksAreWokenBeforeEndOfTurn();
+    void endOfTurnCallsOnceAndOnlyWhileItExists();
     void eventLoopFlushesWakesItself();
     void eventLoopFlushesWakesBeforeItWaits();
     void wakeAfterMailboxIsDeletedIsHarmless();
@@ -132,6 +133,24 @@ void MailboxTest::manyTasksAreWokenBeforeEndOfTurn()
         mailbox.post([&ran] { ++ran; });
     QCoreApplication::processEvents();
     QCOMPARE(ran, 64);
+}
+
+void MailboxTest::endOfTurnCallsOnceAndOnlyWhileItExists()
+{
+    int calls = 0;
+    auto end = std::make_unique<dynakv::base::EndOfTurn>([&calls] { ++calls; });
+    end->request();
+    QCOMPARE(calls, 1); // This thread has no turns yet.
+    Wakes wakes;
+    end->request();
+    end->request();
+    QCOMPARE(calls, 1);
+    wakes.flush();
+    QCOMPARE(calls, 2);
+    end->request();
+    end.reset();
+    wakes.flush();
+    QCOMPARE(calls, 2);
 }
 
 void MailboxTest::eventLoopFlushesWakesItself()
