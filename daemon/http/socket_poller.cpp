@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/socket_poller.h"
 
+#include "shared/base/mailbox.h"
+
 #include <QSocketNotifier>
 
 #include <unordered_map>
@@ -143,6 +145,7 @@ private:
         if (hasServed && ++m_patientTurns < kPatientTurns)
             return;
         m_patientTurns = 0;
+        base::Wakes::endTurn(); // The answers of the others must not wait for a handshake.
         // The system puts a socket that it has reported behind the others that are ready. So each
         // gets its turn, also if some always have something to read.
         epoll_event next = {};

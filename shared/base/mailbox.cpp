@@ -34,12 +34,18 @@ void Wakes::flush()
     }
 }
 
+void Wakes::endTurn()
+{
+    if (t_current)
+        t_current->flush();
+}
+
 void Wakes::request(const std::shared_ptr<Waker> &waker)
 {
     Wakes *const current = t_current;
     if (!current)
         return waker->wake();
-    auto &pending = current->m_pending; // A handful of entries, so a linear search is fast enough.
+    auto &pending = current->m_pending;
     if (std::ranges::find(pending, waker) == pending.end())
         pending.push_back(waker);
 }

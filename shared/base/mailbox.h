@@ -36,6 +36,8 @@ public:
 
     /// Sends all collected wakes. Called at the end of each turn.
     void flush();
+    /// Ends the turn of the calling thread now, before work that must not delay it.
+    static void endTurn();
     /// Wakes \a waker when the calling thread's turn ends, or at once without a Wakes object.
     static void request(const std::shared_ptr<Waker> &waker);
 

@@ -34,6 +34,7 @@ public:
         , m_hasFullDisks(hasFaults && seed % 3 == 0 && !m_hasRealParts)
         , m_counts(counts)
     {
+        m_cluster.setGatherMs(seed % 2 == 0 ? 10 : 0);
     }
 
     /// Returns the error. Empty if there was none.

@@ -281,13 +281,36 @@ void TestClientSocket::clientsGoBeforeHandshakes()
         QSKIP("the plain poller does not choose which client is next");
     Ends ends(*m_poller); // These sockets are always ready for writing.
     Ends others(*m_poller);
-    CountingSocket client;
-    CountingSocket stranger;
+    const dynakv::base::LoopWakes wakes;
+    struct Answering final : PolledSocket
+    {
+        void onReady(SocketEvents) override
+        {
+            ++turns;
+            send.request();
+        }
+        int turns = 0;
+        int sent = 0;
+        dynakv::base::EndOfTurn send{[this] { sent = turns; }};
+    } client;
+    struct Stranger final : PolledSocket
+    {
+        void onReady(SocketEvents) override
+        {
+            ++turns;
+            hasDelayedAnswer |= other->sent != other->turns;
+        }
+        const Answering *other = nullptr;
+        int turns = 0;
+        bool hasDelayedAnswer = false;
+    } stranger;
+    stranger.other = &client;
     const auto poller = makeSocketPoller();
     QVERIFY(poller->await(ends.client.socketDescriptor(), client, {false, true}));
     QVERIFY(poller->await(others.client.socketDescriptor(), stranger, {false, true, true}));
     QTRY_VERIFY(stranger.turns >= 3);
     QVERIFY2(client.turns >= 4 * stranger.turns, QByteArray::number(client.turns).constData());
+    QVERIFY(!stranger.hasDelayedAnswer);
     // Without other clients, handshakes need not wait.
     const int before = client.turns;
     QVERIFY(poller->await(ends.client.socketDescriptor(), client, {}));
