@@ -17,6 +17,6 @@ for index, (name, other, ratio) in enumerate(rows):
     top, width = 34 + 28 * index, round(float(ratio) * scale)
     print(f'<text y="{top + 15}">{name}</text>')
     print(f'<rect x="{left}" y="{top}" width="{width}" height="20" rx="3" fill="#3b78e7"/>')
-    print(f'<text x="{left + width + 8}" y="{top + 15}">{float(ratio):.1f} × {other}</text>')
+    print(f'<text x="{left + max(width, round(scale)) + 8}" y="{top + 15}">{ratio} × {other}</text>')
 print(f'<path d="M{left + scale:.0f} 28V{bottom}" stroke="#e08a1e" stroke-width="2"/>')
 print(f'<text x="{left + scale:.0f}" y="{bottom + 16}" text-anchor="middle">equally fast</text>\n</svg>')
