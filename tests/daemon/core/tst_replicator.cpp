@@ -233,7 +233,7 @@ void TestReplicator::answerWaitsForRequestedReplicas()
     for (int i = 1; i < replicas; ++i)
         bench.links.push_back(static_cast<LinkId>(10 + i));
     bench.commit(bench.put("k", concern, replicas));
-    bench.exclude({bench.links.begin() + required - 1, bench.links.end()});
+    bench.exclude({bench.links.begin() + (required - 1), bench.links.end()});
     QCOMPARE(bench.pushes.size(), bench.links.size());
     for (int acked = 1; acked < required; ++acked) {
         QVERIFY(bench.replies.empty());
