@@ -6,6 +6,7 @@ differences.py lists the intended differences. Needs Linux, iproute2, redis-serv
 """
 
 import argparse
+import math
 import random
 import shutil
 import sys
@@ -24,6 +25,12 @@ MAX_UNAVAILABLE = 5  # On a busy machine, a command can time out.
 
 def show(command):
     return " ".join(f"{repr(to_bytes(word))[1:]:.120}" for word in command)
+
+
+def leaves_range_of_double(redis, dynakv):
+    """An intended difference that random commands can reach: APPEND makes 1e3000 of 1e300."""
+    return (dynakv.is_error() and dynakv.value.startswith(b"ERR increment would produce NaN or Infinity")
+            and redis.kind == "$" and redis.value is not None and math.isinf(float(redis.value)))
 
 
 def scan(connection, options):
@@ -78,6 +85,8 @@ class Comparison:
                     if len(redis.value) == len(dynakv.value):
                         parts = zip(queued, redis.value, dynakv.value)
             for part, theirs, ours in parts:
+                if leaves_range_of_double(theirs, ours):
+                    return self.reset()
                 if not agree(part[0].upper(), theirs, ours):
                     return self.report(pipeline[:position], redis_replies, part, theirs, ours)
 
