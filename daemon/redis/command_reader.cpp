@@ -15,6 +15,11 @@ bool isBlank(char c)
     return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
+bool isControl(char c)
+{
+    return (static_cast<unsigned char>(c) < ' ' || c == '\x7F') && !isBlank(c);
+}
+
 /// Reads the rest of a word in quotes from \a at on. Returns false if the quotes do not end it.
 bool takeQuoted(QByteArrayView line, qsizetype &at, QByteArray &word)
 {
@@ -90,6 +95,10 @@ std::optional<Args> CommandReader::read(qsizetype bytesMax)
         if (!line)
             return std::nullopt;
         if (isInline) {
+            // A web page can make a browser send commands inside a TLS handshake. The handshake
+            // begins with a control byte, so the fault comes before those commands.
+            if (std::ranges::any_of(*line, isControl))
+                return fail("control byte in inline request");
             auto words = wordsOf(*line);
             return words ? std::move(words) : fail("unbalanced quotes in request");
         }

@@ -15,6 +15,8 @@ private Q_SLOTS:
     void commandsArriveInAnyPieces();
     void badInputIsAFault_data();
     void badInputIsAFault();
+    void noCommandFollowsControlBytes();
+    void onlyInlineCommandsRefuseControlBytes();
     void wordsOfOneCommandShareTheLimit();
     void globWithManyStarsEnds();
 };
@@ -63,6 +65,32 @@ void TestCommandReader::badInputIsAFault()
     QVERIFY2(reader.fault().startsWith("ERR Protocol error: " + fault), reader.fault().constData());
     reader.append("\r\nping\r\n");
     QVERIFY(!reader.next());
+}
+
+void TestCommandReader::noCommandFollowsControlBytes()
+{
+    const QByteArray handshake = QByteArray::fromHex("1603010200010001fc0303c8c9");
+    for (const QByteArray &head :
+         {handshake, "\r\n" + handshake, "\n \n" + handshake, "flushall " + handshake,
+          QByteArray(1, '\0'), QByteArray("get '\x1F'"), QByteArray("\x7F")}) {
+        const QByteArray wire = head + "\r\nflushall\r\n*1\r\n$8\r\nflushall\r\n";
+        for (qsizetype piece = 1; piece <= wire.size(); ++piece) {
+            CommandReader reader;
+            for (qsizetype at = 0; at < wire.size(); at += piece) {
+                reader.append(wire.mid(at, piece));
+                while (const auto args = reader.next())
+                    QVERIFY2(args->empty(), head.toHex().constData());
+            }
+            QCOMPARE(reader.fault(), "ERR Protocol error: control byte in inline request");
+        }
+    }
+}
+
+void TestCommandReader::onlyInlineCommandsRefuseControlBytes()
+{
+    CommandReader reader("*1\r\n$1\r\n\x16\r\nset\t\xC3\xA9 \"\\x16\"\r\n");
+    QCOMPARE(reader.next().value_or(Args()), Args{"\x16"});
+    QCOMPARE(reader.next().value_or(Args()), (Args{"set", "\xC3\xA9", "\x16"}));
 }
 
 void TestCommandReader::wordsOfOneCommandShareTheLimit()

@@ -84,6 +84,7 @@ class TestRedisDoor : public QObject
 private Q_SLOTS:
     void longPipelineIsAnsweredAfterTheClientHasClosedItsSide();
     void protocolErrorComesAfterEarlierReplies();
+    void tlsHandshakeRunsNoCommand();
     void clientThatNeverReadsIsCutAndOthersGoOn();
     void pipelineGoesOnAfterLargeReplies();
     void endlessPipelineWaitsForTheNode();
@@ -116,6 +117,16 @@ void TestRedisDoor::protocolErrorComesAfterEarlierReplies()
     QCOMPARE(client.line(), "-ERR Protocol error: invalid bulk length");
     QVERIFY(client.isClosed());
     QCOMPARE(RedisClient(door).ask("incr a"), ":2");
+}
+
+void TestRedisDoor::tlsHandshakeRunsNoCommand()
+{
+    DoorFixture door;
+    RedisClient page(door);
+    QCOMPARE(page.ask("\x16\x03\x01\r\nincr a"),
+             "-ERR Protocol error: control byte in inline request");
+    QVERIFY(page.isClosed());
+    QCOMPARE(RedisClient(door).ask("incr a"), ":1");
 }
 
 void TestRedisDoor::clientThatNeverReadsIsCutAndOthersGoOn()
