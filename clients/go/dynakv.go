@@ -177,7 +177,7 @@ func (c *Client) Add(ctx context.Context, key string, amount int64, options Opti
 }
 
 // Merge applies a JSON merge patch (RFC 7396) and returns the result, or ErrNotFound. Without TTLSeconds, the expiry
-// stays.
+// stays. The value and the patch must be JSON objects. Otherwise the error has the code not_an_object.
 func (c *Client) Merge(ctx context.Context, key string, patch any, options Options) (entry Entry, err error) {
 	merge := keyRequest("PATCH", key, options)
 	merge.headers["Content-Type"] = "application/merge-patch+json"

@@ -92,8 +92,11 @@ export class Client {
     amount?: number | bigint,
     options?: { min?: number | bigint; max?: number | bigint; ttl?: number; ifVersion?: string },
   ): Promise<number | bigint>;
-  /** Applies a JSON merge patch (RFC 7396). Without `ttl`, the expiry stays. Fails with `not_found` without a value. */
-  merge<T = Json>(key: string, patch: Json | object, options?: { ttl?: number; ifVersion?: string }): Promise<Entry<T>>;
+  /**
+   * Applies a JSON merge patch (RFC 7396). Without `ttl`, the expiry stays. Fails with `not_found` without a value, and
+   * with `not_an_object` if the value or the patch is not a JSON object.
+   */
+  merge<T = Json>(key: string, patch: object, options?: { ttl?: number; ifVersion?: string }): Promise<Entry<T>>;
   /** Stores and returns the result of `change`. Starts again if another client wrote in between. */
   update<T = Json>(key: string, change: (old: T | undefined) => T | Promise<T>, options?: { ttl?: number }): Promise<T>;
   /**

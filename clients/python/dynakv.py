@@ -343,7 +343,8 @@ class Client:
     def merge(self, key, patch, *, ttl=None, if_version=None):
         """Applies a JSON merge patch (RFC 7396) and returns the new Entry. Without `ttl`, the expiry stays.
 
-        Raises an Error with the code `not_found` if the key does not exist.
+        Raises an Error with the code `not_found` if the key does not exist, and `not_an_object` if the value or the
+        patch is not a JSON object.
         """
         headers = {**_conditions(if_version), "Content-Type": "application/merge-patch+json"}
         merged = self._request(None, "PATCH", _key_target(key, ttl=ttl), _to_json(patch).encode(), headers)

@@ -37,6 +37,11 @@ Change malformed()
     return rejected("bad_parameter", "The update has the wrong number of arguments");
 }
 
+bool isObject(QByteArrayView json)
+{
+    return json.trimmed().startsWith('{');
+}
+
 Change renew(const WriteRequest &write, const Record *live, qint64 wallMs)
 {
     if (live == nullptr)
@@ -86,6 +91,11 @@ Change merge(const WriteRequest &write, const Record *live, qint64 wallMs)
         return missing();
     if (!live->contentType.isEmpty())
         return rejected("not_json", "The value is raw bytes, and only JSON can be merged");
+    // RFC 7396 would replace the whole value in these cases.
+    if (!isObject(live->value))
+        return rejected("not_an_object", "The value is not a JSON object, so it has no members");
+    if (!isObject(write.value))
+        return rejected("not_an_object", "The patch is not a JSON object");
     const auto merged = text::mergePatch(live->value, write.value, valueBytesMax);
     if (!merged)
         return rejected("too_large", "Value and patch cannot be merged: " + merged.error().message);

@@ -33,10 +33,11 @@ struct Addition
 /// Errors: `not_an_integer`, `overflow`, `out_of_bounds`.
 void makeAddition(core::WriteRequest &write, const Addition &addition);
 
-/// Makes \a write apply its value as a JSON merge patch (RFC 7396). The expiry stays unless
-/// \a write has a `ttlMs`. The result may have \a valueBytesMax bytes. The reply is the result, or
-/// empty if that has more than \a replyBytesMax bytes.
-/// Errors: `not_found`, `not_json`, `too_large`.
+/// Makes \a write apply its value as a JSON merge patch (RFC 7396). The stored value and the patch
+/// must be objects. The expiry stays unless \a write has a `ttlMs`. The result may have
+/// \a valueBytesMax bytes. The reply is the result, or empty if that has more than \a replyBytesMax
+/// bytes.
+/// Errors: `not_found`, `not_json`, `not_an_object`, `too_large`.
 void makeMerge(core::WriteRequest &write, qsizetype valueBytesMax, qsizetype replyBytesMax);
 
 } // namespace dynakv::updates

@@ -75,25 +75,18 @@ void appendMerged(QByteArray &out, const JsonMember *target, const JsonMember &p
 
 base::Result<QByteArray> mergePatch(QByteArrayView target, QByteArrayView patch, qsizetype bytesMax)
 {
-    patch = patch.trimmed();
-    target = target.trimmed();
-    const auto checked = [bytesMax](QByteArray merged) -> base::Result<QByteArray> {
-        if (merged.size() <= bytesMax)
-            return merged;
-        return {base::ErrorCode::Invalid,
-                "the result would have more than " + QByteArray::number(bytesMax) + " bytes"};
-    };
-    if (!patch.startsWith('{'))
-        return checked(patch.toByteArray());
-    const auto changes = parseJsonMembers(patch, kJsonDepthMax);
+    const auto changes = parseJsonMembers(patch.trimmed(), kJsonDepthMax);
     if (!changes)
         return changes.error();
-    const auto old = parseJsonMembers(target.startsWith('{') ? target : "{}", depthOf(*changes));
+    const auto old = parseJsonMembers(target.trimmed(), depthOf(*changes));
     if (!old)
         return old.error();
     QByteArray merged;
     appendMerged(merged, &*old, *changes, bytesMax);
-    return checked(std::move(merged));
+    if (merged.size() <= bytesMax)
+        return merged;
+    return {base::ErrorCode::Invalid,
+            "the result would have more than " + QByteArray::number(bytesMax) + " bytes"};
 }
 
 } // namespace dynakv::text

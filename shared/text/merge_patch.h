@@ -8,7 +8,8 @@
 
 namespace dynakv::text {
 
-/// Applies a JSON merge patch (RFC 7396) to \a target. Both must be valid, see findJsonFault().
+/// Applies a JSON merge patch (RFC 7396) to \a target. Both must be valid JSON objects, see
+/// findJsonFault().
 ///
 /// Members that the patch does not name keep their text, their order and the space around them.
 /// New members come last, indented like the one before. The time grows with the size of both texts.

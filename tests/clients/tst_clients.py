@@ -141,7 +141,7 @@ class ClientTests:
         self.assertEqual(values_of(server), [0, 0, 1, 2, 3])
 
     def test_add_and_merge_are_repeated_only_after_refusal(self):
-        for op, options, result in ("add", {"amount": "1"}, "1"), ("merge", {"value": 1}, [1, "v"]):
+        for op, options, result in ("add", {"amount": "1"}, "1"), ("merge", {"value": {}}, [1, "v"]):
             server = self.connect_to_script(REFUSAL, STORED, None, UNKNOWN, STORED)
             self.assertEqual([self.call(op, "k", **options) for _ in range(3)], [result, "unknown", "unknown"])
             self.assertEqual(server.replies, [STORED])
@@ -255,6 +255,7 @@ class ClientTests:
         self.assertEqual(merged[0], {"b": {"c": 2, "é": "<"}, "d": 3})
         self.assertEqual(self.call("get", "app/u"), merged)
         self.assertEqual(self.call("merge", "app/u", value={}, ifVersion=old), "conflict")
+        self.assertEqual(self.call("merge", "app/u", value=[1]), "not_an_object")
 
     def test_touch_sets_expiry(self):
         self.connect_to_cluster(1)

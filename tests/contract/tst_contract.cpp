@@ -346,6 +346,8 @@ void TestContract::valuesPass()
         expect(200, "POST", with(target, "add=-1&min=-1&ttl=60"));
         expect(409, "POST", with(target, "add=-1&min=-1"));
         expect(200, "PATCH", with(target, "ttl=60"));
+        expect(409, "PATCH", target, kMergePatch, "{}");
+        expect(200, "PUT", target, kJson, R"({"value":{}})");
         expect(200, "PATCH", target, kMergePatch, R"({"a":{"b":null}})");
         expect(413, "PATCH", target, kMergePatch, R"({"a":")" + QByteArray(1 << 20, 'x') + R"("})");
         expect(415, "PATCH", target, kJson, "{}");

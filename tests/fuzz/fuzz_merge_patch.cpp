@@ -18,7 +18,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size
     const QByteArrayView target = input.first(split);
     const QByteArrayView patch = input.sliced(split + 1);
     const auto merged = mergePatch(target, patch); // A peer can send invalid texts.
-    if (findJsonFault(target) || findJsonFault(patch))
+    const auto isObject = [](QByteArrayView text) {
+        return !findJsonFault(text) && text.trimmed().startsWith('{');
+    };
+    if (!isObject(target) || !isObject(patch))
         return 0;
     require(merged.ok() && isJsonValue(*merged));
     require(*mergePatch(*merged, patch) == *merged);

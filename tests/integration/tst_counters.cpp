@@ -96,6 +96,7 @@ void TestCounters::mergePrintsTheResult()
     QVERIFY(m_cluster.rest(1).putValue("flags", R"({"a": 1.0, "b": 2})"));
     QCOMPARE(run(R"(merge flags {"b":null,"c":3})").out, "{\"a\": 1.0, \"c\": 3}\n");
     QCOMPARE(run("merge flags {").code, 2);
+    QCOMPARE(run("merge flags [1]").code, 3);
     QCOMPARE(run("add flags").code, 3);
 }
 

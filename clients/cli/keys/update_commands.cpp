@@ -112,9 +112,10 @@ Command mergeCommand()
 {
     const auto options = std::make_shared<MergeOptions>();
     return {.name = "merge",
-            .summary = "change some members of a JSON value, and print the result",
+            .summary = "change some members of a JSON object, and print the result",
             .details = "PATCH is a JSON merge patch (RFC 7396). Its members replace those of the "
-                       "value, and null removes\none. All other members keep their text.",
+                       "value, and null removes\none. All other members keep their text.\n"
+                       "The exit code is 3 if the value or PATCH is not a JSON object.",
             .options = {keyOption(options->key),
                         {.name = "patch",
                          .form = Option::Word,

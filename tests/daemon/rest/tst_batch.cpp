@@ -180,8 +180,10 @@ void TestBatch::additionsAndMergesAnswerWithTheirValue()
 {"op":"get","key":"user"}
 {"op":"merge","key":"raw","patch":{}}
 {"op":"merge","key":"missing","patch":{}}
+{"op":"merge","key":"n","patch":{}}
+{"op":"merge","key":"user","patch":null}
 {"op":"put","key":"n","value":1})");
-    QCOMPARE(statusesOf(reply), (QList{200, 409, 200, 200, 200, 409, 404, 200}));
+    QCOMPARE(statusesOf(reply), (QList{200, 409, 200, 200, 200, 409, 404, 409, 409, 200}));
     const QByteArrayList lines = reply.body.split('\n');
     QVERIFY2(lines[0].endsWith(R"("value":5})"), lines[0].constData());
     QCOMPARE(lines[2], lines[0]);
@@ -189,6 +191,7 @@ void TestBatch::additionsAndMergesAnswerWithTheirValue()
     QCOMPARE(lines[4], lines[3]);
     QCOMPARE(codeOf(linesOf(reply)[1]), u"out_of_bounds");
     QCOMPARE(codeOf(linesOf(reply)[5]), u"not_json");
+    QCOMPARE(codeOf(linesOf(reply)[7]), u"not_an_object");
     QVERIFY(m_api->coordinator.lastRequest().isForHome); // The put must stay behind the additions.
 }
 

@@ -91,6 +91,16 @@ private Q_SLOTS:
         QCOMPARE(resultOf(apply(merging("{}"), {})), "not_found");
     }
 
+    void mergeNeedsTwoObjects()
+    {
+        for (const char *other : {R"("host: db1\n")", R"("{}")", "[{}]", "1", "true", "null"}) {
+            QVERIFY2(resultOf(apply(merging("{}"), other)) == "not_an_object", other);
+            QVERIFY2(resultOf(apply(merging(other), "{}")) == "not_an_object", other);
+            QVERIFY2(resultOf(apply(merging(other), {})) == "not_found", other);
+        }
+        QCOMPARE(resultOf(apply(merging("\n {\"a\":1}\n"), " {}")), R"({"a":1})");
+    }
+
     /// A peer can send any arguments.
     void missingArgumentsAreRejected()
     {

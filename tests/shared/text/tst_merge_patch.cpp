@@ -44,7 +44,7 @@ private Q_SLOTS:
     void repeatedIndentStopsAtTheLimit();
 };
 
-/// The table is that of RFC 7396, appendix A.
+/// The table is that of RFC 7396, appendix A. Rows that are not two objects are one level deeper.
 void TestMergePatch::examplesOfRfcGiveItsResults_data()
 {
     addColumns();
@@ -56,12 +56,12 @@ void TestMergePatch::examplesOfRfcGiveItsResults_data()
     row(R"({"a":"c"})", R"({"a":["b"]})", R"({"a":["b"]})");
     row(R"({"a":{"b":"c"}})", R"({"a":{"b":"d","c":null}})", R"({"a":{"b":"d"}})");
     row(R"({"a":[{"b":"c"}]})", R"({"a":[1]})", R"({"a":[1]})");
-    row(R"(["a","b"])", R"(["c","d"])", R"(["c","d"])");
-    row(R"({"a":"b"})", R"(["c"])", R"(["c"])");
-    row(R"({"a":"foo"})", "null", "null");
-    row(R"({"a":"foo"})", R"("bar")", R"("bar")");
+    row(R"({"x":["a","b"]})", R"({"x":["c","d"]})", R"({"x":["c","d"]})");
+    row(R"({"x":{"a":"b"}})", R"({"x":["c"]})", R"({"x":["c"]})");
+    row(R"({"x":{"a":"foo"}})", R"({"x":null})", "{}");
+    row(R"({"x":{"a":"foo"}})", R"({"x":"bar"})", R"({"x":"bar"})");
     row(R"({"e":null})", R"({"a":1})", R"({"e":null,"a":1})");
-    row("[1,2]", R"({"a":"b","c":null})", R"({"a":"b"})");
+    row(R"({"x":[1,2]})", R"({"x":{"a":"b","c":null}})", R"({"x":{"a":"b"}})");
     row("{}", R"({"a":{"bb":{"ccc":null}}})", R"({"a":{"bb":{}}})");
 }
 
