@@ -32,10 +32,10 @@ Slot::Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetyp
         m_value = text::fromJsonString(m_value).value_or(m_value);
 }
 
-/// A renewal by REST keeps the tag, so the expiry is a part of the state.
+/// Uses the version, because a change of only the expiry keeps the tag.
 QByteArray Slot::stateOf(const core::Record *live)
 {
-    return live ? core::tagOf(*live).toString() + QByteArray::number(live->expiresAtMs) : "none";
+    return live ? live->version.toString() : "none";
 }
 
 bool Slot::isNamed(QByteArrayView name) const
@@ -80,9 +80,8 @@ core::Change Slot::change() const
                                         : QByteArrayLiteral("application/octet-stream"),
                 m_expiresAtMs};
     }
-    // Not Kind::Expiry: that keeps the tag, and WATCH must see each EXPIRE.
     if (m_hasNewExpiry)
-        return {Kind::Value, m_live->value, m_live->contentType, m_expiresAtMs};
+        return {.kind = Kind::Expiry, .expiresAtMs = m_expiresAtMs};
     return {};
 }
 

@@ -95,6 +95,7 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
 void UpdateRound::apply(Record next)
 {
     m_record = std::move(next);
+    m_record->takeOver(m_ballot);
     m_hasChanged = true;
 }
 

@@ -35,6 +35,7 @@ public:
 
     /// Runs the next update. Its change counts only after apply().
     Step run(const WriteRequest &write, const UpdateFunctions &functions);
+    /// Gives \a next the ballot as its version, so later updates can see even a renewal.
     void apply(Record next);
 
     /// Returns whether the updates have read so many bytes that the others should wait.

@@ -73,6 +73,8 @@ core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
     last = write;
     core::UpdateRound round(table.find(write.key), {++m_clock, 7}, 1, wallMs);
     core::UpdateRound::Step step = round.run(write, functions);
+    if (isFull && step.next && step.next->kind == core::RecordKind::Value && !step.keepsValue)
+        return {.status = core::WriteOutcome::Status::NoSpace};
     if (step.next)
         round.apply(*step.next);
     if (round.hasChanged())

@@ -32,6 +32,7 @@ public:
 
     table::Table table = {};
     core::WriteRequest last = {}; ///< The write that has run last. Not for other threads.
+    bool isFull = false;          ///< Refuses new values. Not for other threads.
     std::atomic<qint64> wallMs = 1'700'000'000'000;
     redis::Context context{table, *this, [this] { return wallMs.load(); }};
 

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/update_round.h"
+#include "daemon/redis/slot.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QTest>
@@ -24,7 +26,9 @@ private Q_SLOTS:
     void bytesComeBackUnchanged();
     void jsonStringOfRestIsUnquotedAndSurvivesExpire();
     void counterKeepsItsExpiryExactly();
+    void newExpiryPassesWithFullMemoryAndKeepsTheTag();
     void watchSeesEachChange();
+    void watchSeesExpireInTheRoundOfExec();
     void execFailsIfAReadMissedWhatWatchSaw();
     void largeValuesAreReadAFewAtATime();
     void transactionOverSeveralKeysChangesNothing();
@@ -172,19 +176,60 @@ void TestRedisSession::counterKeepsItsExpiryExactly()
     QCOMPARE(client.send("get a\nincr a\nttl a\n"), "$-1\r\n:1\r\n:-1\r\n");
 }
 
+void TestRedisSession::newExpiryPassesWithFullMemoryAndKeepsTheTag()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("set a 1\n");
+    const core::Version tag = core::tagOf(node.table.find("redis/0/a").value());
+    node.isFull = true;
+    for (const auto &[commands, ttl] : std::initializer_list<std::pair<QByteArray, QByteArray>>{
+             {"expire a 9\n", ":9\r\n"},
+             {"pexpire a 8000\n", ":8\r\n"},
+             {"expireat a 1700000007\n", ":7\r\n"},
+             {"persist a\n", ":-1\r\n"},
+             {"getex a ex 6\n", ":6\r\n"},
+             {"getex a persist\n", ":-1\r\n"},
+             {"multi\nget a\nexpire a 5\nexec\n", ":5\r\n"},
+             {"eval \"return redis.call('get', KEYS[1]) and redis.call('expire', KEYS[1], 4)\" 1 "
+              "a\n",
+              ":4\r\n"}}) {
+        QVERIFY2(!client.send(commands).contains("-OOM"), commands.constData());
+        QCOMPARE(client.send("ttl a\n"), ttl);
+    }
+    QVERIFY(client.send("multi\nexpire a 9\nincr a\nexec\n").contains("-OOM"));
+    QCOMPARE(client.send("get a\nttl a\n"), "$1\r\n1\r\n:4\r\n");
+    QVERIFY(core::tagOf(node.table.find("redis/0/a").value()) == tag);
+}
+
 void TestRedisSession::watchSeesEachChange()
 {
     SteppedNode node;
     SteppedClient client(node);
     SteppedClient other(node);
-    for (const char *change :
-         {"set a 1\n", "set a 1\n", "expire a 9\n", "expire a 9\n", "del a\n"}) {
+    for (const char *change : {"set a 1\n", "set a 1\n", "expire a 9\n", "expire a 9\n",
+                               "persist a\nexpire a 9\n", "del a\n"}) {
         client.send("watch a\nmulti\nset a 2\n");
         other.send(change);
         QCOMPARE(client.send("exec\n"), "*-1\r\n");
     }
     client.send("watch a\nmulti\nset a 2\n");
     QCOMPARE(client.send("exec\n"), "*1\r\n+OK\r\n");
+}
+
+void TestRedisSession::watchSeesExpireInTheRoundOfExec()
+{
+    const core::UpdateFunctions functions{{redis::kUpdateFunction, redis::runAsUpdate}};
+    const core::Record watched{
+        .key = "redis/0/a", .version = {1, 7}, .expiresAtMs = 9000, .value = "1"};
+    const core::WriteRequest sameExpiry =
+        redis::toUpdate({watched.key, "expireat a 9\n", false, 100});
+    const core::WriteRequest exec =
+        redis::toUpdate({watched.key, "del a\n", false, 100, true, redis::Slot::stateOf(&watched)});
+    core::UpdateRound round(watched, {2, 7}, 3, 1000);
+    QVERIFY(round.run(exec, functions).next);
+    round.apply(round.run(sameExpiry, functions).next.value());
+    QVERIFY(round.run(exec, functions).outcome.reply.endsWith("*-1\r\n"));
 }
 
 void TestRedisSession::execFailsIfAReadMissedWhatWatchSaw()
