@@ -41,6 +41,8 @@ public:
     void awaitTurn() { await({false, true}); }
     /// Whether read() would not have to wait.
     [[nodiscard]] bool hasInput() const { return isOpen() && net::hasInput(m_descriptor); }
+    /// Whether the client's system has received all that was sent. See net::undeliveredBytes().
+    [[nodiscard]] bool isDelivered() const { return net::undeliveredBytes(m_descriptor) == 0; }
     /// See net::isAbandoned().
     [[nodiscard]] bool isAbandoned(int ageMs) const
     {

@@ -10,8 +10,6 @@
 namespace dynakv::http {
 namespace {
 
-constexpr int kStopGraceMs = 2000;
-
 base::Error listenError(const QTcpServer &server, const QHostAddress &address, quint16 port)
 {
     const QByteArray where = address.toString().toUtf8() + " port " + QByteArray::number(port);
@@ -111,7 +109,8 @@ void Server::Worker::beginStop()
             QObject::connect(door, &FrontDoor::drained, door, closeSoon);
             parts->service->stopping();
             door->drain();
-            QTimer::singleShot(door->connectionCount() == 0 ? 0 : kStopGraceMs, door, closeSoon);
+            const int graceMs = door->connectionCount() == 0 ? 0 : door->config().stopGraceMs;
+            QTimer::singleShot(graceMs, door, closeSoon);
         }
         begun.set_value();
     });

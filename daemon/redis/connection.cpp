@@ -70,7 +70,7 @@ void Connection::pump()
         m_session->end("TRYAGAIN too many large commands are arriving at once");
     }
     sendAnswers(m_session->replyBytes());
-    if (m_session->isIdle() && (m_session->hasEnded() || (m_hasInputEnded && m_needsInput)))
+    if (m_session->isIdle() && (m_session->hasEnded() || hasTakenLastCommand()))
         return finish();
     const bool wantsInput = !m_hasInputEnded && m_reader.heldBytes() < aheadBytesMax();
     m_client.setReading(wantsInput);
@@ -80,6 +80,13 @@ void Connection::pump()
         m_client.awaitTurn();
     else if (hasMore || (wantsInput && m_hasInput))
         pumpLater();
+}
+
+/// A node that stops takes the commands that have arrived, and waits for no others.
+bool Connection::hasTakenLastCommand() const
+{
+    return m_needsInput &&
+           (m_hasInputEnded || (m_door.isDraining() && !m_hasInput && !m_client.hasInput()));
 }
 
 /// Many clients send a whole pipeline before they read. So input is still read when replies wait.
@@ -101,9 +108,13 @@ void Connection::readInput()
     m_hasInputEnded |= transfer.outcome == net::Outcome::Ended;
     if (transfer.outcome == net::Outcome::Failed)
         m_client.close();
-    if (transfer.outcome != net::Outcome::Done || m_isLingering)
+    if (transfer.outcome != net::Outcome::Done)
         return;
-    m_activeMs = m_door.nowMs();
+    // Dropped input prolongs a connection only during a stop, which has its own time limit.
+    if (!m_isLingering || m_door.isDraining())
+        m_activeMs = m_door.nowMs();
+    if (m_isLingering)
+        return;
     m_mayBeAbandoned |= m_reader.heldBytes() == 0 && m_session->isIdle();
     m_reader.append({buffer.data(), transfer.bytes});
     m_needsInput = false;
@@ -116,7 +127,7 @@ bool Connection::takeCommands()
     session.store.refresh();
     // A new connection waits for a node that is catching up, as long as a request would. After a
     // quick restart a proxy still sends clients here, and they do not repeat a refused command.
-    m_awaitsNode = session.store.view().isOutside() &&
+    m_awaitsNode = session.store.view().isOutside() && !m_door.isDraining() &&
                    m_door.nowMs() - m_openedMs < base::limits::kRequestTimeoutMsDefault;
     session.proceed();
     if (m_awaitsNode)
@@ -163,7 +174,8 @@ bool Connection::isBackedUp() const
 /// Several commands often end in one turn of the thread. Their replies share one system call.
 void Connection::progressed()
 {
-    if (m_session->isIdle() && m_needsInput && !m_hasInputEnded && !m_session->hasEnded()) {
+    if (m_session->isIdle() && m_needsInput && !m_hasInputEnded && !m_session->hasEnded() &&
+        !m_door.isDraining()) {
         (void)holdInput(m_reader.heldBytes() + m_session->commandBytes());
         sendAnswers();
         m_client.setReading(true);
@@ -203,14 +215,13 @@ void Connection::finish()
         m_client.closeWriting();
     }
     m_client.setReading(!m_hasInputEnded);
-    if (m_client.bytesToWrite() == 0 &&
-        (m_hasInputEnded || (m_door.isDraining() && !m_client.hasInput())))
+    if (m_client.bytesToWrite() == 0 && m_hasInputEnded)
         leave();
 }
 
 void Connection::drain()
 {
-    m_session->end();
+    m_session->stop();
     pump();
 }
 
@@ -236,7 +247,9 @@ void Connection::sweep(qint64 nowMs)
     const http::FrontDoorConfig &config = m_door.config();
     const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;
     std::optional<http::Cut> cut;
-    if (m_isLingering && silentMs >= config.lingerMs)
+    // A client with a pool does not close its idle connections, and must not delay a stop.
+    const bool isQuick = m_door.isDraining() && m_client.isDelivered();
+    if (m_isLingering && silentMs >= (isQuick ? config.lastRequestMs : config.lingerMs))
         cut = http::Cut::Linger;
     else if (!m_rights && silentMs >= config.idleTimeoutMs)
         cut = http::Cut::Idle;

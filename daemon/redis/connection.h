@@ -22,6 +22,7 @@ public:
 
     void sweep(qint64 nowMs) override;
     [[nodiscard]] qint64 idleMs(qint64) const override { return 0; }
+    /// Replies to each command that has arrived, and closes. Those that have not begun are refused.
     void drain() override;
     void leave() override;
 
@@ -39,6 +40,7 @@ private:
     void pumpLater();
     void readInput();
     [[nodiscard]] bool takeCommands();
+    [[nodiscard]] bool hasTakenLastCommand() const;
     [[nodiscard]] bool isBackedUp() const;
     [[nodiscard]] qsizetype aheadBytesMax() const;
     [[nodiscard]] bool hasLostToken() const;

@@ -63,6 +63,10 @@ void Pipeline::start(const core::Author &author)
          m_ready.pop_front()) {
         ++m_running;
         const Lane &lane = m_lanes[m_ready.front()];
+        if (m_isStopping && lane.front().answer->parts.size() == 1) {
+            finish(m_ready.front(), 1, {}, kStopping);
+            continue;
+        }
         core::Change change = lane.size() == 1 && lane.front().isPlain
                                   ? runProgram(lane.front().program, nullptr, m_store.wallMs())
                                   : core::Change{};

@@ -7,6 +7,8 @@
 
 namespace dynakv::redis {
 
+inline constexpr char kStopping[] = "TRYAGAIN this node is stopping; nothing was changed";
+
 /// The commands of one connection that are under way. Different keys run at once. The commands of
 /// one key keep their order, and those that wait share one update. Replies leave in order.
 /// A plain write that is the only command of its key needs no update, which saves a round of Paxos.
@@ -36,7 +38,11 @@ public:
     void add(std::span<Task> tasks, Join join);
     /// Begins the tasks that can run now. Their writes are signed by \a author.
     void start(const core::Author &author);
+    /// Makes start() refuse the commands that have not begun, because the node stops. A command
+    /// with several keys still runs, since some of them may have been changed.
+    void stop() { m_isStopping = true; }
 
+    [[nodiscard]] bool isStopping() const { return m_isStopping; }
     [[nodiscard]] bool isIdle() const { return m_answers.empty(); }
     [[nodiscard]] bool isFull() const;
     /// Whether a task for \a key has not ended yet.
@@ -74,6 +80,7 @@ private:
     std::deque<Answer> m_answers = {};
     QHash<QByteArray, Lane> m_lanes = {}; ///< The tasks of each key. The first ones may be running.
     std::deque<QByteArray> m_ready = {};  ///< Keys with tasks of which none is running.
+    bool m_isStopping = false;
     int m_running = 0;
     qsizetype m_commandBytes = 0;
     qsizetype m_replyBytes = 0;

@@ -66,6 +66,8 @@ void Session::take(Args args)
         // A web page can make a browser send commands in the body of a request.
         host.logRefusal("an HTTP request at the Redis port");
         end();
+    } else if (m_pipeline.isStopping()) {
+        reject(kStopping);
     } else if (command == nullptr) {
         reject(unknownCommand(args));
     } else if (admits(*command, args)) {

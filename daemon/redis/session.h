@@ -72,6 +72,8 @@ public:
     [[nodiscard]] bool canTake() const;
     /// Runs or begins a command. Needs canTake(), and a Store::refresh() after it has arrived.
     void take(Args args);
+    /// Refuses each command that has not begun, also later ones, because the node stops.
+    void stop() { m_pipeline.stop(); }
     /// Ends the session after the replies that are due. Sends \a error after them, unless it is
     /// empty.
     void end(const QByteArray &error = {});

@@ -6,6 +6,8 @@
 #include <QTcpServer>
 #include <QTest>
 
+#include <future>
+
 using namespace dynakv;
 
 namespace {
@@ -76,6 +78,14 @@ rest::RestServerConfig withToken(const std::atomic<bool> &isValid)
     });
 }
 
+/// With these settings a stop waits until the clients have closed their connections.
+rest::RestServerConfig withPatientStop()
+{
+    return test::withDoor([](http::FrontDoorConfig &config) {
+        config.stopGraceMs = config.lastRequestMs = config.lingerMs = 3'600'000;
+    });
+}
+
 } // namespace
 
 class TestRedisDoor : public QObject
@@ -95,6 +105,9 @@ private Q_SLOTS:
     void newConnectionWaitsForNodeThatCatchesUp();
     void plainClientIsToldToUseTls();
     void stopAnswersTheCommandsThatHaveBegun();
+    void stopRepliesToTheWholePipeline();
+    void stopKeepsRepliesOfClientThatStillSends();
+    void stopEndsThoughAClientNeverReads();
 };
 
 void TestRedisDoor::longPipelineIsAnsweredAfterTheClientHasClosedItsSide()
@@ -269,6 +282,71 @@ void TestRedisDoor::stopAnswersTheCommandsThatHaveBegun()
     stopper.join();
     QVERIFY(isIdleClosed);
     QCOMPARE(busy.line(), ":1");
+}
+
+void TestRedisDoor::stopRepliesToTheWholePipeline()
+{
+    DoorFixture door(withPatientStop());
+    std::future<void> stopped; // It waits for the stop after the clients have closed.
+    door.node.hold();
+    RedisClient idle(door);
+    RedisClient busy(door);
+    QCOMPARE(idle.ask("ping"), "+PONG");
+    constexpr int kCommands = 2000;
+    constexpr int kBegun = 64;
+    QByteArray input;
+    for (int i = 0; i < kCommands; ++i)
+        input += "incr " + QByteArray::number(i) + "\r\n";
+    busy.send(input + "incr incomplete");
+    QTRY_COMPARE_WITH_TIMEOUT(door.node.waiting(), kBegun, kPatienceMs);
+    stopped = std::async(std::launch::async, [&door] { door.server->stop(); });
+    const bool isIdleClosed = idle.isClosed();
+    door.node.hold(false);
+    while (door.node.waiting() > 0)
+        door.node.finish();
+    QVERIFY(isIdleClosed);
+    for (int i = 0; i < kCommands; ++i)
+        QCOMPARE(busy.line(), i < kBegun ? ":1" : '-' + QByteArray(redis::kStopping));
+    QVERIFY(busy.isClosed());
+    QCOMPARE(door.node.table.liveCount(), kBegun);
+}
+
+void TestRedisDoor::stopKeepsRepliesOfClientThatStillSends()
+{
+    DoorFixture door(withPatientStop());
+    std::future<void> stopped;
+    RedisClient idle(door);
+    QCOMPARE(idle.ask("setrange a 299999 x"), ":300000");
+    RedisClient slow(door);
+    slow.socket.setReadBufferSize(1);
+    slow.send("get a\r\n");
+    QVERIFY(slow.socket.bytesAvailable() > 0 || slow.socket.waitForReadyRead(kPatienceMs));
+    stopped = std::async(std::launch::async, [&door] { door.server->stop(); });
+    QVERIFY(idle.isClosed());
+    // This does not fit into the system's buffers, so the client would notice a reset.
+    QByteArray large;
+    redis::appendCommand(large, {"set", "b", QByteArray(8 << 20, 'x')});
+    slow.send(large);
+    QCOMPARE(slow.socket.state(), QAbstractSocket::ConnectedState);
+    slow.socket.setReadBufferSize(0);
+    QCOMPARE(slow.line(), "$300000");
+    QCOMPARE(slow.line().size(), 300'000);
+    QVERIFY(!door.node.table.find("redis/0/b"));
+}
+
+void TestRedisDoor::stopEndsThoughAClientNeverReads()
+{
+    DoorFixture door(test::withDoor([](auto &config) {
+        config.stopGraceMs = 1;
+        config.writeStallMs = 3'600'000;
+    }));
+    RedisClient client(door);
+    QCOMPARE(client.ask("setrange a 999999 x"), ":1000000");
+    client.socket.setReadBufferSize(1);
+    client.send(QByteArray("get a\r\n").repeated(100));
+    QVERIFY(client.socket.bytesAvailable() > 0 || client.socket.waitForReadyRead(kPatienceMs));
+    door.server->stop();
+    QCOMPARE(door.node.context.clients, 0);
 }
 
 QTEST_GUILESS_MAIN(TestRedisDoor)

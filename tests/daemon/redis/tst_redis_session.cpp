@@ -21,6 +21,8 @@ private Q_SLOTS:
     void onlySetWithoutOldValueIsAPlainWrite();
     void commandsThatDoNotFitIntoAnUpdateRunOnce();
     void failuresSayWhetherSomethingMayHaveChanged();
+    void stopRefusesCommandsThatHaveNotBegun();
+    void stopCompletesACommandWithSeveralKeys();
     void staleReadsAreErrors();
     void bytesComeBackUnchanged_data();
     void bytesComeBackUnchanged();
@@ -116,6 +118,37 @@ void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
     QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
     QVERIFY(!client.session.hasEnded());
     QCOMPARE(node.context.unknownOutcomes, 2);
+}
+
+void TestRedisSession::stopRefusesCommandsThatHaveNotBegun()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.hold();
+    client.send("incr a\n");
+    QCOMPARE(client.send("incr a\nget a\nmulti\nincr b\n"), "");
+    client.session.stop();
+    QCOMPARE(client.send("exec\n\nping\n"), "");
+    node.finish();
+    const QByteArray refusals = redis::errorReply(redis::kStopping).repeated(2);
+    QCOMPARE(client.settle(), ":1\r\n" + refusals + "+OK\r\n+QUEUED\r\n" + refusals);
+    QCOMPARE(node.waiting(), 0);
+    QVERIFY(client.session.isIdle());
+}
+
+void TestRedisSession::stopCompletesACommandWithSeveralKeys()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("set a 1\nset b 1\n");
+    node.hold();
+    client.send("incr b\n");
+    client.send("del a b\n");
+    client.session.stop();
+    node.hold(false);
+    node.finish();
+    node.finish();
+    QCOMPARE(client.settle(), ":2\r\n:2\r\n");
 }
 
 void TestRedisSession::staleReadsAreErrors()
