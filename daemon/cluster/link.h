@@ -12,6 +12,7 @@
 #include <QTimer>
 
 #include <memory>
+#include <utility>
 #include <optional>
 
 class QTcpSocket;
@@ -60,6 +61,12 @@ public:
     [[nodiscard]] qsizetype waitingBytes() const;
     /// See core::Tick::busyLinks.
     [[nodiscard]] bool isBusy() const { return m_queue.dataBytes() > 0 || m_parser.hasParts(); }
+    /// See core::Tick::receivingLinks. Each call counts as a tick.
+    bool takeReceiving()
+    {
+        const bool hasNewBytes = std::exchange(m_bytesAtTick, m_bytesReceived) != m_bytesReceived;
+        return m_isPaused || (hasNewBytes && m_parser.bufferedBytes() > 0);
+    }
     [[nodiscard]] qint64 bytesSent() const { return m_bytesSent; }
     [[nodiscard]] qint64 bytesReceived() const { return m_bytesReceived; }
 
@@ -93,6 +100,7 @@ private:
     bool m_hasFrame = false; ///< The first frame of the peer has arrived.
     bool m_hasHello = false;
     bool m_isPaused = false;
+    qint64 m_bytesAtTick = 0;     ///< See takeReceiving().
     bool m_isOverflowing = false; ///< overflowed() was emitted. Reset when the queue has room.
     bool m_isReading = false;
     qint64 m_bytesSent = 0;

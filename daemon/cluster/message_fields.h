@@ -112,6 +112,8 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(31, m.requestsPerSecond);
     visit(32, m.meanLatencyUs);
     visit(33, m.redisPort);
+    visit(34, List{m.unreachable, base::limits::kMembersMax});
+    visit(35, m.homes);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)
@@ -243,7 +245,6 @@ void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
 {
     visit(1, m.id);
     visit(2, List{m.writes, core::kGroupWritesMax});
-    visit(3, m.home);
     visit(4, m.clock);
 }
 

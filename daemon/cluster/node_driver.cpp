@@ -115,7 +115,8 @@ void NodeDriver::tick()
                             std::move(file.whyNotCompacted), file.diskRoomBytes, file.refusesCopies,
                             file.heldBytes},
                            std::move(busyLinks),
-                           m_apiState()});
+                           m_apiState(),
+                           m_transport.takeReceivingLinks()});
     }
     continueStop();
 }

@@ -238,6 +238,16 @@ std::vector<core::LinkId> Transport::busyLinks() const
     return busy;
 }
 
+std::vector<core::LinkId> Transport::takeReceivingLinks()
+{
+    std::vector<core::LinkId> receiving;
+    for (const auto &[id, entry] : m_links) {
+        if (entry.link->takeReceiving())
+            receiving.push_back(id);
+    }
+    return receiving;
+}
+
 /// Returns the address at which the peer of \a link can reach this node. That is this end of the
 /// link. If the node does not listen there, because it listens on IPv4 only or the address is valid
 /// on one network only, it is another address of the same device. Empty: there is none.

@@ -52,6 +52,8 @@ public:
     /// Returns the number of links, including those that are closing.
     [[nodiscard]] std::size_t linkCount() const { return m_links.size(); }
     [[nodiscard]] std::vector<core::LinkId> busyLinks() const;
+    /// See core::Tick::receivingLinks. To be called once in each tick.
+    std::vector<core::LinkId> takeReceivingLinks();
     [[nodiscard]] core::TrafficCounts counts() const;
 
 private:

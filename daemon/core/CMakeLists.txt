@@ -55,6 +55,7 @@ dynakv_library(dynakv_core
         replication/client_updates.cpp
         replication/client_writes.cpp
         replication/clock_round.h replication/clock_round.cpp
+        replication/homes.h replication/homes.cpp
         replication/joined_writes.h replication/joined_writes.cpp
         replication/cluster_memory.h replication/cluster_memory.cpp
         replication/forwarder.h replication/forwarder.cpp

@@ -78,6 +78,16 @@ std::vector<NodeId> Health::unreachedMembers(Time now) const
     return unreached;
 }
 
+std::vector<NodeId> Health::slowMembers() const
+{
+    std::vector<NodeId> slow;
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (link->isSlow() && slow.size() < kLinkedMax)
+            slow.push_back(peer);
+    }
+    return slow;
+}
+
 QByteArray Health::addressFault(NodeId member) const
 {
     const Dialer::Key check{Dialer::Key::Kind::Check, member};
@@ -148,6 +158,8 @@ quint32 Health::ownProblems(Time now) const
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.refusesCopies(now.monoMs) || !diskFault(now).isEmpty() ? kRefusesCopies
                                                                                : 0) |
+           (m_node.ownMemory.usedPermille() > OwnMemory::kLimitPermille ? kUsesReserve : 0) |
+           (m_requests.wasPaused(now.monoMs) ? kWasPaused : 0) |
            (m_node.links.needsRoom() ? kNeedsRoom : 0) | (m_node.disk.lags() ? kDiskLags : 0);
 }
 

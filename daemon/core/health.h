@@ -31,8 +31,10 @@ public:
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
     /// Returns the members that have been up for some seconds without a connection to this node, at
-    /// most kLinkedMax. Requests avoid both ends of such a broken connection.
+    /// most kLinkedMax. Only operators use this list, and the next one.
     [[nodiscard]] std::vector<NodeId> unreachedMembers(Time now) const;
+    /// Returns the members to which the round trip is too long, at most kLinkedMax.
+    [[nodiscard]] std::vector<NodeId> slowMembers() const;
     /// Returns why this node does not reach the linked \a member at its address. Empty: it does.
     [[nodiscard]] QByteArray addressFault(NodeId member) const;
     /// Returns how long the oldest unfinished write has waited for the disk.

@@ -218,7 +218,7 @@ ClusterView Node::Impl::view() const
                           ? "joining: its memory is full, so restart it with a larger --max-memory"
                           : "joining: taking over its share of the keys";
     view.needsEmptyFile = m_identity == Identity::GivenUp;
-    view.hasStandIn = awaitsPlaces || m_requests.standIn(m_now.monoMs) != nullptr;
+    view.hasStandIn = awaitsPlaces || m_requests.hasStandIn(m_now.monoMs);
     const Time now = commonTime();
     const qint64 runsMs = m_now.monoMs - m_started.monoMs - m_node.config.purgeDelayMs;
     const std::set<NodeId> purgeHolders = m_purger.watermark().holders(

@@ -44,9 +44,9 @@ namespace dynakv::core {
 ///   To stamp a write is to give it its version.
 /// - **behind**: a member that serves, but has no lease. It asks others for each read.
 /// - **serves**: answers from its own table, and coordinates writes.
-/// - **stand-in**: the member that coordinates the writes of a node that does not serve yet.
+/// - **stand-in**: a member that coordinates the writes of a node that does not serve yet.
 /// - **update**: a write that depends on the old value, by a condition or a function.
-/// - **home** of a key: the member that judges its updates.
+/// - **home** of a key: the member that judges its updates, see Homes.
 /// - **standing**: whether a member has joined, and whether it is *sound*, so that its answers
 /// count.
 /// - **strong**: an update, or a request for a majority. These are linearizable.

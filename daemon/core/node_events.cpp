@@ -15,6 +15,7 @@ Effects Node::Impl::handle(Event event, Time now)
         m_requests.wokeUp(now.monoMs);
         m_health.wokeUp(now.monoMs);
     }
+    m_isViewDirty |= m_requests.wasPaused(now.monoMs) != ((m_node.problems & kWasPaused) != 0);
     m_now = now;
     m_dissemination.setSource({});
     std::visit([this](auto &each) { on(each); }, event);
@@ -36,13 +37,20 @@ void Node::Impl::finish()
     const Leases::News news = m_leases.takeNews();
     if (news.exclusions)
         m_requests.exclusionsChanged(turn());
+    m_isViewDirty |= m_dissemination.hasChanges();
+    if (m_isViewDirty)
+        tellProblems(); // They decide whether this node can be a home.
     m_requests.proceed(turn());
     m_isSyncUrgent |= m_requests.waits().takeNews() || news.neededComparisons;
     if (m_dissemination.hasChanges()) {
-        m_isViewDirty = true;
         m_node.saver.membersChanged(m_now.monoMs);
         m_dissemination.spread(turn()); // A peer must know this node before they compare.
     }
+    if (m_requests.homes().takeReport()) {
+        m_node.links.beatToAll(m_now.monoMs);
+        sendHeartbeats();
+    }
+    m_requests.sendRefusals(turn());
     if (std::exchange(m_isSyncUrgent, false))
         beginSync();
     saveState();
@@ -53,7 +61,6 @@ void Node::Impl::finish()
     if (m_purger.takeNews() || m_isViewDirty) {
         m_isViewDirty = false;
         m_viewMs = m_now.monoMs;
-        tellProblems();
         m_out.push_back(ViewChanged{});
     }
 }
@@ -81,6 +88,7 @@ void Node::Impl::on(const Received &received)
     if (!isGreeting) {
         m_node.detector.heard(link.theirs->node, m_now.monoMs);
         link.heardMs = m_now.monoMs;
+        link.silentTicks = 0;
     }
     dispatch(link, received.message);
 }
@@ -173,7 +181,7 @@ void Node::Impl::on(const Tick &tick)
     };
     m_leases.tick(tick, lacksWrites, turn());
     followBehind();
-    m_requests.expire(turn());
+    m_requests.tick(tick, turn());
     sendHeartbeats();
     m_dissemination.tick(turn());
     for (const NodeId peer : m_handoff.tick(turn()))

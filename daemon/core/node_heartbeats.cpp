@@ -36,6 +36,7 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
         link.last.sequence != 0 ? std::optional(link.clockOffsetMs) : std::nullopt;
     m_isSyncUrgent |= heartbeat.caughtUp && !link.last.caughtUp;
     m_isMoveDue |= heartbeat.confirmed != link.last.confirmed;
+    m_requests.homes().heard(link, heartbeat);
     link.last = heartbeat;
     if ((heartbeat.problems & kIsStopping) != 0) {
         m_leases.peerStops(link.theirs->node, turn());
@@ -129,6 +130,8 @@ void Node::Impl::sendHeartbeats()
     beat.isClockSteady = m_purger.isClockSteady(m_now);
     beat.unreached = m_node.unreached;
     beat.slow = m_node.slow;
+    beat.unreachable = m_requests.homes().unreachable();
+    beat.homes = m_requests.homes().claims();
     beat.requestsPerSecond = m_health.apiState().requestsPerSecond;
     beat.meanLatencyUs = m_health.apiState().meanLatencyUs;
     beat.redisPort = m_health.apiState().redisPort;
@@ -168,7 +171,7 @@ void Node::Impl::tellProblems()
     const quint32 added = problems & ~m_node.problems;
     const bool isCutOff = (problems & bitOf(ProblemKind::ConnectionBroken)) != 0;
     auto unreached = isCutOff ? m_health.unreachedMembers(m_now) : std::vector<NodeId>();
-    auto slow = m_requests.slowMembers(m_now.monoMs);
+    auto slow = m_health.slowMembers();
     if (problems == m_node.problems && unreached == m_node.unreached && slow == m_node.slow)
         return;
     m_node.problems = problems;

@@ -255,6 +255,7 @@ void Node::Impl::establish(Link &link)
     m_node.links.beatAt(link, m_now.monoMs);
     m_dissemination.introduce(link, turn());
     m_leases.linked(link, turn());
+    m_requests.homes().linksChanged();
     m_handoff.linked(peer, link.id, turn());
     m_revocations.introduce(link.id, turn());
     // Both nodes plan a comparison: at once if they lack something. Else the one with the smaller

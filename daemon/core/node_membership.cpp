@@ -186,8 +186,7 @@ void Node::Impl::probeAnswered(Link &link, const ProbeReply &reply)
 {
     if (link.rival && link.rival->probe == reply.id)
         link.rival->isAnswered = true;
-    m_node.detector.probeAnswered(reply.id, reply.subject, link.theirs->node, reply.isHeard,
-                                  m_now.monoMs);
+    m_node.detector.probeAnswered(reply.id, reply.subject, reply.isHeard, m_now.monoMs);
 }
 
 } // namespace dynakv::core

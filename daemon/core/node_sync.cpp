@@ -76,7 +76,9 @@ void Node::Impl::beginSync()
     // After a replay there is less to compare. But reads must not wait for that.
     const bool isReplaying = m_handoff.isReplaying(peer, m_now.monoMs);
     const bool isForReads = link != nullptr && neededComparison(peer);
-    if (isReplaying && !isForReads)
+    const bool areReadsWaiting = isForReads && (m_leases.isBehind(m_now.monoMs) ||
+                                                m_requests.waits().neededComparison(peer));
+    if (isReplaying && !areReadsWaiting)
         return scheduleSync(peer, kTickMs);
     // On a slow disk, the records of one comparison after the other would pile up in memory.
     if (m_sync.isStoring())

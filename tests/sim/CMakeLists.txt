@@ -8,8 +8,9 @@ dynakv_library(dynakv_sim
 
 dynakv_tests(sim_tests
     TESTS
-        tst_backup_pages tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
-        tst_fenced_reads tst_forget tst_founding tst_full_members tst_history tst_joining_node
+        tst_availability tst_backup_pages tst_cluster_sim tst_common_list tst_conditional_writes tst_copies
+        tst_false_downs tst_fenced_reads tst_forget tst_founding tst_full_members tst_history tst_homes
+        tst_joining_node
         tst_large_cluster tst_later_writes tst_leases tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
         tst_move_steps tst_moves tst_names tst_new_addresses tst_partitions tst_plain_reads tst_room
         tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_renewed_keys tst_repair

@@ -187,6 +187,19 @@ void SimCluster::crash(int node)
     ++machine.boot;
 }
 
+bool SimCluster::finishStop(int node)
+{
+    Machine &machine = m_nodes[at(node)];
+    if (!machine.node)
+        return true;
+    if (machine.node->hasWritesOfPeers())
+        return false;
+    while (!machine.wires.empty())
+        closeEnd(machine, machine.wires.begin()->first, true);
+    crash(node);
+    return true;
+}
+
 void SimCluster::powerOff(int node)
 {
     Machine &machine = m_nodes[at(node)];

@@ -99,6 +99,9 @@ public:
     void powerOff(int node);
     /// Tells the node that its process will end soon. Call crash() to end it.
     void beginStop(int node) { deliver(node, m_nodes[at(node)].boot, core::Stopping{}); }
+    /// Ends a stopping process like the daemon, which first sends all its messages. Returns false
+    /// while writes of other members are still under way there.
+    bool finishStop(int node);
     void setPaused(int node, bool isPaused);
     void setWallOffset(int node, qint64 offsetMs) { m_nodes[at(node)].wallOffsetMs = offsetMs; }
     /// Makes a machine's clocks too fast, by \a ppm millionths. Call it before the first start().

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/key_hash.h"
+#include "daemon/core/replication/homes.h"
 #include "tests/sim/sim_cluster.h"
 
 #include <QDebug>
@@ -63,7 +64,9 @@ inline core::WriteRequest additionOf(const QByteArray &key, const updates::Addit
 /// Returns the home of \a key in a healthy cluster in which each node has it.
 inline int homeOf(const SimCluster &cluster, const QByteArray &key)
 {
-    const auto rank = [&](int node) { return core::hashBytes(key, cluster.idOf(node)); };
+    const auto rank = [&](int node) {
+        return core::Homes::rankOf(core::slotOf(key).partition, cluster.idOf(node));
+    };
     int home = 0;
     for (int node = 1; node < cluster.count(); ++node)
         home = rank(node) > rank(home) ? node : home;

@@ -40,7 +40,9 @@ void TestFounding::newNodesJoinRestartingCluster()
         cluster.addNode({1});
         cluster.startAll();
         QVERIFY(cluster.runUntil(5000, [&] { return cluster.isFormed(); }));
-        QVERIFY(cluster.recordsAgree());
+        for (int node = 0; node < cluster.count(); ++node)
+            QCOMPARE(cluster.records(node).recordCount(), 50);
+        QVERIFY(converges(cluster, kTickMs)); // The last layout may be on its way to a disk.
     }
 }
 

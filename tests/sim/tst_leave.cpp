@@ -129,7 +129,7 @@ void TestLeave::nodeDoesNotLeaveIfNoMemberHasItsData()
     QCOMPARE(cluster.readiness(2), Readiness::Ready);
     QVERIFY(succeeds(cluster, cluster.put(2, "again", "1")));
     isolate(cluster, 2, false);
-    QVERIFY(converges(cluster, 60'000));
+    QVERIFY(cluster.runUntil(60'000, [&] { return isForgotten(cluster, 2); }));
     QVERIFY(cluster.records(0).find("alone") && cluster.records(0).find("again"));
 }
 

@@ -519,8 +519,9 @@ void TestLinearizable::unfinishedWriteNeverReplacesValueThatWasRead()
         cluster.setPromiseMs(500);
     QVERIFY(cluster.form(5));
     std::array ranked{0, 1, 2, 3, 4}; // In the order in which they become the home.
-    std::ranges::sort(ranked, std::greater(),
-                      [&](int node) { return hashBytes("k", cluster.idOf(node)); });
+    std::ranges::sort(ranked, std::greater(), [&](int node) {
+        return Homes::rankOf(slotOf("k").partition, cluster.idOf(node));
+    });
     const auto [first, second, member, witness, unasked] = ranked;
     const Version old = outcomeOf(cluster, cluster.put(0, "k", "old", kAll)).version;
     const std::size_t diskWrites = cluster.diskWrites(member);

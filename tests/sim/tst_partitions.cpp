@@ -154,24 +154,6 @@ private Q_SLOTS:
         }
     }
 
-    /// The line to one member loses large packets. Its heartbeats still arrive.
-    void writesAreNotForwardedOverBadLine()
-    {
-        Split cluster;
-        QVERIFY(cluster.begin(5));
-        cluster.setDelay([](int, int to, const Message &message) {
-            const bool isLarge = std::holds_alternative<Push>(message) ||
-                                 std::holds_alternative<ForwardedWrite>(message);
-            return to == 1 && isLarge ? std::nullopt : std::optional(0);
-        });
-        cluster.fill(100);
-        // In the first rounds, node 0 can prefer other members by chance.
-        for (int round = 0; round < 4; ++round) {
-            cluster.run(2000);
-            QCOMPARE(cluster.fill(100), 100);
-        }
-    }
-
     void quorumIsThatOfTheKey()
     {
         Split cluster;
@@ -257,18 +239,20 @@ private Q_SLOTS:
 
     void writeThatOneVoterRefusesGoesToAnother()
     {
-        for (int paused = 0; paused < 3; ++paused) {
+        for (int round = 0; round < 12; ++round) {
             Split cluster;
             QVERIFY(cluster.begin(5));
-            const int voter = cluster.having(Role::Reader, "k").at(static_cast<size_t>(paused));
+            const int voter = cluster.having(Role::Reader, "k").at(static_cast<size_t>(round % 3));
             const int outsider = cluster.having(Role::None, "k").front();
-            WriteRequest create{.key = "k", .value = "v"};
-            create.condition.ifNoneMatch = VersionSet{true, {}};
-            cluster.setPaused(voter, true);
-            const size_t write = cluster.write(outsider, create);
-            cluster.run(1500);
-            cluster.setPaused(voter, false);
-            QCOMPARE(statusOf(cluster, write), WriteStatus::Done);
+            WriteRequest write{.key = "k", .value = "v"};
+            if (round % 2 == 0)
+                write.condition.ifNoneMatch = VersionSet{true, {}};
+            const size_t sent = cluster.write(outsider, write);
+            if (round < 6)
+                cluster.beginStop(voter);
+            else
+                cluster.setDiskFull(voter, true);
+            QCOMPARE(statusOf(cluster, sent), WriteStatus::Done);
         }
     }
 

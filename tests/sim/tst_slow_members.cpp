@@ -60,8 +60,8 @@ private Q_SLOTS:
     void memberWithSlowDiskJudgesNoConditions();
     void idleDiskStaysTooSlowUntilItIsFast();
     void probeOfSlowDiskMissesRegularWrites();
-    void memberBehindBadLineJudgesNoConditions();
-    void memberWhoseLineStallsNowAndThenJudgesNoConditions();
+    void updatesPassBadLine();
+    void updatesPassLineThatStallsNowAndThen();
     void nodeThatCannotStoreDoesNotWaitForItsCopy();
     void conditionalWriteWaitsForReachableMembers();
 };
@@ -348,7 +348,7 @@ void TestSlowMembers::probeOfSlowDiskMissesRegularWrites()
 }
 
 /// As with a wrong MTU: a large message blocks its connection for ever, and then each new one.
-void TestSlowMembers::memberBehindBadLineJudgesNoConditions()
+void TestSlowMembers::updatesPassBadLine()
 {
     SimCluster cluster(5);
     QVERIFY(cluster.form(3));
@@ -363,11 +363,12 @@ void TestSlowMembers::memberBehindBadLineJudgesNoConditions()
         return to == 2 && blocked ? std::nullopt : std::optional(0);
     });
     QVERIFY(succeeds(cluster, cluster.put(0, "large", "v", kDefaultWriteConcern)));
-    QCOMPARE_GE(promptCreates(cluster, 60), 59);
+    // Each of the 5 new connections seems to work for 700 ms, which can delay two updates.
+    QCOMPARE_GE(promptCreates(cluster, 60), 60 - 5 * 2);
 }
 
 /// As with packet loss: a connection waits for a retransmission, and then catches up.
-void TestSlowMembers::memberWhoseLineStallsNowAndThenJudgesNoConditions()
+void TestSlowMembers::updatesPassLineThatStallsNowAndThen()
 {
     SimCluster cluster(8);
     QVERIFY(cluster.form(3));

@@ -61,7 +61,7 @@ class TestStandIns : public QObject
 private Q_SLOTS:
     void writeIsForwarded_data();
     void writeIsForwarded();
-    void groupIsOneMessageAndKeepsItsOrder();
+    void groupIsOneMessageForEachHomeAndKeepsItsOrder();
     void laterWriteWinsAtAnotherStandIn();
     void lostStandInLeavesOutcomeUnknown();
     void withoutStandInNothingIsStored();
@@ -104,7 +104,7 @@ void TestStandIns::writeIsForwarded()
     QCOMPARE(cluster.violation(), "");
 }
 
-void TestStandIns::groupIsOneMessageAndKeepsItsOrder()
+void TestStandIns::groupIsOneMessageForEachHomeAndKeepsItsOrder()
 {
     Joining cluster(2);
     cluster.setSyncMs(kJoiner, 100);
@@ -113,7 +113,7 @@ void TestStandIns::groupIsOneMessageAndKeepsItsOrder()
         group.writes.push_back({.key = keyOf(i % 500), .value = QByteArray::number(i)});
     cluster.resetSent();
     auto outcomes = cluster.outcomesOf(kJoiner, group);
-    QCOMPARE(cluster.sent<ForwardedWrite>(), 1);
+    QCOMPARE(cluster.sent<ForwardedWrite>(), 3);
     QCOMPARE(std::ranges::count(outcomes, WriteStatus::Done, &WriteOutcome::status), 600);
     cluster.run(20);
     QCOMPARE(readAt(cluster, kJoiner, keyOf(0)), "500");

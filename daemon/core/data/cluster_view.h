@@ -73,6 +73,11 @@ inline constexpr quint32 kDiskLags = 1U << 31;
 inline constexpr quint32 kAddressFails = 1U << 30;
 /// Another one: the disk of the sender fails, or is too full even for the values of other members.
 inline constexpr quint32 kRefusesCopies = 1U << 29;
+/// Another one: the sender has just been paused, and refuses writes.
+inline constexpr quint32 kWasPaused = 1U << 25;
+static_assert(kProblemKinds <= 25);
+/// Another one: the sender uses more memory than its limit.
+inline constexpr quint32 kUsesReserve = 1U << 27;
 /// Another one. See Links::needsRoom().
 inline constexpr quint32 kNeedsRoom = 1U << 26;
 /// Returns the name in snake_case.

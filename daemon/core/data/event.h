@@ -48,6 +48,9 @@ struct Tick
     /// takes minutes, so this tick does not count towards the time-outs of repairs there.
     std::vector<LinkId> busyLinks = {};
     ApiState api = {};
+    /// Links on which a part of a message has arrived since the last tick, or which the driver does
+    /// not read now. They are not silent.
+    std::vector<LinkId> receivingLinks = {};
 };
 
 /// A connection is open. If this node opened it, \a dial is the id of the Dial effect.

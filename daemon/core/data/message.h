@@ -112,10 +112,12 @@ struct Heartbeat
     /// no later one.
     quint64 lastForwarded = 0;
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
-    std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
+    std::vector<NodeId> slow = {};      ///< See Health::slowMembers().
     quint32 requestsPerSecond = 0;      ///< See ApiState.
     quint32 meanLatencyUs = 0;
     quint16 redisPort = 0;
+    std::vector<NodeId> unreachable = {}; ///< The peers that it does not hear, see Homes.
+    PartitionSet homes = {};              ///< The partitions whose updates it judges.
     bool operator==(const Heartbeat &) const = default;
 };
 
@@ -256,16 +258,13 @@ struct CopyReply
     bool operator==(const CopyReply &) const = default;
 };
 
-/// The receiver of a ForwardedWrite handles the writes as those of its own clients.
-inline constexpr NodeId kNoHome = 0;
-/// Writes of a client that the sender does not coordinate itself, see Forwarder.
+/// Writes of a client that the sender does not coordinate itself, see Forwarder. The receiver
+/// handles them like those of its own clients.
 struct ForwardedWrite
 {
     quint64 id = 0;
     std::vector<WriteRequest> writes = {}; ///< As in WriteGroup.
-    /// The home of a single update. Another member passes the write on to it.
-    NodeId home = kNoHome;
-    quint64 clock = 0; ///< The new versions have to be above it.
+    quint64 clock = 0;                     ///< The new versions have to be above it.
     bool operator==(const ForwardedWrite &) const = default;
 };
 struct ForwardedOutcome

@@ -66,7 +66,8 @@ struct WriteRequest
     std::optional<qint64> ttlMs = {};
     WriteConcern concern = {};
     WriteCondition condition = {};
-    /// Whether any write of its batch on this key is an update. Then all of them go to the home.
+    /// Whether the home decides it even if it is a plain write. If a batch has an update and other
+    /// writes for one key, all of them go there, so that they keep their order.
     bool isForHome = false;
     /// Durability at the coordinator, if it differs from that node's mode. The other members use
     /// their own mode.
@@ -91,6 +92,8 @@ struct WriteRequest
         return ttlMs ? wallMs + *ttlMs : expiresAtMs;
     }
     [[nodiscard]] bool isUpdate() const { return !function.isEmpty() || !condition.isEmpty(); }
+    /// Whether only the home of its key may decide it.
+    [[nodiscard]] bool isJudged() const { return isUpdate() || isForHome || origin; }
     bool operator==(const WriteRequest &) const = default;
 };
 

@@ -2,6 +2,7 @@
 #include "daemon/core/replication/client_requests.h"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <memory>
 #include <tuple>
@@ -21,7 +22,7 @@ void ClientRequests::read(Job<ReadRequest> job, const Turn &turn)
         const ReadOutcome &outcome = found.outcome;
         if (outcome.record && m_node.placement.isStrong(found.read.concern, outcome.replicas) &&
             (!outcome.isSettled || outcome.record->isExpired(later.wallMs())))
-            settleAt(homeOf(found.read.key, later.now.monoMs), answer, found, later);
+            settleAtHome(answer, found, later);
         else
             answer(std::move(found.outcome), later);
     };
@@ -80,7 +81,7 @@ void ClientRequests::ask(ReadJob read, const Turn &turn)
 void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
 {
     std::vector<LinkId> links;
-    for (const Link *const link : linksOf(partition, turn.now.monoMs)) {
+    for (const Link *const link : linksOf(partition)) {
         const bool needsNoRecord = read.what.key.isEmpty(); // See ClockRound.
         if (isCaughtUp(*link) || (needsNoRecord && isSound(link->theirs->node)))
             links.push_back(link->id);
@@ -90,24 +91,20 @@ void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
     m_reader.read(std::move(read), links, countsItself, turn, partition);
 }
 
-/// Makes the read an update at \a home, which changes nothing and returns the settled record.
-void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found,
-                              const Turn &turn)
+/// Makes the read an update, which changes nothing and returns the settled record.
+void ClientRequests::settleAtHome(Job<ReadRequest>::Answer answer, Found found, const Turn &turn)
 {
-    const Link *const link =
-        linkTowards(home, m_node.placement.groupOf(found.read.key), turn.now.monoMs);
-    const bool isForwarded = link != nullptr;
     WriteRequest probe{found.read.key, RecordKind::Tombstone};
     probe.condition.ifMatch = VersionSet{}; // It never holds.
     probe.wantsRecord = true;
-    // If the home is silent, this node needs time to do the work itself.
-    const qint64 timeoutMs = (found.deadlineMs - turn.now.monoMs) / (isForwarded ? 4 : 1);
-    probe.timeoutMs = static_cast<int>(std::max<qint64>(timeoutMs, 1));
+    probe.timeoutMs = static_cast<int>(std::max<qint64>(found.deadlineMs - turn.now.monoMs, 1));
     const auto then = [=, this](const WriteOutcome &verdict, const Turn &later) mutable {
         ReadOutcome &outcome = found.outcome;
         const bool isDecided = verdict.status == WriteOutcome::Status::ConditionFailed;
-        if (!isDecided && isForwarded)
-            return settleAt(m_node.state.node, answer, found, later);
+        // The home was lost. The update is safe to repeat at the next one.
+        if (verdict.status == WriteOutcome::Status::TooFewReplicas &&
+            later.now.monoMs < found.deadlineMs)
+            return settleAtHome(answer, found, later);
         const qsizetype countedBytes = std::exchange(outcome.record, {})->value.size();
         // The version that the client has seen may be on a minority only.
         const auto &least = found.read.atLeast;
@@ -129,7 +126,7 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
         }
         answer(outcome, later);
     };
-    judgeAt(home, link, groupOf(std::move(probe), then), false, turn);
+    route(groupOf(std::move(probe), then), Origin::Client, turn);
 }
 
 void ClientRequests::listFromMajority(const Asked<ListingRequest> &listing, const Turn &turn)
@@ -162,6 +159,28 @@ void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &tu
             links.push_back(link->id);
     }
     m_listings.list(listing, std::move(links), turn);
+}
+
+/// Returns the links to the voters of \a partition. The best one for a read comes first. Members
+/// that are about equally near share the partitions.
+std::vector<const Link *> ClientRequests::linksOf(quint8 partition) const
+{
+    constexpr double kNearMs = 5;
+    const Group &group = m_node.placement.layout().groups[partition];
+    QVarLengthArray<std::tuple<bool, bool, double, std::size_t, const Link *>, 8> ranked;
+    for (std::size_t i = 0; i < group.voters.size(); ++i) {
+        const NodeId voter = group.voters[(partition + i) % group.voters.size()];
+        if (const Link *const link = m_node.links.to(voter)) {
+            ranked.append({!m_homes.isConnected(voter), group.roleOf(voter) != Role::Reader,
+                           std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
+        }
+    }
+    std::ranges::sort(ranked);
+    std::vector<const Link *> links;
+    links.reserve(kCopiesDefault);
+    for (const auto &each : ranked)
+        links.push_back(std::get<const Link *>(each));
+    return links;
 }
 
 /// Returns the links to members that are caught up. The nearest comes first, but those that refuse

@@ -18,7 +18,8 @@ ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Link
     , m_handoff(handoff)
     , m_leases(leases)
     , m_acceptor(node, clock, links, ownMemory, promises)
-    , m_forwarder(node, clock, links)
+    , m_homes(node, links, leases)
+    , m_forwarder(node, clock, links, m_homes)
     , m_judge(node, m_replicator, [this](auto &write, bool keepsValue, auto &turn) {
         return refusalToPropose(write, keepsValue, turn);
     })
@@ -35,16 +36,10 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
             m_reader.answered(link.id, ack, turn);
         },
         [&](const ForwardedWrite &sent) {
-            auto group = m_forwarder.accept(link.id, sent, turn);
-            if (group && sent.home == kNoHome)
+            if (auto group = m_forwarder.accept(link.id, sent, turn))
                 route(*std::move(group), Origin::Peer, turn);
-            else if (group)
-                judgeAt(sent.home, m_node.links.to(sent.home), *std::move(group), false, turn);
         },
-        [&](const ForwardedOutcome &outcome) {
-            if (auto refused = m_forwarder.receive(link.id, outcome, turn))
-                tryElsewhere(*std::move(refused), link.id, turn);
-        },
+        [&](const ForwardedOutcome &outcome) { m_forwarder.receive(link.id, outcome, turn); },
         [&](const CopyRequest &request) {
             if (auto reply = m_acceptor.ask(link.id, request, turn)) {
                 reply->hasLease =
@@ -83,6 +78,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
 void ClientRequests::proceed(const Turn &turn)
 {
     for (bool hasMore = true; hasMore;) {
+        m_homes.follow(m_judge.busyPartitions(), turn.now.monoMs);
+        routeAgain(turn);
         for (Replicator::Outbid &outbid : m_replicator.takeOutbid())
             settleOutbid(std::move(outbid), turn);
         for (ReadJob &question : m_judge.takeQuestions())
@@ -108,7 +105,7 @@ void ClientRequests::proceed(const Turn &turn)
             else
                 m_reader.answered(kOwnLink, std::get<CopyReply>(reply), turn);
         }
-        hasMore = m_reader.deliver(turn) || !replies.empty();
+        hasMore = m_reader.deliver(turn) || !replies.empty() || !m_refused.empty();
     }
     m_waits.proceed(turn);
 }
@@ -116,6 +113,7 @@ void ClientRequests::proceed(const Turn &turn)
 void ClientRequests::layoutChanged(const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
+    m_homes.follow(m_judge.busyPartitions(), nowMs);
     for (ReadJob &read : m_reader.takeAll(nowMs)) {
         if (!read.what.key.isEmpty()) // The others belong to the clock rounds.
             ask(std::move(read), turn);
@@ -130,9 +128,11 @@ void ClientRequests::layoutChanged(const Turn &turn)
         handle(listing, turn);
 }
 
-void ClientRequests::expire(const Turn &turn)
+void ClientRequests::tick(const Tick &tick, const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
+    m_homes.tick(tick, m_forwarder.awaitedLinks(), turn);
+    m_homes.follow(m_judge.busyPartitions(), nowMs);
     m_replicator.expire(turn);
     m_promises.tick(nowMs);
     m_acceptor.sendPromises(turn);
@@ -153,6 +153,8 @@ void ClientRequests::expire(const Turn &turn)
 void ClientRequests::linkLost(const Link &lost, const Turn &turn)
 {
     const LinkId link = lost.id;
+    m_homes.linksChanged();
+    m_homes.follow(m_judge.busyPartitions(), turn.now.monoMs);
     m_acceptor.linkLost(link);
     m_replicator.linkLost(link, turn);
     m_forwarder.linkLost(link, turn);
@@ -160,12 +162,6 @@ void ClientRequests::linkLost(const Link &lost, const Turn &turn)
     m_reader.linkLost(link, turn);
     m_listings.linkLost(link, turn);
     m_majority.linkLost(link, turn);
-}
-
-void ClientRequests::peerStops(const Link &link, const Turn &turn)
-{
-    for (const ForwardedOutcome &refusal : m_forwarder.refusalsOf(link))
-        receive(link, refusal, turn);
 }
 
 void ClientRequests::wokeUp(qint64 nowMs)

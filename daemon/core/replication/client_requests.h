@@ -21,7 +21,7 @@ namespace dynakv::core {
 ///
 /// Replicator coordinates a plain write at the node that was asked. An update is forwarded to the
 /// home of its key, which decides it (UpdateJudge). A node that joins or catches up, or does not
-/// have the key, forwards its writes to a voter.
+/// have the key, forwards all its writes there.
 ///
 /// A write begins in client_routes.cpp and goes on in client_writes.cpp. Plain writes that meet
 /// updates are in client_updates.cpp, and reads in client_reads.cpp.
@@ -70,22 +70,24 @@ public:
     void stateSaved(const Turn &turn) { m_acceptor.sendPromises(turn); }
     /// Passes questions and answers between its parts. To be called at the end of each turn.
     void proceed(const Turn &turn);
-    /// Answers what has waited long enough. To be called at each tick.
-    void expire(const Turn &turn);
+    void sendRefusals(const Turn &turn) { m_forwarder.sendRefusals(turn); }
+    /// Answers what has waited long enough.
+    void tick(const Tick &tick, const Turn &turn);
     void linkLost(const Link &lost, const Turn &turn);
     /// Sends the writes elsewhere that the member on \a link will not take, see kIsStopping.
-    void peerStops(const Link &link, const Turn &turn);
+    void peerStops(const Link &link, const Turn &turn) { m_forwarder.peerStops(link, turn); }
     /// Whether a write of another member is under way here.
     [[nodiscard]] bool hasWritesOfPeers() const { return m_forwarder.hasIncoming(); }
 
     /// This node was paused. Writes that came meanwhile may be old: their clients may have given up
     /// and written something else. So writes are refused for half a second.
     void wokeUp(qint64 nowMs);
+    [[nodiscard]] bool wasPaused(qint64 nowMs) const { return nowMs < m_awakeMs; }
 
     /// Whether a write of a client is under way.
     [[nodiscard]] bool hasWrites() const
     {
-        return m_replicator.hasWrites() || m_forwarder.hasWrites();
+        return m_replicator.hasWrites() || m_forwarder.hasWrites() || !m_waiting.empty();
     }
     /// Whether a write or push whose Append had a ticket up to \a last is under way.
     [[nodiscard]] bool hasWritesUpTo(Ticket last) const
@@ -97,9 +99,9 @@ public:
     [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
     [[nodiscard]] quint64 watchResets() const { return m_listings.watchResets(); }
     [[nodiscard]] WriteWaits &waits() { return m_waits; }
-    /// Returns the link to the member that takes the writes of this node's clients while this node
-    /// joins or catches up. Null: there is none, or none is needed.
-    [[nodiscard]] const Link *standIn(qint64 nowMs) const;
+    [[nodiscard]] Homes &homes() { return m_homes; }
+    /// Whether this node joins or catches up, and other members take the writes of its clients.
+    [[nodiscard]] bool hasStandIn(qint64 nowMs) const;
     /// Returns why this node's clock is too wrong for writes. Empty: it is not.
     [[nodiscard]] QByteArray clockFault() const;
     /// Returns how many members that count can store a write now, this node included.
@@ -108,8 +110,6 @@ public:
     [[nodiscard]] int reachableVoters(quint8 partition, qint64 nowMs) const;
     /// The same without the other members that report one of \a problems.
     [[nodiscard]] int votersWithout(quint32 problems, quint8 partition, qint64 nowMs) const;
-    /// Returns the members to which this node's connection is slow, at most kLinkedMax.
-    [[nodiscard]] std::vector<NodeId> slowMembers(qint64 nowMs) const;
     /// See Replicator::promise().
     [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs)
     {
@@ -120,36 +120,40 @@ private:
     struct Reads;
     enum class Origin : quint8 { Client, Batch, Peer };
 
+    /// Writes that wait for a route, or that were refused on one.
+    struct Unrouted : Job<WriteGroup>
+    {
+        Origin origin = Origin::Client;
+        qint64 sinceMs = 0; ///< The time-out of the first write counts from here.
+        Route route = {};   ///< The last one.
+        WriteGroup::Outcome refusals = {};
+    };
+
     void route(Job<WriteGroup> group, Origin origin, const Turn &turn);
-    void tryElsewhere(Forwarder::Forwarded refused, LinkId refuser, const Turn &turn);
-    [[nodiscard]] const Link *standInFor(const WriteRequest &write, bool isForwarded, qint64 nowMs,
-                                         LinkId except = kOwnLink) const;
-    [[nodiscard]] bool mayJudge(quint8 partition, NodeId member) const;
+    [[nodiscard]] Route routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) const;
+    [[nodiscard]] Job<WriteGroup> withRetry(Job<WriteGroup> group, Origin origin, Route route,
+                                            qint64 nowMs);
+    void routeAgain(const Turn &turn);
+    void writeArrived(const Turn &turn);
     void distribute(Job<WriteGroup> group, Origin origin, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
     void releaseDefaultWrites(ClockRound &round, bool hasClocks, const Turn &turn);
     void coordinate(Job<WriteGroup> group, bool hasClocks, const Turn &turn);
     [[nodiscard]] bool followsUpdates(const WriteRequest &write, const Turn &turn) const;
-    void followUpdates(Job<WriteGroup> job, const Turn &turn);
+    void followUpdates(Job<WriteGroup> job, Origin origin, const Turn &turn);
     void settleOutbid(Replicator::Outbid outbid, const Turn &turn);
-    void judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn);
-    void judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
-                 const Turn &turn);
+    void judge(Job<WriteGroup> write, Origin origin, const Turn &turn);
     void read(Job<ReadRequest> job, const Turn &turn);
     void ask(ReadJob read, const Turn &turn);
     void ask(ReadJob read, quint8 partition, const Turn &turn);
     void readNext(const std::shared_ptr<Reads> &reads, const Turn &turn);
-    void settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
+    void settleAtHome(Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
     [[nodiscard]] std::vector<const Link *> servingLinks() const;
-    [[nodiscard]] std::vector<const Link *> linksOf(quint8 partition, qint64 nowMs) const;
+    [[nodiscard]] std::vector<const Link *> linksOf(quint8 partition) const;
     [[nodiscard]] bool isStrong(const WriteRequest &write) const
     {
         return m_node.placement.isStrong(write.concern, m_node.placement.replicasOf(write.key));
     }
-    [[nodiscard]] static bool isJudged(const WriteRequest &write);
-    [[nodiscard]] NodeId homeOf(QByteArrayView key, qint64 nowMs) const;
-    [[nodiscard]] bool hasBadLine(NodeId member, qint64 nowMs) const;
-    [[nodiscard]] const Link *linkTowards(NodeId member, quint8 partition, qint64 nowMs) const;
 
     [[nodiscard]] std::optional<WriteOutcome>
     refusalToPropose(const WriteRequest &write, bool keepsValue, const Turn &turn) const;
@@ -176,8 +180,12 @@ private:
     Acceptor m_acceptor;
     Replicator m_replicator{m_node, m_clock, m_acceptor, m_leases};
     std::map<quint8, std::shared_ptr<ClockRound>> m_clockRounds; ///< By Placement::groupOf().
-    /// The plain writes that handle() is about to join, by Placement::groupOf(). Otherwise empty.
+    /// The plain writes that writeArrived() is about to join, by Placement::groupOf(). Otherwise
+    /// empty.
     std::map<quint8, std::vector<Job<WriteGroup>>> m_arrived;
+    Homes m_homes;
+    std::vector<Unrouted> m_waiting; ///< For a home. Their callers limit their number.
+    std::vector<Unrouted> m_refused; ///< In this turn.
     Forwarder m_forwarder;
     UpdateJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};

@@ -4,17 +4,14 @@
 #include "daemon/core/replication/joined_writes.h"
 
 #include <algorithm>
-#include <cmath>
 #include <memory>
-#include <set>
-#include <tuple>
 
 /// Chooses the node that does the work for a request.
 namespace dynakv::core {
 namespace {
 
-/// The problems that make a member slow.
-constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind) | bitOf(ProblemKind::Pausing);
+constexpr const char *kNoHome =
+    "no member that has this key could take the write in time; nothing was changed, try again";
 
 /// Splits \a group by the result of \a partOf for each write. Passes each part and that result to
 /// \a handle. The group is answered when all parts are.
@@ -49,40 +46,17 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
     }
 }
 
-/// Returns both ends of each connection between the voters of \a partition that a member reports in
-/// \a list. \a own is that list of \a node. One end's report is enough, because \a node may not
-/// hear the other end.
-std::multiset<NodeId> reportedEndsOf(const NodeContext &node, quint8 partition,
-                                     const std::vector<NodeId> &own,
-                                     std::vector<NodeId> Heartbeat::*list)
-{
-    std::set<std::pair<NodeId, NodeId>> connections;
-    std::multiset<NodeId> ends;
-    const auto add = [&](NodeId reporter, const std::vector<NodeId> &reported) {
-        for (const NodeId other : reported) {
-            if (node.placement.isVoter(partition, reporter) &&
-                node.placement.isVoter(partition, other) &&
-                connections.emplace(std::minmax(reporter, other)).second)
-                ends.insert({reporter, other});
-        }
-    };
-    add(node.state.node, own);
-    for (const auto &[peer, link] : node.links.byPeer())
-        add(peer, link->last.*list);
-    return ends;
-}
-
-std::multiset<NodeId> brokenEndsOf(const NodeContext &node, quint8 partition)
-{
-    return reportedEndsOf(node, partition, node.unreached, &Heartbeat::unreached);
-}
-
 } // namespace
 
 void ClientRequests::handle(std::span<Asked<WriteRequest>> writes, const Turn &turn)
 {
     for (auto &[request, what] : writes)
         route(groupOf(std::move(what), answerTo<WriteRequest>(request)), Origin::Client, turn);
+    writeArrived(turn);
+}
+
+void ClientRequests::writeArrived(const Turn &turn)
+{
     for (auto &[partition, singles] : std::exchange(m_arrived, {})) {
         for (Job<WriteGroup> &group : joinNeighbours(std::move(singles)))
             write(std::move(group), turn);
@@ -94,101 +68,124 @@ void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
     route({std::move(group.what), answerTo<WriteGroup>(group.request)}, Origin::Batch, turn);
 }
 
-/// A write passes four functions. route() chooses between this node and a stand-in. distribute()
-/// sends updates to their homes. write() lets writes wait for the clocks of a
-/// majority. coordinate() refuses the write, or passes it to the Replicator.
+/// A write passes four functions. route() chooses between this node and another one. distribute()
+/// gives updates to the judge. write() lets writes wait for the clocks of a majority. coordinate()
+/// refuses the write, or passes it to the Replicator.
 void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
-    const auto linkOf = [&](const WriteRequest &write, std::size_t) {
+    const qint64 nowMs = turn.now.monoMs;
+    const auto routeOfEach = [&](const WriteRequest &write, std::size_t) {
         // A restored entry has a version of another cluster. Later writes must get greater ones.
         if (const auto entry = HistoryEntry::fromRecordKey(write.key))
             m_clock.observe(entry->version.clock, turn.now);
-        const Link *const link = standInFor(write, origin == Origin::Peer, turn.now.monoMs);
-        return link != nullptr ? link->id : kOwnLink;
+        return routeOf(write, origin, nowMs);
     };
-    scatter(std::move(group), linkOf, [&](LinkId link, Job<WriteGroup> &part) {
-        if (link == kOwnLink)
-            distribute(std::move(part), origin, turn);
-        else
-            m_forwarder.forward(std::move(part), kNoHome, link, origin == Origin::Client, turn);
+    scatter(std::move(group), routeOfEach, [&](Route route, Job<WriteGroup> &part) {
+        switch (route.kind) {
+        case Route::Kind::Here:
+        case Route::Kind::Nowhere:
+            return distribute(std::move(part), origin, turn);
+        case Route::Kind::Peer:
+            return m_forwarder.forward(withRetry(std::move(part), origin, route, nowMs), route.link,
+                                       turn);
+        case Route::Kind::Wait:
+            return m_waiting.push_back({std::move(part), origin, nowMs, route});
+        }
     });
 }
 
-/// If the home has refused a single write, this node judges it. If a stand-in has, one other member
-/// is tried.
-void ClientRequests::tryElsewhere(Forwarder::Forwarded refused, LinkId refuser, const Turn &turn)
+/// A forwarded plain write goes on only if its sender had an older layout, and a forwarded update
+/// only to a member that claims its partition. So a write never goes in circles.
+Route ClientRequests::routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) const
 {
-    Job<WriteGroup> &write = refused;
-    if (refused.home != kNoHome)
-        return judgeAt(m_node.state.node, nullptr, std::move(write), false, turn);
-    // After a long wait, the client may have given up and written a newer value through another
-    // node.
-    constexpr qint64 kWaitMsMax = 500;
-    const WriteRequest &asked = write.what.writes.front();
-    const bool mayRepeat = isJudged(asked) || turn.now.monoMs - refused.sentMs < kWaitMsMax;
-    if (const Link *const other =
-            mayRepeat ? standInFor(asked, false, turn.now.monoMs, refuser) : nullptr)
-        m_forwarder.forward(std::move(write), kNoHome, other->id, false, turn);
-    else
-        write.answer(std::move(refused.outcomes), turn);
-}
-
-/// Returns the link to the member that takes \a write. Null: this node takes or refuses it. A
-/// forwarded write goes on only if its sender had an older layout. So it never goes in circles.
-const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForwarded, qint64 nowMs,
-                                       LinkId except) const
-{
-    const Placement &placement = m_node.placement;
-    const quint8 group = slotOf(write.key).partition;
-    const Role role = placement.ownRole(group);
+    const quint8 partition = slotOf(write.key).partition;
+    const Role role = m_node.placement.ownRole(partition);
     const bool isReady = m_node.readiness == Readiness::Ready;
-    if ((isReady && role == Role::Reader) || (isForwarded && role >= Role::Incoming))
-        return nullptr;
-    if (isReady ? nowMs < m_awakeMs || (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0
-                : standIn(nowMs) == nullptr)
-        return nullptr;
-    const NodeId home = isJudged(write) ? homeOf(write.key, nowMs) : kNoHome;
-    const Link *best = nullptr;
-    for (const Link *const link : linksOf(group, nowMs)) {
-        const NodeId peer = link->theirs->node;
-        if (link->id != except && link->last.caughtUp && m_node.detector.isOnTime(peer, nowMs) &&
-            (best == nullptr || peer == home))
-            best = link;
-    }
-    return best;
+    const bool coordinates =
+        (isReady && role == Role::Reader) || (origin == Origin::Peer && role >= Role::Incoming);
+    if (coordinates && !write.isJudged())
+        return {Route::Kind::Here};
+    const bool isClockWrong = (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0;
+    if (isReady ? nowMs < m_awakeMs || (isClockWrong && !coordinates) : !hasStandIn(nowMs))
+        return {Route::Kind::Nowhere};
+    return m_homes.routeOf(partition, write.isJudged(), origin != Origin::Peer);
 }
 
-const Link *ClientRequests::standIn(qint64 nowMs) const
+bool ClientRequests::hasStandIn(qint64 nowMs) const
 {
     const bool isComing =
         m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
-    if (!isComing || nowMs < m_awakeMs || (m_node.problems & kRefusesWrites) != 0)
-        return nullptr;
-    for (const Link *const link : servingLinks()) {
-        if (m_node.detector.isOnTime(link->theirs->node, nowMs))
-            return link;
-    }
-    return nullptr;
+    return isComing && nowMs >= m_awakeMs && (m_node.problems & kRefusesWrites) == 0 &&
+           std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
+               return each.second->last.caughtUp && m_node.detector.isOnTime(each.first, nowMs);
+           });
 }
 
-/// Plain writes are coordinated here. Each update goes to the home of its key. If the home refuses
-/// a single update, this node judges it. For a line of a batch it does not, because a later line
-/// for the same key may have passed.
+/// Returns \a group with an answer that keeps refused writes for routeAgain(). Several lines of a
+/// batch for one key are not repeated, because a later one may have passed.
+Job<WriteGroup> ClientRequests::withRetry(Job<WriteGroup> group, Origin origin, Route route,
+                                          qint64 nowMs)
+{
+    const auto hasOrder = [](const WriteRequest &each) { return each.isForHome && !each.origin; };
+    if (origin != Origin::Client && std::ranges::any_of(group.what.writes, hasOrder))
+        return group;
+    Job<WriteGroup> attempt{group.what};
+    attempt.answer = [this, kept = Unrouted{std::move(group), origin, nowMs, route}](
+                         WriteGroup::Outcome outcomes, const Turn &later) mutable {
+        if (!std::ranges::all_of(outcomes, isRefusal, &WriteOutcome::status))
+            return kept.answer(std::move(outcomes), later);
+        kept.refusals = std::move(outcomes);
+        m_refused.push_back(std::move(kept));
+    };
+    return attempt;
+}
+
+/// Sends the refused and the waiting writes on if their route has changed.
+void ClientRequests::routeAgain(const Turn &turn)
+{
+    // After a long wait, the client may have given up and written a newer value through another
+    // node.
+    constexpr qint64 kPlainWaitMsMax = 500;
+    for (Unrouted &refused : std::exchange(m_refused, {})) {
+        WriteRequest &first = refused.what.writes.front();
+        const qint64 waitedMs = turn.now.monoMs - refused.sinceMs;
+        const Route now = routeOf(first, refused.origin, turn.now.monoMs);
+        const bool mayRepeat = waitedMs < kPlainWaitMsMax ||
+                               std::ranges::all_of(refused.what.writes, &WriteRequest::isJudged);
+        first.timeoutMs -= static_cast<int>(waitedMs);
+        if (now != refused.route && now.kind != Route::Kind::Nowhere && mayRepeat &&
+            first.timeoutMs > 0)
+            route(std::move(refused), refused.origin, turn);
+        else
+            refused.answer(std::move(refused.refusals), turn);
+    }
+    for (Unrouted &waiting :
+         m_homes.takeNewRoutes() ? std::exchange(m_waiting, {}) : std::vector<Unrouted>()) {
+        int &timeoutMs = waiting.what.writes.front().timeoutMs;
+        timeoutMs -= static_cast<int>(turn.now.monoMs - waiting.sinceMs);
+        if (timeoutMs > 0)
+            route(std::move(waiting), waiting.origin, turn);
+        else
+            waiting.answer(core::refusalOf(waiting.what, kNoHome), turn);
+    }
+    writeArrived(turn);
+}
+
+/// Coordinates plain writes, and judges updates.
 void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     constexpr std::size_t kFirstGroup = std::size_t{1} << 30;
     const bool isSingle = group.what.writes.size() == 1;
     // An update is a part of its own. The others are one part for each group.
     const auto partOf = [this](const WriteRequest &write, std::size_t place) {
-        return isJudged(write) ? place : kFirstGroup + m_node.placement.groupOf(write.key);
+        return write.isJudged() ? place : kFirstGroup + m_node.placement.groupOf(write.key);
     };
     scatter(std::move(group), partOf, [&](std::size_t name, Job<WriteGroup> &part) {
-        const WriteRequest &first = part.what.writes.front();
-        const bool mayReturn = first.origin || (isSingle && !first.isForHome);
         if (name < kFirstGroup)
-            judge(std::move(part), mayReturn, turn);
-        else if (isSingle && origin != Origin::Batch && followsUpdates(first, turn))
-            followUpdates(std::move(part), turn);
+            judge(std::move(part), origin, turn);
+        else if (isSingle && origin != Origin::Batch &&
+                 followsUpdates(part.what.writes.front(), turn))
+            followUpdates(std::move(part), origin, turn);
         else if (origin == Origin::Client)
             m_arrived[static_cast<quint8>(name - kFirstGroup)].push_back(std::move(part));
         else
@@ -196,160 +193,21 @@ void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn
     });
 }
 
-bool ClientRequests::isJudged(const WriteRequest &write)
+/// Gives a single update to the judge, or refuses it.
+void ClientRequests::judge(Job<WriteGroup> write, Origin origin, const Turn &turn)
 {
-    return write.isUpdate() || write.isForHome || write.origin;
-}
-
-/// Returns the link to \a member. If this node does not hear it, returns the link to a member that
-/// does, or null. A voter of \a partition comes first, because it can pass on records too.
-const Link *ClientRequests::linkTowards(NodeId member, quint8 partition, qint64 nowMs) const
-{
-    const Link *const direct = m_node.links.to(member);
-    if (direct != nullptr && m_node.detector.isOnTime(member, nowMs))
-        return direct;
-    const Link *witness = nullptr;
-    for (const NodeId peer : m_node.detector.witnessesOf(member)) {
-        const Link *const link = m_node.links.to(peer);
-        if (link == nullptr || !m_node.detector.isOnTime(peer, nowMs))
-            continue;
-        if (mayJudge(partition, peer))
-            return link;
-        witness = witness != nullptr ? witness : link;
-    }
-    if (witness == nullptr)
-        return nullptr;
-    // No witness is a voter, so take a voter that reports no broken connection.
-    for (const Link *const link : servingLinks()) {
-        const NodeId peer = link->theirs->node;
-        const bool hearsAll = (link->last.problems & bitOf(ProblemKind::ConnectionBroken)) == 0;
-        if (hearsAll && mayJudge(partition, peer) && m_node.detector.isOnTime(peer, nowMs))
-            return link;
-    }
-    return witness;
-}
-
-/// Sends \a write to the home of its key. See Forwarder::receive() for \a mayReturn.
-void ClientRequests::judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn)
-{
-    const NodeId home = m_node.readiness == Readiness::Ready
-                            ? homeOf(write.what.writes.front().key, turn.now.monoMs)
-                            : m_node.state.node;
-    const quint8 group = m_node.placement.groupOf(write.what.writes.front().key);
-    judgeAt(home, linkTowards(home, group, turn.now.monoMs), std::move(write),
-            mayReturn && mayJudge(group, m_node.state.node), turn);
-}
-
-/// Sends \a write over \a link, on its way to \a home. Without a link, this node judges it.
-void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
-                             const Turn &turn)
-{
-    WriteRequest &asked = write.what.writes.front();
-    if (link != nullptr && m_node.members.find(home) != nullptr && turn.now.monoMs >= m_awakeMs) {
-        m_forwarder.forward(std::move(write), home, link->id, mayReturn, turn);
-    } else if (const Link *const other =
-                   home == m_node.state.node && !mayJudge(m_node.placement.groupOf(asked.key), home)
-                       ? standInFor(asked, false, turn.now.monoMs)
-                       : nullptr) {
-        m_forwarder.forward(std::move(write), kNoHome, other->id, false,
-                            turn); // The key has moved.
-    } else if (auto refused = refusalOf(asked, true, turn)) {
-        write.answer({*std::move(refused)}, turn);
-    } else {
-        const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
-            answer({std::move(outcome)}, later);
-        };
-        m_judge.add({std::move(asked), then}, turn);
-    }
-}
-
-/// An outgoing voter must not judge. An unfinished write on its disk alone could replace a record
-/// that all voters of the next layout hold, and that a read has taken for settled.
-bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
-{
-    const Role role = m_node.placement.roleOf(partition, member);
-    return role == Role::Incoming || role == Role::Reader;
-}
-
-/// Returns the member that judges the updates of \a key: the one that ranks highest for it
-/// (rendezvous hashing) among its voters that are up. Voters with a problem rank lower, from bad to
-/// worst: slow connections, a slow process, broken connections, unable to store, gone.
-///
-/// Two homes at once outbid each other. So the rank uses only what all members are told.
-NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
-{
-    std::tuple<bool, bool, std::size_t, bool, std::size_t, quint64, NodeId> highest;
-    const quint8 group = m_node.placement.groupOf(key);
-    const auto brokenEnds = brokenEndsOf(m_node, group);
-    const auto slowEnds = reportedEndsOf(m_node, group, m_node.slow, &Heartbeat::slow);
-    for (const auto &[id, member] : m_node.members.all()) {
-        if (!isUp(member) || !mayJudge(group, id))
-            continue;
-        const bool isSelf = id == m_node.state.node;
-        const Link *const link = m_node.links.to(id);
-        const bool isThere = isSelf || linkTowards(id, group, nowMs) != nullptr;
-        const quint32 problems = isSelf ? m_node.problems | (m_node.isStopping ? kIsStopping : 0)
-                                 : link != nullptr ? link->last.problems
-                                                   : 0;
-        const quint32 used = isSelf            ? m_node.ownMemory.usedPermille()
-                             : link != nullptr ? link->last.memoryUsedPermille
-                                               : 0;
-        const bool stores = (problems & kRefusesWrites) == 0 && used <= OwnMemory::kLimitPermille;
-        highest = std::max(highest, {isThere, stores, brokenEnds.size() - brokenEnds.count(id),
-                                     (problems & kSlow) == 0, slowEnds.size() - slowEnds.count(id),
-                                     hashBytes(key, id), id});
-    }
-    return std::get<6>(highest);
-}
-
-std::vector<NodeId> ClientRequests::slowMembers(qint64 nowMs) const
-{
-    std::vector<NodeId> slow;
-    for (const auto &[id, member] : m_node.members.all()) {
-        const Link *const link = m_node.links.to(id);
-        if (id != m_node.state.node && isUp(member) && slow.size() < kLinkedMax &&
-            (hasBadLine(id, nowMs) || (link != nullptr && link->isSlow())))
-            slow.push_back(id);
-    }
-    return slow;
-}
-
-/// Returns whether writes do not reach \a member although it has a link, or had one lately.
-bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
-{
-    if (!m_handoff.lagsLately(member, nowMs))
-        return false;
-    const auto &contactMs = m_node.historyOf(member).contactMs;
-    return m_node.links.isLinked(member) ||
-           (contactMs && nowMs - *contactMs < HintedHandoff::kLatelyMs);
-}
-
-/// Returns the links to the voters of \a partition. The best one for a request comes first.
-/// Members that are about equally near share the partitions.
-std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs) const
-{
-    constexpr double kNearMs = 5;
-    std::vector<const Link *> links;
-    links.reserve(kCopiesDefault);
-    const Group &group = m_node.placement.layout().groups[partition];
-    const auto brokenEnds = brokenEndsOf(m_node, partition);
-    using Rank = std::tuple<bool, bool, bool, std::size_t, bool, double, std::size_t, const Link *>;
-    QVarLengthArray<Rank, 8> ranked;
-    for (std::size_t i = 0; i < group.voters.size(); ++i) {
-        const NodeId voter = group.voters[(partition + i) % group.voters.size()];
-        if (const Link *const link = m_node.links.to(voter)) {
-            ranked.append({!m_node.detector.isOnTime(voter, nowMs),
-                           group.roleOf(voter) != Role::Reader,
-                           (link->last.problems & kRefusesWrites) != 0, brokenEnds.count(voter),
-                           (link->last.problems & kSlow) != 0 || m_leases.isBlamed(voter) ||
-                               hasBadLine(voter, nowMs),
-                           std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
-        }
-    }
-    std::ranges::sort(ranked);
-    for (const auto &each : ranked)
-        links.push_back(std::get<const Link *>(each));
-    return links;
+    const WriteRequest &update = write.what.writes.front();
+    const quint8 partition = slotOf(update.key).partition;
+    auto refused = refusalOf(update, true, turn);
+    if (!refused && !m_homes.isHome(partition))
+        refused = noMajority("this node reaches too few", m_node.placement.replicasOf(partition));
+    if (refused)
+        return write.answer({*std::move(refused)}, turn);
+    write = withRetry(std::move(write), origin, {Route::Kind::Here}, turn.now.monoMs);
+    const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
+        answer({std::move(outcome)}, later);
+    };
+    m_judge.add({std::move(write.what.writes.front()), then}, turn);
 }
 
 } // namespace dynakv::core

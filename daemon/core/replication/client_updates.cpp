@@ -28,11 +28,12 @@ bool ClientRequests::followsUpdates(const WriteRequest &write, const Turn &turn)
 
 /// Sends a single plain write to the home of its key. If the home refuses, this node writes it. If
 /// the home is lost or outbid, a write with a version is settled like one that was outbid.
-void ClientRequests::followUpdates(Job<WriteGroup> job, const Turn &turn)
+void ClientRequests::followUpdates(Job<WriteGroup> job, Origin origin, const Turn &turn)
 {
     WriteRequest update = job.what.writes.front();
     const qint64 deadlineMs = turn.now.monoMs + update.timeoutMs;
     update.timeoutMs = homeTimeoutOf(update.timeoutMs);
+    update.isForHome = true;
     // With this version, a write that reaches its home late cannot replace a later one. A strong
     // write would need the clocks of a majority for it.
     if (!isStrong(update))
@@ -50,7 +51,7 @@ void ClientRequests::followUpdates(Job<WriteGroup> job, const Turn &turn)
         job.what.writes.front().timeoutMs = static_cast<int>(deadlineMs - later.now.monoMs);
         write(std::move(job), later);
     };
-    judge(groupOf(std::move(update), then), false, turn);
+    route(groupOf(std::move(update), then), origin, turn);
 }
 
 /// Lets the homes of their keys decide the writes that were outbid, and answers their group.

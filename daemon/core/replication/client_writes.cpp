@@ -180,7 +180,7 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
     if (!placement.isVoter(group, m_node.state.node))
         return refusal("this node reaches none of the members that have this key; nothing was "
                        "changed");
-    if (isConditional && !mayJudge(group, m_node.state.node))
+    if (isConditional && !placement.mayJudge(group, m_node.state.node))
         return refusal("this key is moving to another member; nothing was changed, try again");
     if (required > replicas) {
         return refusal("this key is on only " + base::api::countText(replicas, "member"));

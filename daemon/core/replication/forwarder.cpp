@@ -14,67 +14,79 @@ constexpr qint64 kReturnMs = 250;
 constexpr const char *kPeerStops =
     "the node that should store this write is stopping; nothing was changed, try again";
 
-} // namespace
-
-void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn,
-                        const Turn &turn)
+WriteOutcome unknown(const QByteArray &why)
 {
-    const WriteRequest &first = group.what.writes.front();
-    const qint64 deadlineMs = turn.now.monoMs + first.timeoutMs + kReturnMs;
-    turn.send(link, ForwardedWrite{++m_node.ids, group.what.writes, home, m_clock.at(turn.now)},
-              first.timeoutMs);
-    m_outgoing.emplace(
-        m_node.ids,
-        Outgoing{{std::move(group), home, turn.now.monoMs}, link, deadlineMs, mayReturn});
+    return {.status = Status::TooFewReplicas,
+            .detail = "the node that should store this write " + why};
 }
 
-std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const ForwardedOutcome &told,
-                                                       const Turn &turn)
+} // namespace
+
+void Forwarder::forward(Job<WriteGroup> group, LinkId link, const Turn &turn)
+{
+    const int timeoutMs = group.what.writes.front().timeoutMs;
+    m_outgoing.emplace(++m_node.ids, Outgoing{std::move(group.answer), group.what.writes.size(),
+                                              link, turn.now.monoMs + timeoutMs + kReturnMs});
+    turn.send(link, ForwardedWrite{m_node.ids, std::move(group.what.writes), m_clock.at(turn.now)},
+              timeoutMs);
+}
+
+void Forwarder::receive(LinkId link, const ForwardedOutcome &told, const Turn &turn)
 {
     const auto it = m_outgoing.find(told.id);
     if (it == m_outgoing.end() || it->second.link != link ||
-        it->second.what.writes.size() != told.outcomes.size())
-        return std::nullopt;
-    Outgoing group = std::move(m_outgoing.extract(it).mapped());
-    group.outcomes = told.outcomes;
+        it->second.count != told.outcomes.size())
+        return;
     for (const WriteOutcome &outcome : told.outcomes)
         m_clock.observe(outcome.version.clock, turn.now);
-    int &leftMs = group.what.writes.front().timeoutMs;
-    leftMs = static_cast<int>(group.deadlineMs - kReturnMs - turn.now.monoMs);
-    if (isRefusal(group.outcomes.front().status) && group.mayReturn && leftMs > 0)
-        return group;
-    group.answer(std::move(group.outcomes), turn);
-    return std::nullopt;
+    m_outgoing.extract(it).mapped().answer(told.outcomes, turn);
+}
+
+/// Returns why this node takes no writes of \a bytes on \a link, or null.
+const char *Forwarder::obstacleTo(const Link &link, qsizetype bytes) const
+{
+    if (m_node.isStopping)
+        return kPeerStops;
+    // The client may have got an unknown outcome, and has perhaps written a newer value since.
+    if (link.reportedTicks > 0)
+        return "the node that should store this write was cut off; nothing was changed, "
+               "try again";
+    if (m_incomingBytes + bytes > kIncomingBytesMax)
+        return "the node that should store this write has too much to do; try again";
+    return nullptr;
 }
 
 std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWrite &sent,
                                                  const Turn &turn)
 {
-    if (sent.writes.empty() || (sent.home != kNoHome && sent.writes.size() > 1))
+    if (sent.writes.empty())
         return std::nullopt;
     WriteGroup group{sent.writes};
     qsizetype bytes = 0;
     for (const WriteRequest &write : group.writes)
         bytes += write.key.size() + write.value.size() + kOverheadBytes;
-    if (m_node.isStopping || m_incomingBytes + bytes > kIncomingBytesMax) {
-        const char *const why =
-            m_node.isStopping
-                ? kPeerStops
-                : "the node that should store this write has too much to do; try again";
+    Link &from = m_links.at(link);
+    if (const char *const why = obstacleTo(from, bytes)) {
         turn.send(link, ForwardedOutcome{sent.id, refusalOf(group, why)});
         return std::nullopt;
     }
     m_incomingBytes += bytes;
-    m_links.at(link).lastForwarded = sent.id;
+    from.lastForwarded = sent.id;
     m_clock.observe(sent.clock, turn.now);
-    const bool isPassedOn = m_node.links.isLinked(sent.home);
-    const auto answer = [=, this, id = sent.id, key = sent.writes.front().key](
-                            WriteGroup::Outcome outcomes, const Turn &later) {
+    // The home may not reach a voter that uses this node as a relay. So it gets the records here.
+    std::set<QByteArray> relayed;
+    for (const WriteRequest &write : group.writes) {
+        const quint8 partition = slotOf(write.key).partition;
+        if (write.isJudged() && !m_homes.isHome(partition) &&
+            m_node.placement.isVoter(partition, from.theirs->node))
+            relayed.insert(write.key);
+    }
+    const auto answer = [this, link, bytes, relayed, id = sent.id](WriteGroup::Outcome outcomes,
+                                                                   const Turn &later) {
         m_incomingBytes -= bytes;
         if (!m_node.links.all().contains(link))
             return;
-        // The home may not reach the peer, so the peer gets the record from this node.
-        if (isPassedOn && outcomes.front().status == Status::Done) {
+        for (const QByteArray &key : relayed) {
             if (auto record = m_node.records.find(key))
                 later.send(link, Push{++m_node.ids, {*std::move(record)}});
         }
@@ -82,47 +94,62 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWri
             if (!outcome.detail.isEmpty() && outcome.status != Status::Rejected)
                 outcome.detail.prepend(m_node.members.self().api.toString() + " says: ");
         }
-        later.send(link, ForwardedOutcome{id, std::move(outcomes)});
+        if (isRefusal(outcomes.front().status))
+            m_refusals.emplace_back(link, ForwardedOutcome{id, std::move(outcomes)});
+        else
+            later.send(link, ForwardedOutcome{id, std::move(outcomes)});
     };
     return Job<WriteGroup>{std::move(group), answer};
 }
 
-std::vector<ForwardedOutcome> Forwarder::refusalsOf(const Link &link) const
+void Forwarder::sendRefusals(const Turn &turn)
 {
-    std::vector<ForwardedOutcome> refusals;
-    for (const auto &[id, group] : m_outgoing) {
-        if (group.link == link.id && id > link.last.lastForwarded)
-            refusals.push_back({id, refusalOf(group.what, kPeerStops)});
-    }
-    return refusals;
+    for (auto &[link, refusal] : std::exchange(m_refusals, {}))
+        turn.send(link, std::move(refusal));
+}
+
+std::set<LinkId> Forwarder::awaitedLinks() const
+{
+    std::set<LinkId> links;
+    for (const auto &[id, group] : m_outgoing)
+        links.insert(group.link);
+    return links;
+}
+
+void Forwarder::peerStops(const Link &link, const Turn &turn)
+{
+    const auto isNotTaken = [&link](quint64 id, const Outgoing &group) {
+        return group.link == link.id && id > link.last.lastForwarded;
+    };
+    end(isNotTaken, refusalOf(WriteRequest(), kPeerStops), turn);
 }
 
 void Forwarder::linkLost(LinkId link, const Turn &turn)
 {
-    giveUp([link](const Outgoing &write) { return write.link == link; }, "was lost on the way",
-           turn);
+    const auto isOnLink = [link](quint64, const Outgoing &group) { return group.link == link; };
+    end(isOnLink, unknown("was lost on the way"), turn);
 }
 
 void Forwarder::expire(const Turn &turn)
 {
-    const auto isLate = [&turn](const Outgoing &write) {
-        return turn.now.monoMs >= write.deadlineMs;
+    const auto isLate = [&](quint64, const Outgoing &group) {
+        return turn.now.monoMs >= group.deadlineMs || m_homes.isSilent(m_links.at(group.link));
     };
-    giveUp(isLate, "did not answer in time", turn);
+    if (hasWrites())
+        end(isLate, unknown("did not answer in time"), turn);
 }
 
-/// Answers the writes for which \a isLost is true: their outcome is unknown.
-void Forwarder::giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
-                       const Turn &turn)
+/// Answers the writes for which \a isEnded is true. Their answers may forward new ones.
+void Forwarder::end(const std::function<bool(quint64, const Outgoing &)> &isEnded,
+                    const WriteOutcome &outcome, const Turn &turn)
 {
-    const WriteOutcome unknown{.status = Status::TooFewReplicas,
-                               .detail = "the node that should store this write " + why};
-    std::erase_if(m_outgoing, [&](const auto &each) {
-        if (!isLost(each.second))
-            return false;
-        each.second.answer(std::vector(each.second.what.writes.size(), unknown), turn);
-        return true;
-    });
+    std::vector<Outgoing> ended;
+    for (auto it = m_outgoing.begin(); it != m_outgoing.end();) {
+        if (const auto at = it++; isEnded(at->first, at->second))
+            ended.push_back(std::move(m_outgoing.extract(at).mapped()));
+    }
+    for (const Outgoing &group : ended)
+        group.answer(std::vector(group.count, outcome), turn);
 }
 
 } // namespace dynakv::core

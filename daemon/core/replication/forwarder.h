@@ -1,71 +1,69 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/state/node_context.h"
+#include "daemon/core/replication/homes.h"
 
 #include <map>
 #include <optional>
+#include <set>
 
 namespace dynakv::core {
 
 /// Writes that travel between the node that a client asked and the one that coordinates them. An
-/// update goes to the home of its key. A node that joins or catches up, or does not
-/// have the key, sends all writes to a voter that serves, its *stand-in*. This class handles both
-/// ends.
+/// update goes to the home of its key. A node that joins or catches up, or does not have the key,
+/// sends all writes there. This class handles both ends, and Homes chooses the link.
 ///
-/// A node that does not hear the home sends the write to another member that does. That one passes
-/// on the write, the record and the outcome.
+/// If the link is lost or silent, the outcome of its writes is unknown.
 class Forwarder : Part
 {
 public:
-    /// Writes that were sent to another node, and its outcomes.
-    struct Forwarded : Job<WriteGroup>
-    {
-        NodeId home = kNoHome;
-        qint64 sentMs = 0;
-        WriteGroup::Outcome outcomes = {};
-    };
-
-    Forwarder(const NodeContext &node, HybridClock &clock, Links &links)
+    Forwarder(const NodeContext &node, HybridClock &clock, Links &links, const Homes &homes)
         : Part(node)
         , m_clock(clock)
         , m_links(links)
+        , m_homes(homes)
     {
     }
 
-    /// Sends an update to \a home over \a link, which leads there or to a member that
-    /// passes it on. If \a home is kNoHome, sends any writes to the stand-in on \a link.
-    void forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn, const Turn &turn);
-    /// Takes the outcomes of such writes. If the write was refused and \a mayReturn was set,
-    /// returns it with the time it has left, so that it can be tried at another node.
-    std::optional<Forwarded> receive(LinkId link, const ForwardedOutcome &told, const Turn &turn);
-    /// Returns a peer's writes, whose outcomes go back to it. Refuses them if there are too many.
+    void forward(Job<WriteGroup> group, LinkId link, const Turn &turn);
+    /// Takes the outcomes of such writes.
+    void receive(LinkId link, const ForwardedOutcome &told, const Turn &turn);
+    /// Returns a peer's writes, whose outcomes go back to it. Refuses them if there are too many,
+    /// or if the peer may have given up on them.
     std::optional<Job<WriteGroup>> accept(LinkId link, const ForwardedWrite &sent,
                                           const Turn &turn);
+    /// Sends the refusals of this turn. They follow the heartbeat that gives their reason, so that
+    /// the peer can choose another home.
+    void sendRefusals(const Turn &turn);
 
     [[nodiscard]] bool hasWrites() const { return !m_outgoing.empty(); }
     [[nodiscard]] bool hasIncoming() const { return m_incomingBytes > 0; }
-    /// Returns the answers that the stopping member on \a link would give to the writes that it has
-    /// not taken.
-    [[nodiscard]] std::vector<ForwardedOutcome> refusalsOf(const Link &link) const;
+    /// Returns the links on which this node waits for outcomes.
+    [[nodiscard]] std::set<LinkId> awaitedLinks() const;
+    /// Refuses the writes that the stopping member on \a link has not taken.
+    void peerStops(const Link &link, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
-    /// Answers the writes whose time is up.
+    /// Answers the writes whose time is up, or whose link is silent.
     void expire(const Turn &turn);
 
 private:
-    struct Outgoing : Forwarded
+    struct Outgoing
     {
+        Job<WriteGroup>::Answer answer = {};
+        std::size_t count = 0; ///< Number of writes.
         LinkId link = 0;
         qint64 deadlineMs = 0;
-        bool mayReturn = false;
     };
 
-    void giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
-                const Turn &turn);
+    void end(const std::function<bool(quint64 id, const Outgoing &)> &isEnded,
+             const WriteOutcome &outcome, const Turn &turn);
+    [[nodiscard]] const char *obstacleTo(const Link &link, qsizetype bytes) const;
 
     HybridClock &m_clock;
     Links &m_links;
+    const Homes &m_homes;
     std::map<quint64, Outgoing> m_outgoing;
+    std::vector<std::pair<LinkId, ForwardedOutcome>> m_refusals;
     qsizetype m_incomingBytes = 0;
 };
 

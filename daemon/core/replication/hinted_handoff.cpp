@@ -108,8 +108,6 @@ void HintedHandoff::acknowledged(NodeId peer, const PushAck &ack, const Turn &tu
     OnLink &link = member.link;
     const auto push = std::ranges::lower_bound(link.pushes, ack.id, {}, &Sent::number);
     if (push != link.pushes.end() && push->number == ack.id) {
-        if (turn.now.monoMs - push->atMs >= kBadLagMs)
-            link.laggingUntilMs = turn.now.monoMs + kLatelyMs;
         if (ack.isStored)
             settle(member, *push);
         else

@@ -36,8 +36,6 @@ public:
     static constexpr qint64 kPauseMs = 10'000;  ///< Pause after the member had no room.
     static constexpr qint64 kStallMs = 500;     ///< Pause after the link's send queue was full.
     static constexpr qint64 kReplayFirstMsMax = 5000; ///< Longest wait of a comparison.
-    static constexpr qint64 kBadLagMs = 1000;         ///< From this lag on, a line counts as bad.
-    static constexpr qint64 kLatelyMs = 10'000;       ///< For how long it counts as bad then.
 
     /// The writes of this node that a member has not confirmed.
     struct Backlog
@@ -76,12 +74,6 @@ public:
     [[nodiscard]] bool hasHints(NodeId peer) const { return at(peer).lacks(); }
     /// Whether a comparison with \a peer should wait, since it would soon find less to repair.
     [[nodiscard]] bool isReplaying(NodeId peer, qint64 nowMs) const;
-    /// Whether \a peer lags by kBadLagMs, or has acknowledged a push that late within the last
-    /// kLatelyMs. On a line that loses packets, the lag comes and goes.
-    [[nodiscard]] bool lagsLately(NodeId peer, qint64 nowMs) const
-    {
-        return lagMs(peer, nowMs) >= kBadLagMs || nowMs < at(peer).link.laggingUntilMs;
-    }
     /// Returns the age of the oldest push, or for how long there have been hints.
     [[nodiscard]] qint64 lagMs(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] Backlog backlogOf(NodeId peer, qint64 nowMs) const;
@@ -103,8 +95,7 @@ private:
         LinkId id = 0;                ///< 0: the member has no link.
         std::deque<Sent> pushes = {}; ///< From the oldest one that is not stored.
         std::size_t pushedKeys = 0;
-        bool isLossy = false;      ///< The send queue may drop pushes.
-        qint64 laggingUntilMs = 0; ///< See lagsLately().
+        bool isLossy = false; ///< The send queue may drop pushes.
         qint64 replaySinceMs = 0;
         qint64 pausedUntilMs = 0;
         qint64 compareMs = 0; ///< When the next comparison may be asked for.

@@ -39,6 +39,7 @@ public:
     void start(qint64 nowMs) { m_startMs = nowMs; }
     /// Follows the voters and the readiness of this node. To be called when they may have changed.
     void follow(const Turn &turn);
+    [[nodiscard]] const std::set<NodeId> &partners() const { return m_partners; }
     void linked(const Link &link, const Turn &turn);
     void linkLost(NodeId peer, const Turn &turn);
     /// Renews the grants, and excludes members. \a lacksWrites tells whether a member still lacks
@@ -70,8 +71,6 @@ public:
     void receive(const Link &link, const LeaseRequest &request, const Turn &turn);
     /// \a peer has ended its lease, because it stops.
     void peerStops(NodeId peer, const Turn &turn);
-    /// Whether this node or a peer calls \a member late.
-    [[nodiscard]] bool isBlamed(NodeId member) const { return m_blamed.contains(member); }
     /// @}
 
     /// @name As a coordinator
@@ -109,6 +108,8 @@ private:
         std::optional<quint64> comparedId = {};
     };
 
+    /// Whether this node or a peer calls \a member late.
+    [[nodiscard]] bool isBlamed(NodeId member) const { return m_blamed.contains(member); }
     [[nodiscard]] bool isExcludedBy(const Peer &peer) const;
     [[nodiscard]] bool mayGrant() const;
     void review(const Turn &turn);

@@ -361,7 +361,7 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
         answer(pending, WriteOutcome::Status::TooFewReplicas,
                isOutbid ? "another request for the same key came at the same time"
                : isDue  ? "too few replicas answered in time"
-                        : "too few replicas could store it",
+                        : "too few replicas could store it (check their disks and --max-memory)",
                turn);
     } else {
         return;

@@ -33,14 +33,19 @@ void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
     const auto [at, isNew] = m_queues.try_emplace(update.what.key);
     const qint64 deadlineMs = turn.now.monoMs + update.what.timeoutMs;
     at->second.waiting.push_back({std::move(update), deadlineMs, m_lastId});
-    if (isNew)
-        ask(at, turn);
+    if (!isNew)
+        return;
+    const quint8 partition = at->second.partition = slotOf(at->first).partition;
+    ++m_queueCounts[partition];
+    m_busy.set(partition);
+    ask(at, turn);
 }
 
 void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
 {
     Queue &queue = at->second;
     if (queue.waiting.empty()) {
+        m_busy[queue.partition] = --m_queueCounts[queue.partition] > 0;
         m_queues.erase(at);
         return;
     }

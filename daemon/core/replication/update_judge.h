@@ -43,6 +43,8 @@ public:
     std::vector<ReadJob> takeQuestions() { return std::exchange(m_questions, {}); }
     /// Answers the updates whose time is up, and ends the backoff of keys.
     void tick(const Turn &turn);
+    /// Returns the partitions that have updates here.
+    [[nodiscard]] const PartitionSet &busyPartitions() const { return m_busy; }
 
 private:
     /// After this many rounds in a row without a decision, a key gets one round in each tick.
@@ -63,6 +65,7 @@ private:
         Updates proposed = {};
         int rounds = 0; ///< Since the last decision.
         bool isInBackoff = false;
+        quint8 partition = 0;
     };
     using Queues = std::map<QByteArray, Queue>;
 
@@ -81,6 +84,8 @@ private:
     Replicator &m_replicator;
     Refusal m_refusal;
     Queues m_queues;
+    std::array<int, kPartitionCount> m_queueCounts = {};
+    PartitionSet m_busy;
     std::vector<ReadJob> m_questions;
     RequestId m_lastId = 0;
 };

@@ -55,30 +55,14 @@ void FailureDetector::probed(quint64 probe, NodeId subject)
     m_probes[probe] = subject;
 }
 
-void FailureDetector::probeAnswered(quint64 probe, NodeId subject, NodeId asked, bool isHeard,
-                                    qint64 nowMs)
+void FailureDetector::probeAnswered(quint64 probe, NodeId subject, bool isHeard, qint64 nowMs)
 {
-    constexpr std::size_t kWitnessesMax = 8;
     const auto at = m_probes.find(probe);
     if (at == m_probes.end() || at->second != subject)
         return;
     m_probes.erase(at);
-    const auto watch = m_watches.find(subject);
-    if (watch == m_watches.end())
-        return;
-    std::vector<NodeId> &witnesses = watch->second.witnesses;
-    std::erase(witnesses, asked);
-    if (!isHeard)
-        return;
-    witnesses.insert(witnesses.begin(), asked);
-    witnesses.resize(std::min(witnesses.size(), kWitnessesMax));
-    vouched(subject, nowMs);
-}
-
-std::span<const NodeId> FailureDetector::witnessesOf(NodeId id) const
-{
-    const auto it = m_watches.find(id);
-    return it == m_watches.end() ? std::span<const NodeId>() : it->second.witnesses;
+    if (isHeard)
+        vouched(subject, nowMs);
 }
 
 void FailureDetector::refused(NodeId id, qint64 nowMs)

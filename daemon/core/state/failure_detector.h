@@ -4,7 +4,6 @@
 #include "daemon/core/data/member.h"
 
 #include <map>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -74,10 +73,8 @@ public:
 
     /// Another member was asked whether it hears \a subject. \a probe numbers the question.
     void probed(quint64 probe, NodeId subject);
-    /// Takes the answer of \a asked to a probe. Ignores an unknown one.
-    void probeAnswered(quint64 probe, NodeId subject, NodeId asked, bool isHeard, qint64 nowMs);
-    /// Returns some members whose last answer was that they hear \a id, the latest first.
-    [[nodiscard]] std::span<const NodeId> witnessesOf(NodeId id) const;
+    /// Takes the answer to a probe. Ignores an unknown one.
+    void probeAnswered(quint64 probe, NodeId subject, bool isHeard, qint64 nowMs);
 
     using Members = std::vector<std::pair<NodeId, MemberState>>;
     /// Returns the members to probe, suspect or declare down now. \a members: the states in the
@@ -92,7 +89,6 @@ private:
     {
         qint64 heardMs = 0;
         qint64 vouchedMs = 0;
-        std::vector<NodeId> witnesses = {};
         qint64 refusedMs = -1; ///< -1: not refused since it was last heard.
         qint64 probedMs = -1;
         qint64 suspectMs = -1;

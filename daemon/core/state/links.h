@@ -51,6 +51,8 @@ struct Link
     qint64 peerSentMs = 0;     ///< The peer's time in that heartbeat, which the next one echoes.
     qint64 peerSentAtMs = 0;   ///< When that heartbeat arrived.
     qint64 heardMs = 0;        ///< When the last message arrived.
+    int silentTicks = 0;       ///< Ticks since then in which a message was due, see Homes.
+    int reportedTicks = 0;     ///< The peer is reported as unreachable for this many more ticks.
     qint64 clockOffsetMs = 0;  ///< The peer's wall clock minus this node's, about.
     static constexpr qint64 kClockErrorUnknownMs = 1'000'000;
     /// By how much clockOffsetMs can be wrong: half a round trip.

@@ -52,7 +52,7 @@ struct NodeContext
     FailureDetector detector = {};
     Links links = {};
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
-    std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
+    std::vector<NodeId> slow = {};      ///< See Health::slowMembers().
     ClockVote clockVote{links};
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};

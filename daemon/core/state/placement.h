@@ -51,6 +51,14 @@ public:
     {
         return roleOf(partition, id) >= Role::Incoming;
     }
+    /// Whether \a id may judge updates. An outgoing voter must not. An unfinished write on its disk
+    /// alone could replace a record that all voters of the next layout hold, and that a read has
+    /// taken for settled.
+    [[nodiscard]] bool mayJudge(quint8 partition, NodeId id) const
+    {
+        const Role role = roleOf(partition, id);
+        return role == Role::Incoming || role == Role::Reader;
+    }
     /// Returns the partitions for which \a id has at least the role \a least.
     [[nodiscard]] PartitionSet partitionsOf(NodeId id, Role least) const;
     /// Whether \a id is a voter of any partition.

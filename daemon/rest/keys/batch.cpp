@@ -12,7 +12,7 @@
 
 #include <algorithm>
 #include <memory>
-#include <set>
+#include <map>
 #include <utility>
 
 namespace dynakv::rest {
@@ -213,13 +213,17 @@ void Batch::linkWrites()
 std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &options,
                                                   qsizetype valueBytesMax)
 {
-    std::set<QByteArrayView> updated;
+    std::map<QByteArrayView, int> updated; // With their number of writes.
     qsizetype merges = 0;
     for (const Row &row : m_rows) {
         if (row.write != kNone && row.line.isUpdate()) {
-            updated.insert(row.line.key);
+            updated[row.line.key] = 0;
             merges += row.line.op == BatchLine::Op::Merge ? 1 : 0;
         }
+    }
+    for (const Row &row : m_rows) {
+        if (const auto at = updated.find(row.line.key); row.write != kNone && at != updated.end())
+            ++at->second;
     }
     std::vector<core::WriteRequest> writes;
     writes.reserve(m_writeCount);
@@ -240,7 +244,8 @@ std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &opti
         else if (row.line.op == BatchLine::Op::Merge) // Their results share the size of an answer.
             updates::makeMerge(write, valueBytesMax, base::limits::kBatchBytesMax / merges);
         // All lines of a key are handled in one place, which keeps their order.
-        write.isForHome = !updated.empty() && updated.contains(row.line.key);
+        const auto at = updated.find(row.line.key);
+        write.isForHome = at != updated.end() && at->second > 1;
     }
     return writes;
 }

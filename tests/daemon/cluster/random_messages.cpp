@@ -130,7 +130,6 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
         write.timeoutMs = m_random.bounded(60'001);
     }
     result.clock = number();
-    result.home = number();
     return result;
 }
 
