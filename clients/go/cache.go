@@ -152,6 +152,8 @@ func (c *Cache) check(ctx context.Context) error {
 			return err
 		}
 		c.setErr(nil)
+	} else if c.client.areMembersDue() {
+		c.client.learnMembers(ctx, c.client.Timeout/3, c.watched)
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 
 const (
 	idleTime       = 30 * time.Second // A node closes an idle connection after 75 seconds.
+	membersTime    = 10 * time.Second // A client in use asks for the members again after this time.
 	requestsMax    = 64               // Further calls wait for their turn.
 	answerBytesMax = 32 << 20
 )
@@ -64,7 +65,7 @@ func (c *Client) call(ctx context.Context, silence time.Duration, isRepeatable b
 	for pause := 10 * time.Millisecond; ctx.Err() == nil; place++ {
 		at := route[place%len(route)]
 		err := attempt(at)
-		if err == nil {
+		if err == nil || errors.Is(err, ErrNotFound) {
 			c.learnMembers(ctx, silence, at)
 		}
 		var latest *Error
@@ -126,12 +127,20 @@ func (c *Client) use(wanted node) {
 	}
 }
 
-// learnMembers asks a node that was not in use. Each member follows the given nodes in the route: behind a load
-// balancer, no member may be reachable.
+func (c *Client) areMembersDue() bool {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return time.Since(c.asked) >= membersTime
+}
+
+// learnMembers asks for the members if they are due, or if the node was not in use. Each member follows the given
+// nodes in the route: behind a load balancer, no member may be reachable.
 func (c *Client) learnMembers(ctx context.Context, silence time.Duration, informant node) {
 	c.mutex.Lock()
-	isKnown := c.informant == informant
-	c.informant = informant
+	isKnown := c.informant == informant && time.Since(c.asked) < membersTime
+	if !isKnown {
+		c.informant, c.asked = informant, time.Now()
+	}
 	c.mutex.Unlock()
 	if isKnown {
 		return

@@ -88,9 +88,10 @@ type Client struct {
 	Transport *http.Transport
 	turns     chan struct{}
 	mutex     sync.Mutex
-	route     []node // The order of the attempts.
-	place     int    // Where in the route the next call begins.
-	informant node   // The node that has named the members.
+	route     []node    // The order of the attempts.
+	place     int       // Where in the route the next call begins.
+	informant node      // The node that has named the members.
+	asked     time.Time // When the client last asked for them.
 }
 
 // New returns a client for addresses such as http://127.0.0.1:6660.

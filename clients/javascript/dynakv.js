@@ -4,6 +4,7 @@
 const IDLE_MS = 30_000; // A node closes an idle connection after 75 seconds.
 const HEARTBEAT_SECONDS = 2; // Of a watch.
 const CHECK_MS = 1500; // A cache checks its node at the first event or heartbeat after this time.
+const MEMBERS_MS = 10_000; // A client in use asks for the members again after this time.
 const REQUESTS_MAX = 64; // Further calls wait for their turn.
 const ANSWER_LENGTH_MAX = 32 << 20;
 
@@ -283,6 +284,7 @@ class Route {
   place = 0; // Where in `nodes` the next call begins.
   #given;
   #informant; // The node that has named the members.
+  #membersDueMs = 0; // When to ask for them again.
 
   constructor(given) {
     this.nodes = this.#given = given;
@@ -297,7 +299,7 @@ class Route {
       try {
         const result = await attempt(node);
         if (failure && nodes === this.nodes) this.place = place;
-        if (node !== this.#informant) await this.#learnMembers(node, limit).catch(ignore(DynaKVError, TypeError));
+        if (node !== this.#informant || this.areMembersDue) await this.learnMembers(node, limit);
         return result;
       } catch (error) {
         if (error.status !== 503 && error.code !== "other_cluster") throw error;
@@ -312,10 +314,18 @@ class Route {
     }
   }
 
+  get areMembersDue() {
+    return performance.now() >= this.#membersDueMs;
+  }
+
+  async learnMembers(informant, limit) {
+    [this.#informant, this.#membersDueMs] = [informant, performance.now() + MEMBERS_MS];
+    const status = informant.send(limit, { path: "/v1/cluster" });
+    await status.then((found) => this.#setMembers(informant, found)).catch(ignore(DynaKVError, TypeError));
+  }
+
   // Each member follows the given nodes: behind a load balancer, no member may be reachable.
-  async #learnMembers(informant, limit) {
-    this.#informant = informant;
-    const { members, cluster_id } = await informant.send(limit, { path: "/v1/cluster" });
+  #setMembers(informant, { members, cluster_id }) {
     const rank = ({ self, state }) => 2 * self + (state !== "alive");
     const present = members.filter(({ state }) => state !== "left").sort((a, b) => rank(a) - rank(b));
     const headers = { ...informant.headers, "DynaKV-Cluster": cluster_id };
@@ -580,6 +590,8 @@ class Cache {
       } else if (this.error) {
         await this.#load(node);
         this.error = undefined;
+      } else if (this.#route.areMembersDue) {
+        await this.#route.learnMembers(node, limitOf(this.#timeoutMs));
       }
       checkedMs = performance.now();
     }

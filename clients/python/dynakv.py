@@ -27,6 +27,7 @@ from urllib.parse import quote, urlencode, urlsplit
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _HEARTBEAT_SECONDS = 2  # Of a watch.
 _CHECK_SECONDS = 1.5  # A cache checks its node at the first event or heartbeat after this time.
+_MEMBERS_SECONDS = 10  # A client in use asks for the members again after this time.
 _ANSWER_BYTES_MAX = 32 << 20
 _NO_LINGER = struct.pack("hh" if os.name == "nt" else "ii", 1, 0)
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
@@ -302,6 +303,7 @@ class Client:
         self._route = self._given  # The order of the attempts.
         self._place = 0  # Where in the route the next call begins.
         self._informant = None  # The node that has named the members.
+        self._members_due = 0  # When to ask for them again.
 
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
@@ -446,13 +448,16 @@ class Client:
             place, pause = place + 1, min(2 * pause, 0.5)
         if failure and route is self._route:
             self._place = place
-        if node is not self._informant:
+        if node is not self._informant or self._are_members_due():
             self._learn_members(node, limit)
         return result
 
+    def _are_members_due(self):
+        return time.monotonic() >= self._members_due
+
     def _learn_members(self, informant, limit):
         """Each member follows the given nodes in the route: behind a load balancer, no member may be reachable."""
-        self._informant = informant
+        self._informant, self._members_due = informant, time.monotonic() + _MEMBERS_SECONDS
         try:
             status = informant.send(limit, "GET", "/v1/cluster")
             members = sorted(status["members"], key=lambda each: (each["self"], each["state"] != "alive"))
@@ -613,6 +618,8 @@ class Cache:
                 elif self.error:
                     self._load(node)
                     self.error = None
+                elif self._client._are_members_due():
+                    self._client._learn_members(node, _Limit.of(self._client._timeout))
                 checked = time.monotonic()
 
     def _ask(self, node, target, headers=None, **options):

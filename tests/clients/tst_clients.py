@@ -15,6 +15,7 @@ import ssl
 import subprocess
 import sys
 import threading
+import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "support"))
@@ -41,6 +42,8 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if not self.path.startswith("/v1/watch"):
             answers = {"/v1/cluster": self.server.cluster, "/v1/keys": {"keys": self.server.keys}}
+            if self.path == "/v1/cluster":
+                self.server.named_members.append(len(answers[self.path]["members"]))
             return self.answer(200, answers.get(self.path.split("?")[0], self.server.stored))
         self.server.watches += 1
         self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n\n\r\n")
@@ -71,6 +74,11 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
 
 def url_of(server):
     return f"http://127.0.0.1:{server.server_port}"
+
+
+def cluster_of(*servers):
+    return {"cluster_id": "c1",
+            "members": [{"address": url_of(each)[7:], "state": "alive", "self": False} for each in servers]}
 
 
 def values_of(server):
@@ -121,6 +129,7 @@ class ClientTests:
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored, server.cluster, server.keys = {"value": 1, "version": "a"}, {"members": []}, []
         server.is_cut_off, server.watches = False, 0
+        server.named_members = []  # The number of members in each response to /v1/cluster.
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -174,12 +183,22 @@ class ClientTests:
 
     def test_given_node_comes_before_each_learned_member(self):
         given, first, second = self.script(STORED, REFUSAL, REFUSAL), self.script(REFUSAL), self.script(STORED)
-        members = [{"address": url_of(each)[7:], "state": "alive", "self": False} for each in (first, second)]
-        given.cluster = {"cluster_id": "c1", "members": members}
+        given.cluster = cluster_of(first, second)
         self.connect(url_of(given))
         self.assertEqual([self.call("put", "k", value=value) for value in (1, 2)], ["v", "v"])
         self.assertEqual([[headers["DynaKV-Cluster"] for _, _, headers in each.writes]
                           for each in (given, first, second)], [[None] * 3, ["c1"], ["c1"]])
+
+    def test_client_learns_of_member_that_joins_later(self):
+        first, later, start = self.script(REFUSAL), self.script(STORED), time.monotonic()
+        self.connect(url_of(first))
+        self.call("get", "k")
+        first.cluster = cluster_of(first, later)
+        wait_for(lambda: self.call("get", "k") and 2 in first.named_members)
+        self.call("get", "k")
+        # It asks at the first call, and then at most every ten seconds.
+        self.assertLessEqual(len(first.named_members), 1 + (time.monotonic() - start) / 10)
+        self.assertEqual([self.call("put", "k", value=1), values_of(later)], ["v", [1]])
 
     def test_rolling_restart_costs_only_unknown_outcomes(self):
         nodes = self.connect_to_cluster(3, named=1)
@@ -389,6 +408,15 @@ class ClientTests:
         self.connect(url_of(first), url_of(second))
         self.call("watch")
         first.is_cut_off, second.keys = True, [{"key": "a", "value": 1, "version": "v"}]
+        wait_for(lambda: self.call("snapshot"), {"a": 1})
+
+    def test_cache_learns_of_member_that_joins_later(self):
+        first, later = self.script(), self.script()
+        self.connect(url_of(first))
+        self.call("watch")
+        first.cluster = cluster_of(first, later)
+        wait_for(lambda: 2 in first.named_members)
+        first.is_cut_off, later.keys = True, [{"key": "a", "value": 1, "version": "v"}]
         wait_for(lambda: self.call("snapshot"), {"a": 1})
 
     def test_cache_leaves_frozen_node(self):
