@@ -1,11 +1,38 @@
-# Alert rules for Prometheus. docs/recovery.md says what to do.
+# Alert rules for Prometheus. They need a scrape at least every 30 seconds. docs/recovery.md says what to do.
 groups:
   - name: dynakv
     rules:
+      # Fires unless some node answers, is ready and reaches a majority. So it also covers a total outage.
+      - alert: DynaKVNoMajority
+        expr: >
+          absent(dynakv_cluster_problems{job="dynakv", code="no_majority"} == 0
+            and on (job, instance) dynakv_ready == 1)
+        for: 30s
+        labels: {severity: critical, job: dynakv}
+        annotations: {summary: "No node that Prometheus can scrape reaches a majority. Counters and locks fail."}
+      # Only requests for keys count, because a health check that gets 503 hurts no user.
+      # In this rule and the next, `for` is longer than the range, so one short burst of errors does not fire.
+      - alert: DynaKVRestErrors
+        expr: >
+          sum by (job) (rate(dynakv_http_requests_total{route=~"/key.*|/v1/keys|/v1/batch", code=~"5.."}[1m])
+            or rate(dynakv_http_rejected_total{reason=~"overload|no_answer"}[1m]))
+          / sum by (job) (rate(dynakv_http_requests_total{route=~"/key.*|/v1/keys|/v1/batch"}[1m])
+            or rate(dynakv_http_rejected_total{reason=~"overload|no_answer"}[1m]))
+          > 0.01
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $value | humanizePercentage }} of the REST requests fail."}
+      - alert: DynaKVRedisErrors
+        expr: >
+          sum by (job) (rate(dynakv_redis_failures_total[1m])) / sum by (job) (rate(dynakv_redis_commands_total[1m]))
+          > 0.01
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $value | humanizePercentage }} of the Redis commands fail."}
       - alert: DynaKVNodeDown
         expr: up{job="dynakv"} == 0
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} does not answer, or the token of Prometheus has expired."}
       - alert: DynaKVRefusesWrites
         expr: dynakv_takes_writes == 0

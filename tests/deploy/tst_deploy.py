@@ -7,12 +7,14 @@ import os
 import pathlib
 import re
 import socket
+import ssl
 import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "support"))
+sys.path += [str(HERE.parent / "support"), str(HERE.parent / "redis")]
 import real_nodes
+import resp
 from real_nodes import wait_for
 
 
@@ -34,6 +36,11 @@ def query(expression):
     return [row["metric"] for row in json.loads(answer)["data"]["result"]] if answer else []
 
 
+def firing_alerts():
+    """Returns the severity of each alert. Leaves out all problems but `down`, because a busy machine causes some."""
+    return {alert["alertname"]: alert["severity"] for alert in query('ALERTS{alertstate="firing",code=~"|down"}')}
+
+
 class Deploy(real_nodes.NodeTest):
     def test_generated_clients_write_and_read(self):
         self.start("dynakvd", "127.0.0.1:6660", "--log-level", "warning")
@@ -47,21 +54,55 @@ class Deploy(real_nodes.NodeTest):
         self.assertIn("dynakv_store_keys", metrics)
         subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
 
-    def test_each_query_has_data_and_lost_node_alerts(self):
-        nodes = self.start_cluster()
+    def test_alert_rules_pass_their_unit_tests(self):
+        subprocess.check_call(["promtool", "test", "rules", HERE / "alerts_test.yml"])
+
+    def start_monitored_cluster(self):
+        nodes = self.start_cluster("--redis-port", str(resp.PORT))
         self.dynakv("token", "prometheus.access", "--monitor")
         pathlib.Path("prometheus.token").write_text(pathlib.Path("prometheus.access").read_text().split()[2])
         install("prometheus.yml")
-        queries = re.findall("expr: (.*) (?:==|>) 0", install("alerts.yml"))
-        self.assertEqual(len(queries), install("alerts.yml").count("alert:"))
-        queries += [panel["targets"][0]["expr"] for panel in json.loads(install("grafana.json"))["panels"]]
+        install("alerts.yml")
         self.start("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", "--log.level=error")
         wait_for(lambda: len(query("up == 1")), 3)
+        return nodes
+
+    def test_each_query_has_data_and_lost_node_warns(self):
+        nodes = self.start_monitored_cluster()
+        rules = json.loads(shell("curl -sf 127.0.0.1:9090/api/v1/rules"))["data"]["groups"][0]["rules"]
+        self.assertEqual(len(rules), install("alerts.yml").count("alert:"))
+        # Without its threshold or its absent(), each rule must have data in a healthy cluster.
+        queries = [re.sub(r"^absent| (==|>) [\d.]+$", "", rule["query"]) for rule in rules]
+        queries += [panel["targets"][0]["expr"] for panel in json.loads(install("grafana.json"))["panels"]]
         queries = [each.replace("$job", "dynakv").replace("$__rate_interval", "1m") for each in queries]
         wait_for(lambda: [each for each in queries if not query(each)], [])
         nodes[0].kill()
-        wait_for(lambda: {alert["alertname"] for alert in query('ALERTS{alertstate="firing",code=~"|down"}')},
-                 {"DynaKVNodeDown", "DynaKVNeedsAttention"})
+        wait_for(firing_alerts, {"DynaKVNodeDown": "warning", "DynaKVNeedsAttention": "warning"})
+
+    def test_lost_majority_and_failed_requests_are_critical(self):
+        nodes = self.start_monitored_cluster()
+        self.dynakv("token", "app.access")
+        host = real_nodes.ADDRESSES[0].split(":")[0]
+        redis = resp.Connection(host, tls=ssl.create_default_context(cafile="app.access"))
+        self.addCleanup(redis.close)
+        self.assertEqual(redis.call("AUTH", pathlib.Path("app.access").read_text().split()[2]).value, b"OK")
+
+        def critical_alerts():
+            return {name for name, severity in firing_alerts().items() if severity == "critical"}
+
+        def count():
+            shell(f"curl -s --cacert app.access -H @app.access -X POST https://{host}:6660/key/calls?add=1")
+            redis.call("INCR", "calls")
+
+        wait_for(lambda: query("dynakv_ready == 1") and critical_alerts(), set())
+        for node in nodes[1:]:
+            node.kill()
+        wait_for(critical_alerts, {"DynaKVNoMajority"})
+        wait_for(lambda: count() or critical_alerts(), {"DynaKVNoMajority", "DynaKVRestErrors", "DynaKVRedisErrors"})
+        # The unit tests assume that a total outage leaves only `up`.
+        nodes[0].kill()
+        wait_for(lambda: [len(query("up == 0")), query("dynakv_ready")], [3, []])
+        self.assertIn("DynaKVNoMajority", critical_alerts())
 
     def check_proxy(self, name, *command):
         """Checks keys and events, and kills the node in use. Returns the start of a curl command, and the nodes."""
