@@ -69,6 +69,7 @@ CHANGES = {
 }
 # Blocks and tables that cannot run, by a text that they contain.
 NOT_RUN = {
+    "./test.sh": "builds DynaKV and runs its tests",
     "build/release": "needs ./run.sh, which builds DynaKV",
     "| install |": "installs packages, see installer/tests",
     "docker ": "needs Docker",
