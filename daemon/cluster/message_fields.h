@@ -11,7 +11,8 @@ namespace dynakv::cluster::cbor {
 
 inline constexpr qsizetype kVersionTextMax = 64;
 inline constexpr qsizetype kReasonTextMax = 1024;
-inline constexpr int kCountMax = 1'000'000; ///< Limit for numbers of replicas.
+inline constexpr qint64 kMemoryBytesMax = qint64{1} << 60; ///< So that sums do not overflow.
+inline constexpr int kCountMax = 1'000'000;                ///< Limit for numbers of replicas.
 
 void put(Output &out, const std::vector<core::Record> &records);
 void put(Output &out, const std::vector<core::KeyStamp> &stamps);
@@ -114,6 +115,9 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(33, m.redisPort);
     visit(34, List{m.unreachable, base::limits::kMembersMax});
     visit(35, m.homes);
+    visit(36, AtMost{m.memory.valueBytes, kMemoryBytesMax});
+    visit(37, AtMost{m.memory.historyBytes, kMemoryBytesMax});
+    visit(38, AtMost{m.memory.deletedBytes, kMemoryBytesMax});
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

@@ -223,7 +223,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                        fullMemoryText(row));
     else if (memory >= kNearlyFullPermille)
         addProblem(row, ProblemKind::MemoryNearlyFull,
-                   "uses " + percentText(memory) + " of its memory limit");
+                   "uses " + percentText(memory) +
+                       " of its memory limit: " + explainMemory(row.memory.value_or(MemoryUse())));
     if (disk >= kNearlyFullPermille &&
         std::ranges::count(row.problems, ProblemKind::DiskFull, &Problem::kind) == 0)
         addProblem(row, ProblemKind::DiskNearlyFull,
@@ -237,20 +238,19 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
 QByteArray Health::fullMemoryText(const MemberView &row) const
 {
     constexpr qint64 kNoRoomPermille = OwnMemory::kReservePermille - 10;
-    const QByteArray effect = "values of its partitions are refused; ";
+    const QByteArray effect = "values of its partitions are refused: ";
+    const MemoryUse use = row.memory.value_or(MemoryUse());
     const bool hasManyDeleted = m_node.records.liveCount() < m_node.records.recordCount() * 9 / 10;
     if (hasManyDeleted && row.memoryUsedPermille >= kNoRoomPermille) {
-        return effect + "restart it with a larger --max-memory. Many deleted keys take memory, and "
-                        "they are purged only after it has stored all of them";
+        return effect + use.text() +
+               "; restart it with a larger --max-memory, because deleted keys "
+               "are purged only after it has stored all of them";
     }
-    return effect +
-           (m_node.members.replicaCount() >= m_node.placement.copies()
-                ? QByteArray("add a machine, delete keys, or raise --max-memory")
-                : "delete keys, raise --max-memory, or grow to more than " +
-                      QByteArray::number(m_node.placement.copies()) + " machines") +
-           (hasManyDeleted ? ". Many deleted keys still take memory. They are purged within "
-                             "minutes if all members are up"
-                           : "");
+    return effect + explainMemory(
+                        use, m_node.members.replicaCount() >= m_node.placement.copies()
+                                 ? QByteArray("add a machine, delete keys, or raise --max-memory")
+                                 : "delete keys, raise --max-memory, or grow to more than " +
+                                       QByteArray::number(m_node.placement.copies()) + " machines");
 }
 
 void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const

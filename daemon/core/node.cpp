@@ -28,6 +28,7 @@ void showPeer(const Link &link, const HintedHandoff::Backlog &backlog, MemberVie
     row.redisPort = link.last.redisPort;
     row.unreached = link.last.unreached;
     row.slow = link.last.slow;
+    row.memory = link.last.memory;
     if (link.last.memoryUsedPermille != 0)
         row.memoryUsedPermille = link.last.memoryUsedPermille;
     if (link.last.diskUsedPermille != 0)
@@ -244,6 +245,7 @@ ClusterView Node::Impl::view() const
             row.redisPort = m_health.apiState().redisPort;
             row.unreached = m_node.unreached;
             row.slow = m_node.slow;
+            row.memory = m_node.records.memoryUse();
             if (m_node.config.memoryBytesMax > 0)
                 row.memoryUsedPermille = m_node.ownMemory.usedPermille();
             if (m_node.disk.usedPermille() != 0)

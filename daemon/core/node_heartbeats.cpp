@@ -120,6 +120,7 @@ void Node::Impl::sendHeartbeats()
     beat.bytes = m_node.records.byteCount();
     beat.caughtUp = m_node.readiness == Readiness::Ready;
     beat.memoryUsedPermille = m_node.ownMemory.usedPermille();
+    beat.memory = m_node.records.memoryUse();
     beat.diskUsedPermille = m_node.disk.usedPermille();
     beat.diskRoomBytes = m_node.disk.roomBytes(beat.bytes);
     beat.mayLack = m_node.state.mayLack;

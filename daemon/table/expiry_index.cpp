@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/table/expiry_index.h"
 
-#include <iterator>
+#include "daemon/table/packed_record.h"
+
+#include <algorithm>
 #include <limits>
 
 namespace dynakv::table {
@@ -14,12 +16,18 @@ Expiry endOf(qint64 ms)
 
 } // namespace
 
+void ExpiryIndex::count(Expiry expiry, int sign)
+{
+    m_expired += sign;
+    m_expiredBytes += sign * expiry.held().chargedBytes();
+}
+
 void ExpiryIndex::add(Expiry expiry)
 {
     const std::scoped_lock lock(m_mutex);
     m_expiries.insert(expiry);
     if (expiry.atMs <= m_boundaryMs)
-        ++m_expired;
+        count(expiry, 1);
     for (Place &place : m_places) {
         if (expiry <= place.upTo)
             place.late.insert(expiry);
@@ -32,7 +40,7 @@ void ExpiryIndex::remove(Expiry expiry)
     [[maybe_unused]] const auto erased = m_expiries.erase(expiry);
     Q_ASSERT(erased == 1);
     if (expiry.atMs <= m_boundaryMs)
-        --m_expired;
+        count(expiry, -1);
     for (Place &place : m_places) {
         if (!place.late.empty())
             place.late.erase(expiry);
@@ -56,14 +64,9 @@ bool ExpiryIndex::move(Expiry from, Expiry to)
 qint64 ExpiryIndex::expiredAt(qint64 wallMs)
 {
     const std::scoped_lock lock(m_mutex);
-    const auto countBetween = [this](qint64 afterMs, qint64 upToMs) {
-        return std::distance(m_expiries.upper_bound(endOf(afterMs)),
-                             m_expiries.upper_bound(endOf(upToMs)));
-    };
-    if (wallMs > m_boundaryMs)
-        m_expired += countBetween(m_boundaryMs, wallMs);
-    else
-        m_expired -= countBetween(wallMs, m_boundaryMs);
+    const auto end = m_expiries.upper_bound(endOf(std::max(m_boundaryMs, wallMs)));
+    for (auto at = m_expiries.upper_bound(endOf(std::min(m_boundaryMs, wallMs))); at != end; ++at)
+        count(*at, wallMs > m_boundaryMs ? 1 : -1);
     m_boundaryMs = wallMs;
     return m_expired;
 }
@@ -72,6 +75,12 @@ qint64 ExpiryIndex::expired() const
 {
     const std::scoped_lock lock(m_mutex);
     return m_expired;
+}
+
+qint64 ExpiryIndex::expiredBytes() const
+{
+    const std::scoped_lock lock(m_mutex);
+    return m_expiredBytes;
 }
 
 void ExpiryIndex::skipExpired(Reader reader, qint64 wallMs)

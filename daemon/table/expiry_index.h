@@ -36,7 +36,8 @@ struct Expiry
 /// The count is kept up to date: each call only counts the values that expire between the time of
 /// the last call and its own. The clock may go backwards.
 ///
-/// Thread: any. Only the table's writer may use the record that Expiry::held() returns.
+/// Thread: any. Remove a value before it is freed. Only the table's writer may use the record that
+/// Expiry::held() returns.
 class ExpiryIndex
 {
 public:
@@ -51,6 +52,8 @@ public:
     qint64 expiredAt(qint64 wallMs);
     /// Returns what expiredAt() returned last, corrected by the changes since.
     [[nodiscard]] qint64 expired() const;
+    /// Returns the sum of PackedRecord::chargedBytes() of those values.
+    [[nodiscard]] qint64 expiredBytes() const;
 
     /// Makes takeExpired() skip everything that has expired at \a wallMs.
     void skipExpired(Reader reader, qint64 wallMs);
@@ -74,10 +77,13 @@ private:
         Set late = {};
     };
 
+    void count(Expiry expiry, int sign);
+
     mutable std::mutex m_mutex;
     Set m_expiries;
-    qint64 m_boundaryMs = 0;            ///< The time for which m_expired is valid.
-    qint64 m_expired = 0;               ///< Number of values that expire at or before m_boundaryMs.
+    qint64 m_boundaryMs = 0; ///< The time for which m_expired is valid.
+    qint64 m_expired = 0;    ///< Number of values that expire at or before m_boundaryMs.
+    qint64 m_expiredBytes = 0;
     std::array<Place, 2> m_places = {}; ///< By Reader.
 };
 

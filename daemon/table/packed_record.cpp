@@ -141,6 +141,13 @@ core::RecordKind PackedRecord::kind() const
     return has(kIsTombstone) ? core::RecordKind::Tombstone : core::RecordKind::Value;
 }
 
+qint64 PackedRecord::chargedBytes() const
+{
+    constexpr qint64 kSlotBytes = 24; // 16 bytes in a btree that is two thirds full.
+    const qint64 indexBytes = has(kHasExpiry) ? kSlotBytes : has(kIsTombstone) ? kSlotBytes / 2 : 0;
+    return static_cast<qint64>(packedBytes()) + kSlotBytes + indexBytes;
+}
+
 bool PackedRecord::isLive(qint64 wallMs) const
 {
     return !has(kIsTombstone) && (!has(kHasExpiry) || wallMs < expiresAtMs());

@@ -54,6 +54,8 @@ public:
     [[nodiscard]] qint64 valueBytes() const { return m_valueBytes; }
     [[nodiscard]] qint64 expiresAtMs() const { return has(kHasExpiry) ? tail().expiresAtMs : 0; }
     [[nodiscard]] quint32 aheadS() const { return has(kIsAhead) ? tail().aheadS : 0; }
+    /// Returns about how much memory the record takes, with its entries in the table's indexes.
+    [[nodiscard]] qint64 chargedBytes() const;
     /// Stored in large records. For small ones it is computed each time, which saves eight bytes.
     [[nodiscard]] quint64 contentHash() const;
     [[nodiscard]] core::Stamp stamp() const { return {version(), contentHash()}; }

@@ -79,9 +79,11 @@ void Table::Impl::addToStats(const core::RecordView &record, const Change &chang
         expiries.add(Expiry::of(record.expiresAtMs, change.record));
     } else if (record.kind == core::RecordKind::Tombstone) {
         tombstones += 1;
+        tombstoneBytes += change.record->chargedBytes();
         dead.add(change.record);
     } else if (core::isHidden(record.key)) {
         entries += 1;
+        entryBytes += change.record->chargedBytes();
     }
     if (change.replaced)
         removeFromStats(*change.replaced);
@@ -95,12 +97,15 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
     defragmenting.removedBytes += qint64{sizeof record} + record.key().size() + record.valueBytes();
     bytes -= record.key().size() + record.valueBytes();
     deadBytes -= DeadIndex::chargeFor(record.view());
-    if (record.expiresAtMs() != 0)
+    if (record.expiresAtMs() != 0) {
         expiries.remove(Expiry::of(record.expiresAtMs(), &record));
-    else if (isTombstone)
+    } else if (isTombstone) {
         tombstones -= 1;
-    else if (core::isHidden(record.key()))
+        tombstoneBytes -= record.chargedBytes();
+    } else if (core::isHidden(record.key())) {
         entries -= 1;
+        entryBytes -= record.chargedBytes();
+    }
     if (isTombstone || record.expiresAtMs() != 0)
         dead.remove(&record);
 }
@@ -283,6 +288,13 @@ Walk Table::visitSlice(quint8 partition, Bound &bound,
 qint64 Table::memoryBytes() const
 {
     return m_impl->memoryBytes();
+}
+
+core::MemoryUse Table::memoryUse() const
+{
+    const qint64 history = m_impl->entryBytes;
+    const qint64 deleted = m_impl->tombstoneBytes + m_impl->expiries.expiredBytes();
+    return {qMax<qint64>(0, memoryBytes() - history - deleted), history, deleted};
 }
 
 Listing Table::list(const ListQuery &asked) const

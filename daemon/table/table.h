@@ -77,6 +77,7 @@ public:
     [[nodiscard]] qint64 liveCount() const override;
     [[nodiscard]] qint64 byteCount() const override;
     [[nodiscard]] qint64 memoryBytes() const override;
+    [[nodiscard]] core::MemoryUse memoryUse() const override;
 
     /// Passes up to kSliceItems records of \a partition to \a visit, in key order from \a bound on.
     /// Then moves \a bound past the last one, so that the next call continues there. Tombstones and

@@ -83,7 +83,9 @@ struct Table::Impl
     std::atomic<quint64> boot = 0; ///< 0 until startChanges().
     std::atomic<qint64> records = 0;
     std::atomic<qint64> tombstones = 0;
-    std::atomic<qint64> entries = 0; ///< See TableStats.
+    std::atomic<qint64> entries = 0;        ///< See TableStats.
+    std::atomic<qint64> tombstoneBytes = 0; ///< Their PackedRecord::chargedBytes().
+    std::atomic<qint64> entryBytes = 0;     ///< The same for the entries.
     std::atomic<qint64> bytes = 0;
     std::atomic<qint64> purged = 0;
     std::atomic<quint64> newestClock = 0;

@@ -30,12 +30,15 @@ bool TableLoader::append(const core::RecordView &record)
     m_stats.bytes += record.key.size() + record.value.size();
     m_deadBytes += DeadIndex::chargeFor(record);
     m_newestClock = qMax(m_newestClock, record.version.clock);
-    if (record.expiresAtMs != 0)
+    if (record.expiresAtMs != 0) {
         m_expiries.push_back(Expiry::of(record.expiresAtMs, held));
-    else if (record.kind == core::RecordKind::Tombstone)
+    } else if (record.kind == core::RecordKind::Tombstone) {
         m_deleted.push_back(held);
-    else if (core::isHidden(record.key))
+        m_use.deletedBytes += held->chargedBytes();
+    } else if (core::isHidden(record.key)) {
         ++m_stats.entries;
+        m_use.historyBytes += held->chargedBytes();
+    }
     return true;
 }
 
@@ -58,6 +61,8 @@ void TableLoader::finish()
     m_table.records += stats.records;
     m_table.tombstones += static_cast<qint64>(m_deleted.size());
     m_table.entries += stats.entries;
+    m_table.tombstoneBytes += std::exchange(m_use.deletedBytes, 0);
+    m_table.entryBytes += std::exchange(m_use.historyBytes, 0);
     m_table.bytes += stats.bytes;
     m_table.deadBytes += std::exchange(m_deadBytes, 0);
     if (m_newestClock > m_table.newestClock)

@@ -43,6 +43,7 @@ private:
     /// The partitions that this loader has started.
     std::bitset<core::kPartitionCount> m_isStarted = {};
     TableStats m_stats = {};
+    core::MemoryUse m_use = {};
     qint64 m_deadBytes = 0;
     quint64 m_newestClock = 0;
     std::vector<Expiry> m_expiries = {};

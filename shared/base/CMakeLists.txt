@@ -27,6 +27,7 @@ dynakv_library(dynakv_base
         api/timestamp.h api/timestamp.cpp
         api/cluster_status.h api/cluster_status.cpp
         api/key_page.h api/key_page.cpp
+        api/memory_use.h
         api/problem.h api/problem.cpp
         start_thread.h
         task_thread.h task_thread.cpp

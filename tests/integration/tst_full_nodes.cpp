@@ -77,7 +77,12 @@ void TestFullNodes::fullMemberBlocksWritesUntilKeysAreDeleted()
     QCOMPARE(problem.value(QLatin1String("code")).toString(), QStringLiteral("full"));
     const QString detail = problem.value(QLatin1String("detail")).toString();
     QVERIFY2(detail.contains(QLatin1String("memory is full: this node")), qPrintable(detail));
+    QVERIFY2(detail.contains(QLatin1String("KiB for values, 0 bytes for history")),
+             qPrintable(detail));
     QVERIFY(test::waitUntil([&] { return usedPermille(cluster.rest(1)) > 950; }, 30'000));
+    QVERIFY(cluster.rest(1)
+                .get("/metrics")
+                .body.contains("dynakv_store_memory_part_bytes{part=\"history\"} 0\n"));
 
     // The other node has enough memory, but must refuse too.
     QVERIFY(test::waitUntil(

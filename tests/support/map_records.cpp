@@ -21,6 +21,22 @@ void MapRecords::count(const core::Record &record, int sign)
         m_expiries.erase(m_expiries.find(record.expiresAtMs));
     m_valueCount += isValue ? sign : 0;
     m_byteCount += sign * (record.key.size() + record.value.size());
+
+    const qint64 bytes = sign * (record.key.size() + record.value.size() + kOverheadBytes);
+    if (!record.isLive(m_wallMs))
+        m_deletedBytes += bytes;
+    else if (!isValue)
+        m_historyBytes += bytes;
+    if (isValue && record.expiresAtMs != 0 && (m_expiringBytes[record.expiresAtMs] += bytes) == 0)
+        m_expiringBytes.erase(record.expiresAtMs);
+}
+
+void MapRecords::setTime(qint64 wallMs)
+{
+    const auto end = m_expiringBytes.upper_bound(std::max(m_wallMs, wallMs));
+    for (auto at = m_expiringBytes.upper_bound(std::min(m_wallMs, wallMs)); at != end; ++at)
+        m_deletedBytes += wallMs > m_wallMs ? at->second : -at->second;
+    m_wallMs = wallMs;
 }
 
 void MapRecords::toggleInRoots(const core::Record &record) const

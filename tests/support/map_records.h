@@ -27,7 +27,7 @@ public:
     /// Does the same as table::Table::purge(), but in one step.
     void purge(const core::PurgeBound &bound);
     /// Values that have expired at \a wallMs leave liveCount().
-    void setTime(qint64 wallMs) { m_wallMs = wallMs; }
+    void setTime(qint64 wallMs);
     void drop(quint8 partition);
     void setTreeKey(quint64 clusterId)
     {
@@ -55,9 +55,18 @@ public:
     [[nodiscard]] qint64 recordCount() const override;
     [[nodiscard]] qint64 liveCount() const override;
     [[nodiscard]] qint64 byteCount() const override { return m_byteCount; }
-    [[nodiscard]] qint64 memoryBytes() const override { return byteCount() + recordCount() * 48; }
+    [[nodiscard]] qint64 memoryBytes() const override
+    {
+        return byteCount() + recordCount() * kOverheadBytes;
+    }
+    [[nodiscard]] core::MemoryUse memoryUse() const override
+    {
+        return {memoryBytes() - m_historyBytes - m_deletedBytes, m_historyBytes, m_deletedBytes};
+    }
 
 private:
+    static constexpr qint64 kOverheadBytes = 48;
+
     /// Adds \a record to the sums, or removes it with \a sign -1.
     void count(const core::Record &record, int sign);
     void toggleInRoots(const core::Record &record) const;
@@ -69,6 +78,9 @@ private:
     qint64 m_wallMs = 0;
     qint64 m_valueCount = 0;
     qint64 m_byteCount = 0;
+    std::map<qint64, qint64> m_expiringBytes; ///< Of the values, by their expiry.
+    qint64 m_historyBytes = 0;
+    qint64 m_deletedBytes = 0;
     mutable std::optional<core::TreeRoots> m_roots; ///< Computed on first use.
     quint64 m_clusterId = 0;
     mutable qint64 m_visited = 0;

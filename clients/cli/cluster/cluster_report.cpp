@@ -85,11 +85,14 @@ QByteArray overview(const ClusterStatus &status)
     qint64 all = 0;
     qint64 up = 0;
     QByteArray data = "unknown";
+    QByteArray memory;
     for (const MemberStatus &member : status.members) {
         all += isMember(member) ? 1 : 0;
         up += member.state == "alive" ? 1 : 0;
         if (member.isSelf && member.keys && member.bytes)
             data = countText(*member.keys, "key") + ", " + sizeText(*member.bytes);
+        if (member.isSelf && member.memory)
+            memory = member.memory->text() + (status.isSpread() ? ", at this node" : "");
     }
     if (const auto &placement = status.placement; status.isSpread())
         data = "about " + countText(placement.keys, "key") + ", " + sizeText(placement.bytes);
@@ -98,8 +101,8 @@ QByteArray overview(const ClusterStatus &status)
                       (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
                       "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
                       " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
-                      lineOf("room", roomText(status)) + layoutLines(status) +
-                      lineOf("moves", movesText(status)) + "health   " +
+                      lineOf("memory", memory) + lineOf("room", roomText(status)) +
+                      layoutLines(status) + lineOf("moves", movesText(status)) + "health   " +
                       (problems.empty() ? "good" : "needs attention") + '\n';
     for (const MemberProblem &problem : problems)
         text += "  - " + safe(problem.detail) + '\n';

@@ -5,6 +5,7 @@
 #include "daemon/core/data/layout.h"
 #include "daemon/core/data/time.h"
 #include "daemon/core/data/version.h"
+#include "shared/base/api/memory_use.h"
 
 #include <QByteArray>
 
@@ -125,6 +126,7 @@ struct MemberView
     quint16 redisPort = 0;
     std::vector<NodeId> unreached = {}; ///< See Heartbeat.
     std::vector<NodeId> slow = {};
+    std::optional<base::api::MemoryUse> memory = {};
     bool operator==(const MemberView &) const = default;
 };
 

@@ -118,6 +118,7 @@ struct Heartbeat
     quint16 redisPort = 0;
     std::vector<NodeId> unreachable = {}; ///< The peers that it does not hear, see Homes.
     PartitionSet homes = {};              ///< The partitions whose updates it judges.
+    MemoryUse memory = {};
     bool operator==(const Heartbeat &) const = default;
 };
 

@@ -4,6 +4,7 @@
 #include "daemon/core/data/key_hash.h"
 #include "daemon/core/data/listing.h"
 #include "daemon/core/data/record.h"
+#include "shared/base/api/memory_use.h"
 
 #include <array>
 #include <bitset>
@@ -13,6 +14,7 @@
 
 namespace dynakv::core {
 
+using base::api::MemoryUse;
 using TreeRoots = std::array<quint64, kPartitionCount>;
 using TreeLeaves = std::array<quint64, kLeafCount>;
 using LeafSet = std::bitset<kLeafCount>;
@@ -97,6 +99,8 @@ public:
     [[nodiscard]] virtual qint64 byteCount() const = 0;
     /// Returns how much memory the table uses, about. The node's memory limit is compared with it.
     [[nodiscard]] virtual qint64 memoryBytes() const = 0;
+    /// Returns the parts of memoryBytes(). Values count as expired a moment late.
+    [[nodiscard]] virtual MemoryUse memoryUse() const = 0;
 };
 
 } // namespace dynakv::core

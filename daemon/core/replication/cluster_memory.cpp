@@ -6,17 +6,30 @@
 
 namespace dynakv::core {
 
+QByteArray explainMemory(const MemoryUse &use, const QByteArray &forValues)
+{
+    const qint64 largest = std::max({use.valueBytes, use.historyBytes, use.deletedBytes});
+    if (largest == use.valueBytes)
+        return use.text() + "; " + forValues;
+    if (largest == use.historyBytes)
+        return use.text() + "; erase old versions with `dynakv history PREFIX --erase`, keep fewer "
+                            "with `--keep`, or raise --max-memory";
+    return use.text() + "; start or forget any member that is down, lower --purge-after-s, or "
+                        "raise --max-memory";
+}
+
 /// Returns a text about the first member that is up and uses more than \a permille of its limit.
 /// This node comes first. A member that is down cannot store a record anyway, and a new one does
 /// not count yet. With \a partition, only its voters count.
 std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
                                                     std::optional<quint8> partition) const
 {
-    const auto text = [](const QByteArray &member, quint32 used) {
-        return member + " uses " + QByteArray::number(used / 10) + " % of its memory limit";
+    const auto text = [](const QByteArray &member, quint32 used, const MemoryUse &use) {
+        return member + " uses " + QByteArray::number(used / 10) +
+               " % of its memory limit: " + explainMemory(use);
     };
     if (const quint32 used = m_node.ownMemory.usedPermille(); used > permille)
-        return text("this node", used);
+        return text("this node", used, m_node.records.memoryUse());
     if (m_peersPermille <= permille)
         return std::nullopt;
     for (const auto &[id, link] : m_node.links.all()) {
@@ -27,7 +40,8 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
         if (member != nullptr && member->state < MemberState::Down &&
             (partition ? m_node.placement.isVoter(*partition, member->id)
                        : m_node.placement.isVoter(member->id)))
-            return text("member " + toHex16(member->id) + " at " + member->api.toString(), used);
+            return text("member " + toHex16(member->id) + " at " + member->api.toString(), used,
+                        link.last.memory);
     }
     return std::nullopt;
 }
@@ -39,10 +53,8 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
     if (write.kind == RecordKind::Tombstone &&
         (!fullMember(OwnMemory::kLimitPermille, group) || m_node.records.stampOf(write.key)))
         return std::nullopt;
-    if (const auto full = fullMember(OwnMemory::kFullPermille, group)) {
-        return "the memory is full: " + *full +
-               " (--max-memory); delete keys, or raise it; nothing was changed";
-    }
+    if (const auto full = fullMember(OwnMemory::kFullPermille, group))
+        return "the memory is full: " + *full + "; nothing was changed";
     Record record;
     record.key = write.key;
     record.contentType = write.contentType;
@@ -52,7 +64,7 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
         return std::nullopt;
     return "the memory of this node has no room for a value of " +
            QByteArray::number(write.value.size()) +
-           " bytes (--max-memory); delete keys, or raise it; nothing was changed";
+           " bytes: " + explainMemory(m_node.records.memoryUse()) + "; nothing was changed";
 }
 
 bool ClusterMemory::hasNews()
@@ -74,8 +86,7 @@ bool ClusterMemory::tick(const Turn &turn)
     m_isFull = full.has_value();
     if (m_isFull)
         turn.warn("the memory is full: " + *full +
-                  " (--max-memory); values of clients are refused, deletes of "
-                  "keys that exist pass");
+                  ". Values of clients are refused, deletes of keys that exist pass");
     else
         turn.info("the memory is no longer full: values of clients are taken again");
     return true;

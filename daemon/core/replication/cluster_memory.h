@@ -5,6 +5,11 @@
 
 namespace dynakv::core {
 
+/// Says what takes the memory, and what helps against its largest part. \a forValues is the remedy
+/// if that part is the live values.
+QByteArray explainMemory(const MemoryUse &use,
+                         const QByteArray &forValues = "delete keys, or raise --max-memory");
+
 /// Refuses clients' values as soon as the memory of one member is full, if they belong to its
 /// partitions. Each value needs room at every voter. OwnMemory is the part of this node.
 class ClusterMemory : Part

@@ -192,7 +192,7 @@ std::optional<WriteOutcome> UpdateJudge::refusalToStore(WriteRequest write, cons
     return WriteOutcome{.status = Status::NoSpace,
                         .replicas = m_node.placement.replicasOf(next.key),
                         .detail = "a majority must store this key first, and the memory of a "
-                                  "member is full (--max-memory); delete keys, or raise it"};
+                                  "member is full (--max-memory); see `dynakv status`"};
 }
 
 /// Returns the longest time-out of \a updates, and the strongest concern and durability of their

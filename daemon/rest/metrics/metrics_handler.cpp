@@ -170,6 +170,12 @@ void addTable(MetricsText &text, const ApiContext &context)
                  stats.purged);
     text.gauge("store_bytes", "Bytes of keys and values.", stats.bytes);
     text.gauge("store_memory_bytes", "Memory that the keys and values take.", stats.memoryBytes);
+    const core::MemoryUse use = context.table.memoryUse();
+    text.family("store_memory_part_bytes", Type::Gauge,
+                "Its parts: values, history, and deleted or expired keys that wait for the purge.");
+    text.sample({{"part", "values"}}, use.valueBytes);
+    text.sample({{"part", "history"}}, use.historyBytes);
+    text.sample({{"part", "deleted"}}, use.deletedBytes);
     text.gauge("store_memory_limit_bytes", "What they may take (max-memory); 0: no limit.",
                context.settings.process.memoryBytesMax);
 }

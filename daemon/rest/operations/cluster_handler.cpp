@@ -63,7 +63,8 @@ base::api::MemberStatus toStatus(const core::MemberView &member)
             member.meanLatencyUs,
             idsOf(member.unreached),
             idsOf(member.slow),
-            member.redisPort};
+            member.redisPort,
+            member.memory};
 }
 
 base::api::PlacementStatus toStatus(const core::PlacementView &view)

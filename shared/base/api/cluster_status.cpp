@@ -110,6 +110,11 @@ QJsonObject memberToJson(const MemberStatus &member)
     }
     if (member.redisPort != 0)
         object.insert(QLatin1String("redis_port"), member.redisPort);
+    if (member.memory) {
+        object.insert(QLatin1String("memory_value_bytes"), member.memory->valueBytes);
+        object.insert(QLatin1String("memory_history_bytes"), member.memory->historyBytes);
+        object.insert(QLatin1String("memory_deleted_bytes"), member.memory->deletedBytes);
+    }
     putTexts(object, "unreached", member.unreached);
     putTexts(object, "slow", member.slow);
     QJsonArray problems;
@@ -155,6 +160,10 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     member.requestsPerSecond = reader.optionalInteger("requests_per_second");
     member.meanLatencyUs = reader.optionalInteger("mean_latency_us").value_or(0);
     member.redisPort = reader.optionalInteger("redis_port").value_or(0);
+    if (const auto valueBytes = reader.optionalInteger("memory_value_bytes")) {
+        member.memory = {*valueBytes, reader.optionalInteger("memory_history_bytes").value_or(0),
+                         reader.optionalInteger("memory_deleted_bytes").value_or(0)};
+    }
     member.unreached = textsOf(object.value(QLatin1String("unreached")));
     member.slow = textsOf(object.value(QLatin1String("slow")));
     for (const auto &value : object.value(QLatin1String("problems")).toArray()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/memory_use.h"
 #include "shared/base/result.h"
 
 #include <QByteArrayList>
@@ -60,6 +61,7 @@ struct MemberStatus
     QByteArrayList unreached = {}; ///< Ids of members that are up, but have no connection to it.
     QByteArrayList slow = {};      ///< Ids of members to which its connection is slow.
     qint64 redisPort = 0;          ///< 0: it has no Redis door, or is not reached.
+    std::optional<MemoryUse> memory = {}; ///< Empty if it is not reached.
 
     /// Returns whether one of its problems has \a code.
     [[nodiscard]] bool has(const char *code) const;

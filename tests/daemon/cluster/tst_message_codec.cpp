@@ -135,7 +135,8 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.redisPort = 6379;
     beat.unreachable = {6};
     beat.homes.set(1);
-    QCOMPARE(encodeMessage(beat).toHex(), "000000a00300b821"
+    beat.memory = {1, 2, 3};
+    QCOMPARE(encodeMessage(beat).toHex(), "000000a90300b824"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
@@ -143,7 +144,8 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
                                           "14071504160017f4181820181af4181bf4181c00181d80"
                                           "181e8105181f0218200318211918eb"
                                           "182281061823582002000000000000000000000000000000"
-                                          "00000000000000000000000000000000");
+                                          "00000000000000000000000000000000"
+                                          "182401182502182603");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()

@@ -260,8 +260,8 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     QCOMPARE(problems[0].kind, Kind::NotReady);
     QCOMPARE(problems[1].kind, Kind::DiskFull);
     QCOMPARE(problems[2].kind, Kind::MemoryFull);
-    QVERIFY(!problems[2].text.contains("deleted keys"));
-    for (const char *key : {"a", "b", "c"}) {
+    QVERIFY(problems[2].text.contains("delete keys"));
+    for (const char *key : {"a", "b", "c", "d"}) {
         Record deleted = testing::record(key, {2, 1}, {});
         deleted.kind = RecordKind::Tombstone;
         bench.records.apply(deleted);
@@ -269,7 +269,8 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     bench.feed(Tick{{.whyFull = "the disk is full: 0 MiB are free"}});
     bench.tick(20); // The view is renewed once a second.
     QVERIFY(bench.row(testing::kSelf).problems.at(1).text.endsWith("0 MiB are free"));
-    QVERIFY(bench.row(testing::kSelf).problems.at(2).text.contains("Many deleted keys"));
+    const QByteArray text = bench.row(testing::kSelf).problems.at(2).text;
+    QVERIFY(text.contains("196 bytes for deleted keys") && !text.contains("delete keys"));
 }
 
 void TestNodeProblems::memberWithoutRoomForDeletesNeedsMoreMemory()
@@ -279,9 +280,10 @@ void TestNodeProblems::memberWithoutRoomForDeletesNeedsMoreMemory()
         cluster.bench.records.apply({.key = key, .kind = RecordKind::Tombstone, .version = {2, 1}});
     for (const bool hasNoRoom : {false, true}) {
         cluster.beats[0].memoryUsedPermille = hasNoRoom ? 1100 : 960;
+        cluster.beats[0].memory = {10, 20, 30};
         cluster.pass(2000);
         const QByteArray text = cluster.bench.row(20).problems.at(0).text;
-        QCOMPARE(text.contains("purged within minutes"), !hasNoRoom);
+        QCOMPARE(text.contains("lower --purge-after-s"), !hasNoRoom);
         QCOMPARE(text.contains("restart it with a larger --max-memory"), hasNoRoom);
     }
 }

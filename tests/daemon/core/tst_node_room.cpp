@@ -55,7 +55,7 @@ void TestNodeRoom::tooLargeValueIsRefused()
     QCOMPARE(bench.write("k", RecordKind::Value, QByteArray(400, 'v')).status, Status::Done);
     const WriteOutcome refused = bench.write("l", RecordKind::Value, QByteArray(600, 'v'));
     QCOMPARE(refused.status, Status::NoSpace);
-    QVERIFY2(refused.detail.contains("600 bytes (--max-memory)"), refused.detail.constData());
+    QVERIFY2(refused.detail.contains("a value of 600 bytes: "), refused.detail.constData());
     QCOMPARE(bench.write("k", RecordKind::Value, QByteArray(600, 'v')).status, Status::Done);
 }
 

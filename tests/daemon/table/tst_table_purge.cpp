@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/data/history.h"
 #include "daemon/core/data/key_hash.h"
 #include "daemon/table/table.h"
 #include "daemon/table/table_loader.h"
@@ -70,6 +71,7 @@ private Q_SLOTS:
     void onlyPurgeableRecordsAreRemoved();
     void eachCallPurgesALimitedNumber();
     void loadedRecordsArePurged();
+    void memoryIsSplitIntoItsParts();
     void purgingReleasesAllMemory();
     void holesAreClosed_data();
     void holesAreClosed();
@@ -346,11 +348,46 @@ void TestTablePurge::loadedRecordsArePurged()
         }
     }
     compare(table, expected);
+    QVERIFY(table.memoryUse().deletedBytes > 0);
     const core::PurgeBound bound{quint64{700} << 16, 900};
     purgeAll(table, bound);
     expected.purge(bound);
     compare(table, expected);
     QVERIFY(table.stats().purged > 100);
+    purgeAll(table, {quint64{1000} << 16, 1500});
+    QCOMPARE(table.memoryUse().deletedBytes, 0);
+}
+
+void TestTablePurge::memoryIsSplitIntoItsParts()
+{
+    Table table;
+    // Adds 20,000 records. Returns by how much the memory has grown.
+    const auto add = [&table](const QByteArray &prefix, core::Record record) {
+        const qint64 before = table.memoryBytes();
+        for (int i = 0; i < 20'000; ++i) {
+            record.key = prefix + QByteArray::number(i);
+            table.apply(record);
+        }
+        return table.memoryBytes() - before;
+    };
+    const auto isNear = [](qint64 part, qint64 grown) { return qAbs(part - grown) < grown / 10; };
+    const core::Record value{.version = {1, 1}, .value = QByteArray(100, 'v')};
+    add("value/", value);
+    QCOMPARE(table.memoryUse(), core::MemoryUse{table.memoryBytes()});
+    const qint64 history = add(base::api::kHiddenPrefix.toByteArray(), value);
+    const qint64 deleted =
+        add("deleted/", {.kind = core::RecordKind::Tombstone, .version = {1, 1}});
+    const qint64 expiring = add("session/", {.version = {1, 1}, .expiresAtMs = 1000, .value = "v"});
+    QVERIFY(isNear(table.memoryUse().historyBytes, history));
+    QVERIFY(isNear(table.memoryUse().deletedBytes, deleted));
+    table.tellExpired(1000, 1);
+    QVERIFY(isNear(table.memoryUse().deletedBytes, deleted + expiring));
+    table.tellExpired(999, 1); // The clock was set back.
+    QVERIFY(isNear(table.memoryUse().deletedBytes, deleted));
+    table.tellExpired(1000, 1);
+    purgeAll(table, {1, 1000});
+    QCOMPARE(table.memoryUse().deletedBytes, 0);
+    QVERIFY(isNear(table.memoryUse().historyBytes, history));
 }
 
 void TestTablePurge::purgingReleasesAllMemory()
