@@ -249,6 +249,7 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.readConcern = m_options.readConcern;
     config.node.memoryBytesMax = m_memoryBytesMax;
     config.node.purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
+    config.node.mayRetire = !m_options.neverRetires;
     config.node.functions = updates::functions();
     // Also without a door: this node is the home of keys that clients of other nodes write.
     config.node.functions[redis::kUpdateFunction] = redis::runAsUpdate;

@@ -219,6 +219,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
         {"http-threads", Option::Value, into(options.httpThreads, number(1, kHttpThreadsMax))},
         {"purge-after-s", Option::Value,
          into(options.purgeAfterS, number(1, 30 * 24 * 3600, "number of seconds"))},
+        {"no-retiring", Option::Switch, into(options.neverRetires, parseSwitch)},
         {"slow-request-ms", Option::Value,
          into(options.slowRequestMs, number(0, 3'600'000, "number of milliseconds"))},
         {"log-level", Option::Value, into(options.logRules, LogRules::parse)},

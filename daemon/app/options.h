@@ -84,6 +84,7 @@ struct Options
     std::vector<QByteArray> allowedHosts = {};
     std::vector<QByteArray> allowedOrigins = {};
     bool allowsRemote = false;
+    bool neverRetires = false; ///< See core::Retiring.
     bool exitsWithStdin = false;
 
     FileOptions file = {}; ///< For all actions but Run.

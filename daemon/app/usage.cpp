@@ -63,6 +63,7 @@ OPTIONS OF A NODE
                             memory such as 50% (default: 70%). Writes are refused at 95 % of it
   --max-value-bytes SIZE    largest value, for example 512K (default: 1M; at most 16M)
   --purge-after-s S         seconds to keep records of deleted and expired keys (default: 300)
+  --no-retiring             never purge them without a dead member, even if they fill the memory
   --max-connections N       client connections (default: 1024); then idle ones are closed
   --http-threads N          threads for client requests (default: half of the cores, 1 to 8)
   --allowed-host NAME       accept this name in a request's Host header; repeatable

@@ -50,6 +50,14 @@ Fault take(Input &in, std::vector<core::ListedPrefix> &rows);
 void put(Output &out, const std::vector<core::ChangedKey> &rows);
 Fault take(Input &in, std::vector<core::ChangedKey> &rows);
 
+/// The three fields of a retirement get the numbers after \a base.
+void describeRetirement(Of<core::Retirement> auto &retirement, auto &&visit, int base)
+{
+    visit(base + 1, retirement.member);
+    visit(base + 2, retirement.id);
+    visit(base + 3, retirement.endedAt);
+}
+
 void describe(Of<core::Hello> auto &m, auto &&visit)
 {
     visit(1, m.protocol);
@@ -72,6 +80,7 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(18, List{m.linked, core::kLinkedMax});
     visit(19, List{m.runs, core::kRunsMax});
     visit(20, m.isRefused);
+    describeRetirement(m.retirement, visit, 20);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)
@@ -118,6 +127,9 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(36, AtMost{m.memory.valueBytes, kMemoryBytesMax});
     visit(37, AtMost{m.memory.historyBytes, kMemoryBytesMax});
     visit(38, AtMost{m.memory.deletedBytes, kMemoryBytesMax});
+    describeRetirement(m.retirement, visit, 38);
+    visit(42, m.consent.member);
+    visit(43, m.consent.downMs);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

@@ -31,6 +31,8 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(25, state.owedPartitions);
     visit(26, List{state.forgotten, core::kForgottenMax});
     visit(27, state.expiredMs);
+    describeRetirement(state.retirement, visit, 27);
+    visit(31, state.wasRetired);
 }
 
 } // namespace dynakv::cluster::cbor

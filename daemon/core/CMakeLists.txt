@@ -75,6 +75,7 @@ dynakv_library(dynakv_core
         repair/catch_up.h repair/catch_up.cpp
         repair/purge_watermark.h repair/purge_watermark.cpp
         repair/purger.h repair/purger.cpp
+        repair/retiring.h repair/retiring.cpp
         repair/sync_responder.h repair/sync_responder.cpp
         repair/sync_session.h repair/sync_session.cpp
 

@@ -202,8 +202,9 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
         QByteArray advice;
         const bool hasMajority =
             m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
-        if (downMs >= kLostMs)
-            advice = "; if it will not come back, run: dynakv forget " + row.address;
+        if (downMs >= kLostMs || member.id == m_node.retired())
+            advice = "; " + m_retiring.describe(member.id, now.monoMs) +
+                     "; if it will not come back, run: dynakv forget " + row.address;
         else if (hasMajority && std::ranges::any_of(m_node.members.all(), replaces))
             advice = "; a new node runs there, and takes its place after a minute";
         return addProblem(row, ProblemKind::Down,
@@ -231,7 +232,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                    "uses " + percentText(disk) +
                        " of its disk, counting the space that a compaction needs");
     if (row.mayLack)
-        addProblem(row, ProblemKind::Repairing, "is being repaired: its data file was damaged");
+        addProblem(row, ProblemKind::Repairing,
+                   "is being repaired: it was retired, or its data file was damaged");
 }
 
 /// Says what a member with full memory means for writes, and what helps.

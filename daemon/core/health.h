@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/membership/founding.h"
+#include "daemon/core/repair/retiring.h"
 #include "daemon/core/replication/client_requests.h"
 
 #include <deque>
@@ -15,11 +16,12 @@ class Health : Part
 {
 public:
     Health(const NodeContext &node, const ClientRequests &requests, const Leases &leases,
-           const Founding &founding)
+           const Founding &founding, const Retiring &retiring)
         : Part(node)
         , m_requests(requests)
         , m_leases(leases)
         , m_founding(founding)
+        , m_retiring(retiring)
     {
     }
 
@@ -60,6 +62,7 @@ private:
     const ClientRequests &m_requests;
     const Leases &m_leases;
     const Founding &m_founding;
+    const Retiring &m_retiring;
     ApiState m_api = {};
     std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.
 };

@@ -118,7 +118,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
         m_node.clock.observe(given, now);
     m_node.clock.follow(m_node.state.clockMark);
     if (m_node.state.mayLack)
-        logDamage();
+        logRepair();
     for (const MemberRecord &member : m_node.state.members) {
         if (member.id == m_node.state.node)
             continue;

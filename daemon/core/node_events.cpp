@@ -194,6 +194,8 @@ void Node::Impl::on(const Tick &tick)
     m_purger.raiseFloor(m_now);
     renewClockMark();
     updateReadiness();
+    if (m_retiring.tick(turn()))
+        followRetirement();
     m_purger.tick(turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
     m_isViewDirty |= m_node.disk.tick(tick.disk, m_health.diskWaitMs(m_now), turn());
@@ -249,6 +251,8 @@ void Node::Impl::on(const StateSaved &saved)
     adoptLayout(m_node.saver.stored().layout); // This node may have written it.
     m_isMoveDue |= m_mover.confirmed() == 0;
     m_purger.saved(turn());
+    if (m_retiring.saved())
+        m_node.links.beatToAll(m_now.monoMs);
     m_requests.stateSaved(turn());
     m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;
     updateReadiness();

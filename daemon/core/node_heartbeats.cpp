@@ -30,6 +30,8 @@ std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
 
 void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
 {
+    if (!heardRetirement(link, heartbeat.retirement))
+        return;
     m_isViewDirty |=
         link.last.problems != heartbeat.problems || link.last.caughtUp != heartbeat.caughtUp;
     const auto offsetMs =
@@ -125,6 +127,8 @@ void Node::Impl::sendHeartbeats()
     beat.diskRoomBytes = m_node.disk.roomBytes(beat.bytes);
     beat.mayLack = m_node.state.mayLack;
     beat.holdings = m_purger.holdings();
+    beat.retirement = m_retiring.stored();
+    beat.consent = m_retiring.consent(m_now.monoMs);
     beat.confirmed = m_mover.confirmed();
     beat.isGivingAway = m_node.isGivingAway;
     beat.isClockConfirmed = m_node.clockVote.isConfirmed();

@@ -138,7 +138,13 @@ void Node::Impl::repairAsMember()
 {
     PersistedState &state = m_node.saver.edit();
     state.caughtUpOnce = state.mayLack = true;
-    logDamage();
+    beginRepair();
+}
+
+/// Nothing that this node has compared so far counts.
+void Node::Impl::beginRepair()
+{
+    logRepair();
     m_catchUp.startOver();
     m_purger.reset();
     m_sync.abandon();
@@ -146,6 +152,42 @@ void Node::Impl::repairAsMember()
         scheduleSync(peer, 0);
     updateSelf();
     updateReadiness();
+}
+
+/// Takes the retirement that the peer on \a link has stored. Returns false if that has closed the
+/// link.
+bool Node::Impl::heardRetirement(const Link &link, const Retirement &told)
+{
+    const LinkId id = link.id;
+    switch (m_retiring.heard(link.theirs->node, told, turn())) {
+    case Retiring::News::None:
+        break;
+    case Retiring::News::Changed:
+        followRetirement();
+        break;
+    case Retiring::News::SelfRetired:
+        dropAllLinks();
+        m_handoff.dropHints(); // They could bring a purged key to a member that is being repaired.
+        beginRepair();
+        m_node.dialer.hurry(m_now.monoMs);
+        break;
+    }
+    return m_node.links.all().contains(id);
+}
+
+/// A retirement has begun or ended. Purging begins again, and needs new comparisons.
+void Node::Impl::followRetirement()
+{
+    m_isViewDirty = true;
+    if (const Link *const fenced = m_node.links.to(m_node.retired()))
+        dropLink(fenced->id);
+    // A damaged file may have lost the fence, so that this node has copied from the retired member.
+    if (m_node.state.mayLack && m_node.retired() != 0) {
+        m_catchUp.startOver();
+        m_sync.abandon();
+    }
+    for (const auto &[peer, link] : m_node.links.byPeer())
+        scheduleSync(peer, 0);
 }
 
 /// A member says that deleted keys were purged up to \a watermark. Every member, this one included,

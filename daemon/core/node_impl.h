@@ -12,6 +12,7 @@
 #include "daemon/core/placement/mover.h"
 #include "daemon/core/repair/catch_up.h"
 #include "daemon/core/repair/purger.h"
+#include "daemon/core/repair/retiring.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "shared/base/limits.h"
 
@@ -103,7 +104,8 @@ private:
     void followPlaces();
     [[nodiscard]] QByteArray awaitedName() const;
     void updateRepair();
-    void logDamage();
+    void logRepair();
+    [[nodiscard]] QByteArray whyRepaired() const;
     void setReadiness(Readiness readiness, const QByteArray &detail);
 
     // node_operator.cpp
@@ -145,6 +147,9 @@ private:
     void updateAboutSelf(const MemberRecord &update);
     [[nodiscard]] bool heardWatermark(const Link &link, quint64 watermark);
     void repairAsMember();
+    void beginRepair();
+    [[nodiscard]] bool heardRetirement(const Link &link, const Retirement &told);
+    void followRetirement();
     void becomeRefused(const QByteArray &why);
     void noteCaller(const Link &link);
     [[nodiscard]] QByteArray whyNotAlone() const;
@@ -218,7 +223,8 @@ private:
     Mover m_mover{m_node,       m_node.placement, m_node.saver, m_node.clock,
                   m_node.links, m_requests,       m_sync};
     Departure m_departure{m_node, m_requests};
-    Health m_health{m_node, m_requests, m_leases, m_founding};
+    Retiring m_retiring{m_node, m_node.saver, m_node.clock};
+    Health m_health{m_node, m_requests, m_leases, m_founding, m_retiring};
 
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;

@@ -144,16 +144,21 @@ void Node::Impl::updateRepair()
              "lost the same write, it is gone");
         return setReadiness(Readiness::Ready, {});
     }
-    setReadiness(Readiness::CatchingUp,
-                 "its data file was damaged or cut; it is being compared with the other members" +
-                     m_catchUp.missingMembers());
+    setReadiness(Readiness::CatchingUp, whyRepaired() +
+                                            "; it is being compared with the other members" +
+                                            m_catchUp.missingMembers());
 }
 
-void Node::Impl::logDamage()
+QByteArray Node::Impl::whyRepaired() const
 {
-    warn(
-        "its data file was damaged or cut, so it may lack what was acknowledged; it lets the other "
-        "members answer until it has been compared with them");
+    return m_node.state.wasRetired ? "it was retired while it was away"
+                                   : "its data file was damaged or cut";
+}
+
+void Node::Impl::logRepair()
+{
+    warn(whyRepaired() + ", so it may lack what was acknowledged; it lets the other members answer "
+                         "until it has been compared with them");
 }
 
 void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
@@ -170,7 +175,7 @@ void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
         m_isMoveDue = true;
         PersistedState &state = m_node.saver.edit();
         state.caughtUpOnce = true;
-        state.mayLack = false;
+        state.mayLack = state.wasRetired = false;
     }
     updateSelf();
     followPlaces();

@@ -80,6 +80,8 @@ void Node::Impl::beginSync()
                                                 m_requests.waits().neededComparison(peer));
     if (isReplaying && !areReadsWaiting)
         return scheduleSync(peer, kTickMs);
+    if (m_catchUp.mustPostpone(peer))
+        return scheduleSync(peer, AntiEntropy::kSoonMs);
     // On a slow disk, the records of one comparison after the other would pile up in memory.
     if (m_sync.isStoring())
         return scheduleSync(peer, AntiEntropy::kSoonMs);
@@ -167,8 +169,10 @@ void Node::Impl::askedForRoots(Link &link, const RootsRequest &request)
 void Node::Impl::answerRoots(LinkId link)
 {
     const auto waiting = m_waitingRoots.find(link);
-    if (waiting == m_waitingRoots.end() ||
-        m_handoff.isReplaying(m_node.links.at(link).theirs->node, m_now.monoMs))
+    if (waiting == m_waitingRoots.end())
+        return;
+    const NodeId peer = m_node.links.at(link).theirs->node;
+    if (m_handoff.isReplaying(peer, m_now.monoMs) || !m_catchUp.mayAnswer(peer))
         return;
     // A voter that got its partitions lately has no watermark yet, but lacks the purged keys too.
     Holdings holdings = m_purger.holdings();

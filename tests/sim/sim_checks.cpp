@@ -24,12 +24,20 @@ void SimCluster::checkRepair(Machine &machine)
                     core::Role::Reader)
                 continue;
             const auto held = machine.records->find(key);
-            const core::PurgeBound bound{m_nodes[at(index)].disk.watermark,
-                                         timeAt(m_nodes[at(index)]).wallMs};
+            const core::PurgeBound bound{
+                std::max(m_nodes[at(index)].disk.watermark, machine.disk.watermark),
+                timeAt(m_nodes[at(index)]).wallMs};
             if (core::isPurgeable(record, bound) && (!held || core::isPurgeable(*held, bound)))
-                continue; // Purged there, and deleted or expired here.
+                continue; // Purged by one of them, and deleted or expired here.
+            if (const Machine &giver = m_nodes[at(index)];
+                giver.disk.retirement.member == giver.disk.node &&
+                giver.records->stampOf(key) < core::stampOf(record))
+                continue; // A retired member has given up a write that only it had.
             if (!held || core::stampOf(*held) < core::stampOf(record))
-                m_violation = "a node was ready before it was repaired: it lacks " + key;
+                m_violation = "node " + QByteArray::number(machine.index) +
+                              " was ready before it was repaired: at " +
+                              QByteArray::number(m_nowMs) + " ms it lacks " + key + " of node " +
+                              QByteArray::number(index);
         }
     }
 }

@@ -43,6 +43,9 @@ void SimCluster::writeDisk(Machine &machine, DiskWrite write) const
         // A start repeats each purge, see cluster::followStoredState().
         if (const core::PurgeBound bound{state->watermark, state->expiredMs}; bound.clock != 0)
             purge(bound);
+        // Its repair may undo a delete that only the retired member had.
+        if (state->wasRetired && !machine.disk.wasRetired)
+            machine.newestStamps.clear();
         m_keepsJournals ? machine.disk = *state : machine.disk = std::move(*state);
     } else if (const auto *dropped = std::get_if<quint8>(&write)) {
         std::erase_if(machine.diskRecords, [&](const auto &each) {
@@ -232,7 +235,9 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
                                   machine.disk.node) == 0;
     };
     if (stamp < newestStamps && !isLearnedTombstone())
-        m_violation = "a purged record came back: " + record.key;
+        m_violation = "a purged record came back: " + record.key + " at node " +
+                      QByteArray::number(machine.index) + ", at " + QByteArray::number(m_nowMs) +
+                      " ms, as " + record.version.toString();
     newestStamps = std::max(newestStamps, stamp);
 }
 

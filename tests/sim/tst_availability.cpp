@@ -349,6 +349,46 @@ private Q_SLOTS:
         excess = load.excess(0, kFailureMsMax);
         QVERIFY2(excess.isEmpty(), excess.constData());
     }
+
+    void deadNodeDoesNotFillMemoryOfOthers_data() { addSizes(20); }
+    void deadNodeDoesNotFillMemoryOfOthers()
+    {
+        QFETCH(const int, nodes);
+        QFETCH(const int, seed);
+        Load load(static_cast<quint64>(seed));
+        SimCluster &cluster = load.cluster;
+        cluster.setPurgeDelay(120'000);
+        const qint64 memoryBytes = 420'000 * 3 / nodes + 40'000;
+        QVERIFY(load.begin(nodes, memoryBytes));
+        QVERIFY(succeeds(cluster, cluster.put(0, "deleted", "v", kAll)));
+        qint64 mostBytes = 0;
+        for (int second = 0; second < 220; ++second) {
+            load.run(1000);
+            mostBytes = std::max(mostBytes, cluster.records(0).memoryBytes());
+        }
+        QCOMPARE_GT(mostBytes, memoryBytes * 40 / 100); // Just below half of the memory.
+        QCOMPARE_LT(mostBytes, memoryBytes * 55 / 100);
+
+        const int dead = 1 + cluster.randomBelow(nodes - 1);
+        load.dropClients(dead);
+        cluster.crash(dead);
+        load.run(2000);
+        QByteArray excess = load.excess(1, kFailureMsMax);
+        QVERIFY2(excess.isEmpty(), excess.constData());
+        const std::size_t deletion = cluster.remove(0, "deleted", kDefaultWriteConcern);
+        load.run(300'000);
+        QCOMPARE(cluster.result(deletion).outcome.status, WriteStatus::Done);
+        excess = load.excess(0, kFailureMsMax);
+        QVERIFY2(excess.isEmpty(), excess.constData());
+
+        cluster.start(dead);
+        QVERIFY(load.runUntil([&] { return cluster.isFormed(); }));
+        load.run(60'000);
+        excess = load.excess(0, kFailureMsMax);
+        QVERIFY2(excess.isEmpty(), excess.constData());
+        for (int node = 0; node < nodes; ++node)
+            QCOMPARE_NE(valueOn(cluster, node, "deleted"), "v");
+    }
 };
 
 QTEST_APPLESS_MAIN(TestAvailability)

@@ -11,11 +11,13 @@ using namespace dynakv::sim;
 
 namespace {
 
-bool formWithMemory(SimCluster &cluster, qint64 bytes)
+bool formWithMemory(SimCluster &cluster, qint64 bytes, bool mayRetire = true)
 {
     cluster.setMemoryMax(cluster.addNode({}), bytes);
     cluster.setMemoryMax(cluster.addNode({0}), bytes);
     cluster.setMemoryMax(cluster.addNode({0}), bytes);
+    if (!mayRetire)
+        cluster.forbidRetiring(0);
     cluster.startAll();
     return converges(cluster);
 }
@@ -254,7 +256,7 @@ void TestFullMembers::valuesFromBeforeTheOutageMakeRoomToo()
 {
     SimCluster cluster(47);
     cluster.setPurgeDelay(20'000);
-    QVERIFY(formWithMemory(cluster, 100'000));
+    QVERIFY(formWithMemory(cluster, 100'000, false));
     QCOMPARE(writeSessions(cluster, "old", 200'000), 30);
     cluster.run(150'000);
     cluster.crash(2);

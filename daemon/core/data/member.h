@@ -81,6 +81,17 @@ inline bool isUp(const MemberRecord &member)
     return member.state == MemberState::Alive || member.state == MemberState::Suspect;
 }
 
+/// The decision to purge deleted keys without a dead member, see Retiring.
+struct Retirement
+{
+    NodeId member = 0;   ///< 0: there was none yet.
+    quint64 id = 0;      ///< Counts the retirements of the cluster.
+    quint64 endedAt = 0; ///< The clock when this node learned that the member is back. 0: open.
+
+    [[nodiscard]] bool isOpen() const { return member != 0 && endedAt == 0; }
+    bool operator==(const Retirement &) const = default;
+};
+
 /// Limit of the ids of forgotten members. One a day would reach it after 270 years.
 inline constexpr std::size_t kForgottenMax = 100'000;
 
@@ -100,7 +111,8 @@ struct PersistedState
     bool caughtUpOnce = false;              ///< Whether the node has finished joining.
     std::vector<MemberRecord> members = {}; ///< Sorted by id, this node included.
     /// Whether records that the node has acknowledged may be missing, for example because its file
-    /// was damaged. Until it has been compared with the others, the node does not answer from it.
+    /// was damaged, or whether it has missed purges because it was retired. Until it has been
+    /// compared with the others, the node does not answer from it.
     bool mayLack = false;
     /// Deleted keys were purged up to this clock, see PurgeWatermark.
     quint64 watermark = 0;
@@ -126,6 +138,8 @@ struct PersistedState
     /// `generation`, the one before it to the generation before, and so on.
     std::vector<quint64> runs = {};
     std::vector<NodeId> forgotten = {}; ///< See MemberTable::forgotten().
+    Retirement retirement = {};         ///< The last one that this node knows.
+    bool wasRetired = false;            ///< That is the reason for `mayLack`.
 
     /// Whether the node has or has had another member.
     [[nodiscard]] bool hasMetOthers() const { return members.size() + forgotten.size() > 1; }

@@ -49,7 +49,8 @@ struct Hello
     std::vector<NodeId> linked = {};
     /// See PersistedState::runs. Empty: the file was damaged, so it may have lost some.
     std::vector<quint64> runs = {};
-    bool isRefused = false; ///< See PersistedState::isRefused.
+    bool isRefused = false;     ///< See PersistedState::isRefused.
+    Retirement retirement = {}; ///< The last one that the sender has stored.
 
     bool operator==(const Hello &) const = default;
 };
@@ -76,6 +77,14 @@ struct Holdings
     quint64 members = 0;   ///< Hash of the ids of those members.
     quint64 watermark = 0; ///< It has purged deleted keys up to this clock.
     bool operator==(const Holdings &) const = default;
+};
+
+/// A node agrees to retire a member, see Retiring.
+struct Consent
+{
+    NodeId member = 0; ///< 0: none.
+    qint64 downMs = 0; ///< For how long the node has seen it down.
+    bool operator==(const Consent &) const = default;
 };
 
 /// Shows that the sender is alive, and what its peers need to know of it all the time.
@@ -119,6 +128,8 @@ struct Heartbeat
     std::vector<NodeId> unreachable = {}; ///< The peers that it does not hear, see Homes.
     PartitionSet homes = {};              ///< The partitions whose updates it judges.
     MemoryUse memory = {};
+    Retirement retirement = {}; ///< As in Hello.
+    Consent consent = {};
     bool operator==(const Heartbeat &) const = default;
 };
 

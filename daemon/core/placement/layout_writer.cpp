@@ -13,7 +13,9 @@ bool LayoutWriter::isOnDuty() const
     const auto isUpBefore = [this](const auto &each) {
         return isBefore(each.second) && isUp(each.second);
     };
-    return m_node.state.layout.number() == m_node.placement.layout().number() &&
+    // A move could not end without the retired member, and nothing is purged during a move.
+    return m_node.retired() == 0 &&
+           m_node.state.layout.number() == m_node.placement.layout().number() &&
            std::ranges::none_of(m_node.members.all(), isUpBefore);
 }
 

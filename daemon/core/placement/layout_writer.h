@@ -25,7 +25,7 @@ public:
     {
     }
 
-    /// Whether this node is the smallest member that is up.
+    /// Whether this node is the smallest member that is up, and no member is retired.
     [[nodiscard]] bool isOnDuty() const;
     /// Writes a layout, if the last one can be improved. \a epoch: see Mover.
     void write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs);

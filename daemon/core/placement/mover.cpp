@@ -255,6 +255,9 @@ OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
 {
     if (const QByteArray obstacle = obstacleToSetting(); !obstacle.isEmpty())
         return {OperatorOutcome::Status::Conflict, obstacle};
+    if (m_node.retired() != 0)
+        return {OperatorOutcome::Status::Conflict,
+                "a member is retired; start it or forget it first"};
     if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
         return {OperatorOutcome::Status::Conflict,
                 "the members have too little memory or disk for so many copies; add "

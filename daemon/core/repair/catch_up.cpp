@@ -120,6 +120,27 @@ bool CatchUp::hasComparedWithAll() const
     });
 }
 
+bool CatchUp::mustPostpone(NodeId peer) const
+{
+    const MemberRecord *const other = m_node.members.find(peer);
+    const Link *const link = m_node.links.to(peer);
+    // Before the first heartbeat, the member table may have an old standing of the peer.
+    const bool mayLack = other == nullptr || other->standing == Standing::Lacking ||
+                         (link != nullptr && link->last.sequence == 0);
+    return m_node.state.mayLack && mayLack &&
+           std::ranges::any_of(m_node.members.all(), [this](const auto &each) {
+               return isCounted(each.second) && !m_compared.contains(each.first);
+           });
+}
+
+bool CatchUp::mayAnswer(NodeId peer) const
+{
+    const MemberRecord *const other = m_node.members.find(peer);
+    if (m_node.state.mayLack && m_node.state.caughtUpOnce && other != nullptr && isCounted(*other))
+        return m_compared.contains(peer);
+    return !mustPostpone(peer);
+}
+
 QByteArray CatchUp::missingMembers() const
 {
     if (isPartOfEveryMajority([this](NodeId id) { return m_node.links.isLinked(id); }))
@@ -136,8 +157,9 @@ QByteArray CatchUp::missingMembers() const
         return {};
     if (missing > kNamedMax)
         names += " and " + QByteArray::number(missing - kNamedMax) + " more";
-    return "; it reaches too few members. Start the others, or have the cluster forget those that "
-           "are gone: " +
+    return "; it reaches too few members. Start the others, or use `dynakv forget --force` for "
+           "those "
+           "that are gone: " +
            names;
 }
 

@@ -51,6 +51,12 @@ public:
     /// Whether this node was compared with every member, so that nothing is left to learn. After a
     /// power cut that damaged every disk, all members would otherwise wait for each other.
     [[nodiscard]] bool hasComparedWithAll() const;
+    /// Whether this node has to wait before it compares with \a peer, because both are being
+    /// repaired. Either may hold records that the purge has missed. Only a comparison with a sound
+    /// member removes those, so the sound members come first.
+    [[nodiscard]] bool mustPostpone(NodeId peer) const;
+    /// Whether \a peer may compare with this node, which would give it such records otherwise.
+    [[nodiscard]] bool mayAnswer(NodeId peer) const;
     /// Names the members that this node needs and does not reach, for an operator. Empty if it
     /// reaches enough.
     [[nodiscard]] QByteArray missingMembers() const;

@@ -17,7 +17,7 @@ quint64 countedUpTo(const Holdings &told, quint64 members)
 
 } // namespace
 
-void PurgeWatermark::follow(const MemberTable &table, quint64 layout)
+void PurgeWatermark::follow(const MemberTable &table, quint64 layout, NodeId retired)
 {
     if (m_tableHash == table.hash() && m_layout == layout)
         return;
@@ -25,6 +25,7 @@ void PurgeWatermark::follow(const MemberTable &table, quint64 layout)
     std::set<NodeId> members;
     for (const auto &[id, member] : table.all())
         members.insert(id);
+    members.erase(retired);
     setMembers(members, layout);
 }
 
@@ -130,7 +131,7 @@ std::set<NodeId> PurgeWatermark::holders(const MemberTable &members, quint64 wat
     std::set<NodeId> slow;
     for (const auto &[id, member] : members.all()) {
         const auto upToMs = static_cast<qint64>(std::max(upToOf(id), watermark) >> 16);
-        if (!isUp(member) && upToMs < dueMs - kAwayMs)
+        if (!isUp(member) && m_members.contains(id) && upToMs < dueMs - kAwayMs)
             away.insert(id);
         if (isUp(member) && upToMs < dueMs - kSlowMs && runsMs > kSlowMs)
             slow.insert(id);

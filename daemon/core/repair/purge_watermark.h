@@ -20,7 +20,7 @@ namespace dynakv::core {
 ///    promises. A member that has compared itself with all others *holds everything* up to the
 ///    smallest of all promises.
 /// 3. When every member holds everything up to a clock, members that are down included, that clock
-///    is the watermark.
+///    is the watermark. Only a retired member is left out, see Retiring.
 ///
 /// Later, a record up to the watermark that is unknown here must have been purged. It comes from a
 /// node that is no member any more, and is refused.
@@ -36,9 +36,9 @@ public:
     {
     }
 
-    /// Takes over the members of \a table that have not left. Cheap if it has not changed.
-    /// \a layout: see Placement::hash().
-    void follow(const MemberTable &table, quint64 layout);
+    /// Takes over the members of \a table, except \a retired. Cheap if nothing has changed.
+    /// \a layout: a hash of the layout and of the retirement.
+    void follow(const MemberTable &table, quint64 layout, NodeId retired = 0);
     /// Sets the members that have to hold everything, this node included.
     void setMembers(const std::set<NodeId> &members, quint64 layout = 0);
     /// Forgets every comparison, since this node is new or may lack records.

@@ -11,6 +11,16 @@ void Purger::start(const Turn &turn)
     purge(m_node.state.watermark, turn);
 }
 
+/// A retirement changes the hash of the members. So nothing is purged without the retired member
+/// until all others have stored the fence, and have been compared since.
+void Purger::followMembers()
+{
+    const NodeId retired = m_node.retired();
+    m_purging.follow(m_node.members,
+                     m_node.placement.hash() ^ (retired != 0 ? m_node.state.retirement.id : 0),
+                     retired);
+}
+
 void Purger::raiseFloor(Time now)
 {
     constexpr qint64 kStepMsMin = 1000;
@@ -43,7 +53,7 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
     // Learners and members with leftovers can lack deletes. So purging waits until the moves end.
     if (session.totals().declined == 0 && !m_node.placement.isMoving() &&
         m_node.placement.leftovers(m_node.records).none()) {
-        m_purging.follow(m_node.members, m_node.placement.hash());
+        followMembers();
         m_purging.compared(peer, session.terms().membersHash, session.terms().promise,
                            session.theirs().promise);
     }
@@ -59,7 +69,7 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
 
 Holdings Purger::holdings()
 {
-    m_purging.follow(m_node.members, m_node.placement.hash());
+    followMembers();
     return {m_purging.storedUpTo(), m_purging.membersHash(), m_node.state.watermark};
 }
 
@@ -79,7 +89,7 @@ quint64 Purger::promise(Time now)
 
 SyncSession::Terms Purger::syncTerms(Time now)
 {
-    m_purging.follow(m_node.members, m_node.placement.hash());
+    followMembers();
     SyncSession::Terms terms;
     terms.promise = promise(now);
     terms.expiredMs = expiredUpToMs(now);
@@ -94,10 +104,13 @@ void Purger::tick(const Turn &turn)
     while (!m_steps.empty() &&
            turn.now.monoMs - m_steps.front().first >= m_node.config.purgeDelayMs)
         m_steps.pop_front();
-    m_purging.follow(m_node.members, m_node.placement.hash());
+    followMembers();
     // A node that catches up may need this room to become ready.
     if (m_node.readiness != Readiness::Leaving && m_node.readiness != Readiness::Left)
         deleteExpired(turn);
+    // The deleted keys from before its retirement would leave no room for the repair.
+    if (m_node.state.wasRetired && m_purging.heardWatermark() > m_node.state.watermark)
+        m_saver.edit().watermark = m_purging.heardWatermark();
     if (m_node.readiness != Readiness::Ready)
         return;
     if (m_node.members.memberCount() <= 1)
@@ -225,12 +238,15 @@ qint64 Purger::expiredUpToMs(Time now) const
 }
 
 /// A member that is away may hold an unfinished renewal, which only a tombstone can outbid. All
-/// members were compared at least a purge delay after \a watermark.
+/// members were compared at least a purge delay after \a watermark, except a retired one. Its
+/// repair deletes only the renewals from before the watermark.
 qint64 Purger::expiredUpToMs(quint64 watermark, Time now) const
 {
     if (m_node.members.memberCount() <= 1)
         return expiredUpToMs(now);
-    const qint64 comparedMs = wallMsOf(watermark, now) + m_node.config.purgeDelayMs / 2;
+    const bool lacksMember = m_node.retired() != 0 || watermark < m_node.state.retirement.endedAt;
+    const qint64 comparedMs =
+        wallMsOf(watermark, now) + (lacksMember ? 0 : m_node.config.purgeDelayMs / 2);
     return std::min(expiredUpToMs(now), comparedMs / 1000 * 1000);
 }
 

@@ -59,6 +59,7 @@ public:
     bool takeNews() { return std::exchange(m_hasNews, false); }
 
 private:
+    void followMembers();
     [[nodiscard]] quint64 purgeStep() const;
     void purge(quint64 watermark, const Turn &turn);
     void deleteExpired(const Turn &turn);

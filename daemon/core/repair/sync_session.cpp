@@ -200,33 +200,46 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
     const bool isOld = isUnknownThere && clock <= m_theirWatermark && !isOnlyVoter();
     const Role role = m_node.placement.ownRole(partition.number);
     const bool mayLackDelete = role != Role::None && (m_terms.isRepairing || role < Role::Outgoing);
-    if (mayLackDelete && isOld && hasAllThere)
-        partition.renewed.push_back(my.key);
+    const bool wasMissed = m_terms.isRepairing && clock <= m_theirWatermark;
+    if (mayLackDelete && (isOld || (wasMissed && !isUnknownThere)) && hasAllThere)
+        partition.renewed.emplace_back(my.key, isUnknownThere);
     else if (!isOld || role >= Role::Outgoing)
         partition.given.push_back(my.key);
 }
 
-/// A damaged node, or one that gets the partition again, may lack a delete that the others have
-/// purged already. It deletes the key again.
+/// A node that is being repaired, or gets the partition again, may lack a delete that the others
+/// have purged already. It deletes the key again.
+///
+/// A retired member can also have a write from before the watermark that replaces the peer's
+/// record. That write gets a version above the watermark, or members would purge it before all have
+/// it. It keeps its place in the order of writes, because the peer has all others up to there.
 void SyncSession::renew(Partition &partition, const Turn &turn)
 {
     std::vector<Record> renewed;
     qsizetype bytes = 0;
     while (!partition.renewed.empty() && bytes < kPushBytesTarget &&
            renewed.size() < kPushRecordsMax) {
-        auto record = m_node.records.find(partition.renewed.front());
+        const auto [key, isUnknownThere] = std::move(partition.renewed.front());
         partition.renewed.pop_front();
-        if (!record || isPurgedThere(*record))
+        auto record = m_node.records.find(key);
+        if (!record && !isUnknownThere)
+            return fail(); // It was purged here since, so the peer's record is needed.
+        if (!record || (isUnknownThere && isPurgedThere(*record)))
             continue; // Deleted here too, and purged soon.
-        partition.given.push_back(record->key);
+        partition.given.push_back(key);
         if (record->version.clock > m_theirWatermark)
             continue;
-        *record = {.key = record->key, .kind = RecordKind::Tombstone};
-        const qint64 updatedAtMs = updatedAtMsOf(*record);
-        record->version = {m_theirWatermark + 1, m_node.config.bootId};
+        const Version version{m_theirWatermark + 1, m_node.config.bootId};
+        if (isUnknownThere) {
+            *record = {.key = key, .kind = RecordKind::Tombstone};
+            const qint64 updatedAtMs = updatedAtMsOf(*record);
+            record->version = version;
+            record->setUpdatedAt(updatedAtMs);
+        } else {
+            record->takeOver(version);
+        }
         record->isCopy = true;
-        record->setUpdatedAt(updatedAtMs);
-        bytes += record->key.size();
+        bytes += record->key.size() + record->value.size();
         renewed.push_back(*std::move(record));
     }
     partition.isFetched = false;
@@ -374,6 +387,8 @@ void SyncSession::give(Partition &partition, const Turn &turn)
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {
         auto record = m_node.records.find(partition.given.front());
+        if (!record && m_terms.isRepairing)
+            return fail(); // It was purged here since, so the peer's record may be needed.
         // The peer has purged these already, and this node does so soon.
         // A move must not wait until this node trusts its clock enough to purge expired values.
         if (record && !isPurgedThere(*record) &&

@@ -119,7 +119,8 @@ private:
         std::vector<Record> brought = {};  ///< Records that came instead of stamps.
         std::deque<QByteArray> wanted = {};
         std::deque<QByteArray> given = {};
-        std::deque<QByteArray> renewed = {};
+        /// Keys for renew(), and whether the peer has no record of them.
+        std::deque<std::pair<QByteArray, bool>> renewed = {};
         qint64 givenOut = 0;      ///< Records in the Push under way.
         bool isFetched = false;   ///< The Append under way has records of the peer.
         quint64 awaited = 0;      ///< Id of the message or Append under way.

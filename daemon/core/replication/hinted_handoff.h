@@ -60,6 +60,12 @@ public:
     /// See Tick::busyLinks.
     void linkWasBusy(LinkId link);
     void linkLost(NodeId peer);
+    /// Forgets all hints. No member may have a link.
+    void dropHints()
+    {
+        m_members.clear();
+        m_bytes = 0;
+    }
     /// A comparison with \a peer has repaired what it missed before \a beganMs, when the counter
     /// was at \a beganId. \a isWhole: the peer has stored all of it.
     void compared(NodeId peer, qint64 beganMs, quint64 beganId, bool isWhole);

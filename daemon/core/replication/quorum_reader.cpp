@@ -67,10 +67,13 @@ std::vector<ReadJob> QuorumReader::takeAll(qint64 nowMs)
     return reads;
 }
 
-/// Only the records of a voter can be trusted.
+/// Only the records of a voter can be trusted. Before its repair, it may have values whose deletion
+/// was purged.
 std::optional<Record> QuorumReader::ownRecord(const QByteArray &key) const
 {
-    return m_node.placement.ownRole(key) < Role::Incoming ? std::nullopt : m_node.records.find(key);
+    if (m_node.state.mayLack || m_node.placement.ownRole(key) < Role::Incoming)
+        return std::nullopt;
+    return m_node.records.find(key);
 }
 
 void QuorumReader::answered(LinkId link, const CopyReply &reply, const Turn &turn)

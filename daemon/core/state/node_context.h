@@ -63,6 +63,12 @@ struct NodeContext
         const auto found = history.find(member);
         return found == history.end() ? none : found->second;
     }
+    /// Returns the member that this node refuses because it is retired, or 0.
+    [[nodiscard]] NodeId retired() const
+    {
+        const Retirement &last = state.retirement;
+        return last.isOpen() && !members.hasLeft(last.member) ? last.member : 0;
+    }
     /// See PersistedState::refusedUpTo(). A node that gets \a partition still needs its old
     /// records.
     [[nodiscard]] quint64 refusedUpTo(quint8 partition) const

@@ -100,11 +100,12 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.hasMembers = true;
     hello.programVersion = "0.1.0";
     hello.runs = {6, 7};
-    QCOMPARE(encodeMessage(hello).toHex(), "0000003f0100b4"
+    QCOMPARE(encodeMessage(hello).toHex(), "000000450100b7"
                                            "0101021b11223344556677880318a104030507"
                                            "064007191a0508194115"
                                            "09f50a200b000c45302e312e30"
-                                           "0d000ef40f001000114012801382060714f4");
+                                           "0d000ef40f001000114012801382060714f4"
+                                           "150016001700");
 }
 
 // Golden bytes: every later version must be able to read them.
@@ -136,7 +137,9 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.unreachable = {6};
     beat.homes.set(1);
     beat.memory = {1, 2, 3};
-    QCOMPARE(encodeMessage(beat).toHex(), "000000a90300b824"
+    beat.retirement = {4, 5, 6};
+    beat.consent = {7, 8};
+    QCOMPARE(encodeMessage(beat).toHex(), "000000b80300b829"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
@@ -145,7 +148,7 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
                                           "181e8105181f0218200318211918eb"
                                           "182281061823582002000000000000000000000000000000"
                                           "00000000000000000000000000000000"
-                                          "182401182502182603");
+                                          "182401182502182603182704182805182906182a07182b08");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()

@@ -102,10 +102,12 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.caughtUpOnce = true;
     state.mayLack = true;
     state.runs = {9};
+    state.retirement = {0xb2, 2, 6};
+    state.wasRetired = true;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b81b0118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
+             QByteArray("b81f0118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
                         "1000110012001340140015001680170018180018195820") +
-                 QByteArray(64, '0') + "181a80181b00");
+                 QByteArray(64, '0') + "181a80181b00181c18b2181d02181e06181ff5");
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/repair/retiring.h"
+
+#include "shared/base/api/timestamp.h"
+
+#include <algorithm>
+
+namespace dynakv::core {
+
+Retiring::News Retiring::heard(NodeId peer, const Retirement &told, const Turn &turn)
+{
+    const Retirement own = m_node.state.retirement;
+    const Retirement ended{told.member, told.id, m_clock.at(turn.now)};
+    if (told.member == own.member && told.id == own.id) {
+        if (!own.isOpen() || told.isOpen())
+            return News::None;
+        set(ended, turn);
+        return News::Changed;
+    }
+    const bool isAboutSelf = told.member == m_node.state.node && told.isOpen();
+    // Two members may have retired each other at the same time. The others decide between them.
+    const bool winsTie = isAboutSelf && peer != m_node.retired();
+    if (told.id < own.id || (told.id == own.id && !winsTie))
+        return News::None;
+    if (isAboutSelf) {
+        PersistedState &state = m_saver.edit();
+        state.retirement = ended;
+        state.mayLack = state.wasRetired = true;
+        return News::SelfRetired;
+    }
+    set(told.isOpen() ? told : ended, turn);
+    return News::Changed;
+}
+
+void Retiring::set(const Retirement &retirement, const Turn &turn)
+{
+    const NodeId before = m_node.retired();
+    m_saver.edit().retirement = retirement;
+    if (m_node.retired() != 0)
+        turn.warn("member " + toHex16(retirement.member) +
+                  " is retired: deleted keys are purged without it, because they fill the memory");
+    else if (before != 0)
+        turn.info("member " + toHex16(before) + " has returned, and is being repaired");
+}
+
+bool Retiring::saved()
+{
+    return std::exchange(m_stored, m_saver.stored().retirement) != m_saver.stored().retirement;
+}
+
+bool Retiring::tick(const Turn &turn)
+{
+    const NodeId member = onlyDownMember();
+    if (member == 0 || m_node.retired() != 0)
+        return false;
+    const auto first = std::ranges::find_if(m_node.members.all(),
+                                            [member](auto &each) { return each.first != member; });
+    if (first->first != m_node.state.node || !obstacle(member, turn.now.monoMs).isEmpty())
+        return false;
+    quint64 lastId = m_node.state.retirement.id;
+    for (const auto &[peer, link] : m_node.links.byPeer())
+        lastId = std::max(lastId, link->last.retirement.id);
+    set({member, lastId + 1}, turn);
+    return true;
+}
+
+/// Returns 0 if no member is down, or several are.
+NodeId Retiring::onlyDownMember() const
+{
+    auto &[tableHash, member] = m_onlyDown;
+    if (std::exchange(tableHash, m_node.members.hash()) == m_node.members.hash())
+        return member;
+    member = 0;
+    for (const auto &[id, record] : m_node.members.all()) {
+        if (record.state == MemberState::Down && std::exchange(member, id) != 0)
+            return member = 0;
+    }
+    return member;
+}
+
+Consent Retiring::consent(qint64 nowMs) const
+{
+    const NodeId member = onlyDownMember();
+    if (member == 0 || !ownObstacle(member).isEmpty())
+        return {};
+    return {member, nowMs - m_node.historyOf(member).sinceMs};
+}
+
+/// Returns why this node does not agree to retire \a member. Empty: it does.
+QByteArray Retiring::ownObstacle(NodeId member) const
+{
+    if (!m_node.config.mayRetire)
+        return "--no-retiring is set";
+    if (member != onlyDownMember() || m_node.retired() != 0)
+        return "another member is down too";
+    for (const auto &[group, partitions] : m_node.placement.groups()) {
+        const std::vector<NodeId> &voters = m_node.placement.votersOf(group);
+        const auto stays = [&](NodeId id) { return id != member && !m_node.members.hasLeft(id); };
+        if (std::ranges::count_if(voters, stays) < majorityOf(m_node.placement.replicasOf(group)))
+            return "some keys have no majority without it";
+    }
+    if (m_node.placement.isMoving())
+        return "partitions were moving when it failed";
+    for (const auto &[id, record] : m_node.members.all()) {
+        const bool isSelf = id == m_node.state.node;
+        if (id == member)
+            continue;
+        if (record.state != MemberState::Alive || !isCounted(record) ||
+            (!isSelf && !m_node.links.isLinked(id)))
+            return record.api.toString() + " is not ready, or not connected";
+        // Then each write of the dead member that has reached one member is on all of them.
+        if (!isSelf && m_node.historyOf(id).compareBeganMs <= m_node.historyOf(member).sinceMs)
+            return "the other members have not compared their data yet";
+    }
+    return {};
+}
+
+/// Returns why the members do not retire \a member now. Empty: they do.
+QByteArray Retiring::obstacle(NodeId member, qint64 nowMs) const
+{
+    if (QByteArray own = ownObstacle(member); !own.isEmpty())
+        return own;
+    qint64 downMs = nowMs - m_node.historyOf(member).sinceMs;
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        const MemberRecord *const other = m_node.members.find(peer);
+        const bool isOutdated = // This node may have been paused.
+            nowMs - link->peerSentAtMs > link->last.intervalMs + FailureDetector::kProbeAfterMs;
+        if (other == nullptr || link->last.consent.member != member || isOutdated)
+            return (other ? other->api.toString() : "a new node") +
+                   " does not agree; ask that node why";
+        downMs = std::max(downMs, link->last.consent.downMs);
+    }
+    if (!isMemoryShort())
+        return "the others have enough memory";
+    const qint64 downMsMin = std::max(kDownMsMin, m_node.config.purgeDelayMs / 2);
+    if (downMs < downMsMin)
+        return "it has been down for less than " + base::api::durationText(downMsMin);
+    return {};
+}
+
+/// Returns whether, on some node, the keys that wait for the purge take half of the space that the
+/// other data leaves.
+bool Retiring::isMemoryShort() const
+{
+    const auto isShort = [](const MemoryUse &use, qint64 limitBytes) {
+        const qint64 usableBytes = limitBytes / 1000 * OwnMemory::kFullPermille;
+        return limitBytes > 0 && use.deletedBytes > 0 &&
+               2 * use.deletedBytes >= usableBytes - use.valueBytes - use.historyBytes;
+    };
+    return isShort(m_node.records.memoryUse(), m_node.config.memoryBytesMax) ||
+           std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
+               return isShort(each.second->last.memory, each.second->theirs->memoryBytesMax);
+           });
+}
+
+QByteArray Retiring::describe(NodeId member, qint64 nowMs) const
+{
+    if (member == m_node.retired())
+        return "it is retired, and will be repaired when it returns";
+    const QByteArray why = obstacle(member, nowMs);
+    return why.isEmpty() ? "it is being retired" : "it is not retired, because " + why;
+}
+
+} // namespace dynakv::core
