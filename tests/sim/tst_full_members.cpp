@@ -58,6 +58,7 @@ private Q_SLOTS:
     void valuesFromBeforeTheOutageMakeRoomToo();
     void returningMemberDropsExpiredValuesAtOnce();
     void expiredValuesMakeRoomOnTheDisk();
+    void expiredValuesMakeRoomAfterRollingRestart();
     void tombstoneOfExpiredValueHasARealDate();
     void expiredValuesMakeRoomBeforeNodeIsReady();
     void smallMemberCatchesUpOnExpiredValues();
@@ -290,6 +291,20 @@ void TestFullMembers::returningMemberDropsExpiredValuesAtOnce()
     cluster.start(2);
     cluster.run(10'000);
     QVERIFY(cluster.records(2).byteCount() < 56'000);
+}
+
+void TestFullMembers::expiredValuesMakeRoomAfterRollingRestart()
+{
+    SimCluster cluster(48);
+    QVERIFY(formWithMemory(cluster, 100'000));
+    cluster.run(301'000);
+    for (int node = 0; node < 3; ++node) {
+        cluster.crash(node);
+        cluster.start(node);
+        QVERIFY(converges(cluster));
+    }
+    for (const char *prefix : {"a", "b", "c"})
+        QCOMPARE(writeSessions(cluster, prefix, 1000), 30);
 }
 
 void TestFullMembers::tombstoneOfExpiredValueHasARealDate()

@@ -104,6 +104,7 @@ void Purger::tick(const Turn &turn)
     while (!m_steps.empty() &&
            turn.now.monoMs - m_steps.front().first >= m_node.config.purgeDelayMs)
         m_steps.pop_front();
+    m_isVouchedFor = m_isVouchedFor || hasSteadyPeer();
     followMembers();
     // A node that catches up may need this room to become ready.
     if (m_node.readiness != Readiness::Leaving && m_node.readiness != Readiness::Left)
@@ -196,7 +197,22 @@ void Purger::purge(quint64 watermark, const Turn &turn)
 
 bool Purger::isClockSteady(Time now) const
 {
-    return now.monoMs - m_startMs >= m_node.config.purgeDelayMs && m_steps.empty();
+    return isStartTrusted(now) && m_steps.empty();
+}
+
+/// Returns whether the wall clock was right at the start of this node, as far as is known.
+bool Purger::isStartTrusted(Time now) const
+{
+    return m_isVouchedFor || now.monoMs - m_startMs >= m_node.config.purgeDelayMs;
+}
+
+/// Returns whether a peer has a steady clock that agrees with that of this node.
+bool Purger::hasSteadyPeer() const
+{
+    return std::ranges::any_of(m_node.links.byPeer(), [](const auto &each) {
+        return each.second->last.isClockSteady &&
+               std::abs(each.second->clockOffsetMs) < Time::kStepMsMin;
+    });
 }
 
 /// Returns by how much the wall clock may be ahead: by its latest steps, unless a steady clock
@@ -207,13 +223,9 @@ std::optional<qint64> Purger::clockDoubtMs(Time now) const
     if (m_node.clockVote.isOff() ||
         m_requests.reachableMembers(now.monoMs) < majorityOf(m_node.members.replicaCount()))
         return std::nullopt;
-    const auto vouches = [](const auto &each) {
-        return each.second->last.isClockSteady &&
-               std::abs(each.second->clockOffsetMs) < Time::kStepMsMin;
-    };
-    if (std::ranges::any_of(m_node.links.byPeer(), vouches))
+    if (hasSteadyPeer())
         return 0;
-    if (now.monoMs - m_startMs < m_node.config.purgeDelayMs)
+    if (!isStartTrusted(now))
         return std::nullopt;
     qint64 sumMs = 0;
     for (const auto &[atMs, stepMs] : m_steps)

@@ -35,8 +35,8 @@ public:
     void reset() { m_purging.reset(); }
     /// The step does not count for purging until the purge delay is over, because it may be wrong.
     void clockJumpedAhead(qint64 stepMs, qint64 nowMs) { m_steps.emplace_back(nowMs, stepMs); }
-    /// Whether this node has run for the purge delay, and its wall clock has not jumped ahead in
-    /// that time.
+    /// Whether this node has run for the purge delay or has agreed with a steady peer, and its wall
+    /// clock has not jumped ahead within that delay.
     [[nodiscard]] bool isClockSteady(Time now) const;
     void beginSave();
     void saved(const Turn &turn);
@@ -63,6 +63,8 @@ private:
     [[nodiscard]] quint64 purgeStep() const;
     void purge(quint64 watermark, const Turn &turn);
     void deleteExpired(const Turn &turn);
+    [[nodiscard]] bool isStartTrusted(Time now) const;
+    [[nodiscard]] bool hasSteadyPeer() const;
     [[nodiscard]] std::optional<qint64> clockDoubtMs(Time now) const;
     [[nodiscard]] qint64 expiredUpToMs(Time now) const;
     [[nodiscard]] qint64 expiredUpToMs(quint64 watermark, Time now) const;
@@ -75,6 +77,7 @@ private:
     PurgeWatermark m_purging{m_node.state.node};
     PurgeBound m_purged = {};
     qint64 m_startMs = 0;
+    bool m_isVouchedFor = false; ///< A steady peer has agreed with the clock since the start.
     /// When and how far the wall clock jumped ahead within the purge delay, in ms.
     std::deque<std::pair<qint64, qint64>> m_steps = {};
     bool m_hasNews = false;
