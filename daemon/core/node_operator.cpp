@@ -73,6 +73,17 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         return {Status::Conflict, loss + "start a member that is down, or use `dynakv forget "
                                          "--force` if they are lost"};
     }
+    const auto isRepairing = [&](const auto &each) {
+        return each.second.standing == Standing::Lacking &&
+               !wouldForget(request.member, each.second);
+    };
+    if (const auto repairing = std::ranges::find_if(m_node.members.all(), isRepairing);
+        repairing != m_node.members.all().end() && !request.isForced) {
+        return {Status::Conflict,
+                repairing->second.api.toString() +
+                    " is being repaired, and may need writes that only a member that is down still "
+                    "has; start that member, or use `dynakv forget --force` if it is lost"};
+    }
     OperatorOutcome outcome = request.member == 0 ? forgetAllDown() : forget(request.member);
     if (outcome.status == Status::Done && !loss.isEmpty()) {
         outcome.detail.prepend(loss);

@@ -41,6 +41,7 @@ class TestForget : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void minorityForgetsOnlyByForce();
+    void forgettingDuringRepairNeedsForce();
     void forgottenMajorityStopsWhenItReturns();
     void forgottenMemberIsNotCounted();
     void newMemberCopiesFromBothThatRemain();
@@ -303,6 +304,32 @@ void TestForget::forgottenMajorityStopsWhenItReturns()
     QVERIFY(cluster.runUntil(10'000,
                              [&] { return isForgotten(cluster, 0) && isForgotten(cluster, 1); }));
     QVERIFY(isReady(cluster, 2));
+}
+
+/// Only the member that is down still has the write.
+void TestForget::forgettingDuringRepairNeedsForce()
+{
+    SimCluster cluster(3);
+    QVERIFY(cluster.form(kNodes));
+    cluster.run(2000);
+    const size_t before = cluster.diskWrites(1);
+    cluster.crash(0);
+    QVERIFY(succeeds(cluster, cluster.put(1, "k", "v", kQuorum)));
+    cluster.crashAll();
+    cluster.truncateDisk(1, before);
+    cluster.start(0);
+    cluster.start(1);
+    QVERIFY(waitForState(cluster, cluster.idOf(2), MemberState::Down));
+    for (const NodeId id : {cluster.idOf(2), kAllDown}) {
+        for (const int asked : {0, 1}) {
+            const OperatorOutcome refused =
+                cluster.operate(asked, {OperatorRequest::Kind::Forget, id});
+            QCOMPARE(refused.status, OperatorStatus::Conflict);
+            QVERIFY(refused.detail.contains("is being repaired") &&
+                    refused.detail.contains("--force"));
+        }
+    }
+    QCOMPARE(forget(cluster, 0, cluster.idOf(2)).status, OperatorStatus::Done);
 }
 
 QTEST_APPLESS_MAIN(TestForget)

@@ -368,15 +368,16 @@ Command forgetCommand()
         .topic = Topic::Operation,
         .summary = "remove a dead node that will not come back",
         .details = "Use `leave` for a node that still runs.",
-        .options = {{.name = "member",
-                     .form = Option::Word,
-                     .store = into(options->member, console::asBytes),
-                     .isRequired = true,
-                     .help = "HOST:PORT or id of the node, or `down` for all nodes that are down"},
-                    toggle(
-                        "force", options->isForced,
-                        "do it without a majority; make sure that the others are not just cut off"),
-                    yesOption(options->isConfirmed)},
+        .options =
+            {{.name = "member",
+              .form = Option::Word,
+              .store = into(options->member, console::asBytes),
+              .isRequired = true,
+              .help = "HOST:PORT or id of the node, or `down` for all nodes that are down"},
+             toggle(
+                 "force", options->isForced,
+                 "do it even if writes may be lost; make sure that the node is not just cut off"),
+             yesOption(options->isConfirmed)},
         .examples = {{"forget 127.0.0.1:6662", "remove a node whose machine is lost"}},
         .synonyms = {"evict", "kick", "remove-dead"},
         .run = [options](Session &session) {
