@@ -33,7 +33,7 @@ public:
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
     /// Returns the members that have been up for some seconds without a connection to this node, at
-    /// most kLinkedMax. Only operators use this list, and the next one.
+    /// most kLinkedMax. Homes avoid both ends of such a broken connection.
     [[nodiscard]] std::vector<NodeId> unreachedMembers(Time now) const;
     /// Returns the members to which the round trip is too long, at most kLinkedMax.
     [[nodiscard]] std::vector<NodeId> slowMembers() const;

@@ -181,6 +181,7 @@ void Node::Impl::tellProblems()
         return;
     m_node.problems = problems;
     m_node.unreached = std::move(unreached);
+    m_requests.homes().linksChanged();
     m_node.slow = std::move(slow);
     m_node.links.beatToAll(m_now.monoMs);
     if ((added & bitOf(ProblemKind::ClockWrong)) != 0)

@@ -43,7 +43,7 @@ void Homes::tick(const Tick &tick, const std::set<LinkId> &awaited, const Turn &
 void Homes::heard(const Link &link, const Heartbeat &heartbeat)
 {
     const auto inputsOf = [](const Heartbeat &each) {
-        return std::tie(each.caughtUp, each.problems, each.homes, each.unreachable);
+        return std::tie(each.caughtUp, each.problems, each.homes, each.unreachable, each.unreached);
     };
     m_isOutdated |= link.last.sequence == 0 || inputsOf(link.last) != inputsOf(heartbeat);
 }
@@ -103,20 +103,26 @@ const std::vector<Homes::Voter> &Homes::reachableVoters(quint8 partition) const
     if (!isNew)
         return at->second;
     const std::vector<NodeId> &voters = m_node.placement.votersOf(partition);
-    std::map<NodeId, std::set<NodeId>> broken;
-    for (const NodeId reporter : voters) {
-        for (const NodeId other : reportOf(reporter)) {
-            if (std::ranges::binary_search(voters, other)) {
-                broken[reporter].insert(other);
-                broken[other].insert(reporter);
+    const auto connectionsIn = [&](auto listOf) {
+        std::map<NodeId, std::set<NodeId>> ends;
+        for (const NodeId reporter : voters) {
+            for (const NodeId other : listOf(reporter)) {
+                if (std::ranges::binary_search(voters, other)) {
+                    ends[reporter].insert(other);
+                    ends[other].insert(reporter);
+                }
             }
         }
-    }
+        return ends;
+    };
+    auto broken = connectionsIn([this](NodeId id) { return reportOf(id); });
+    auto lasting = connectionsIn([this](NodeId id) { return lastingReportOf(id); });
     const int count = static_cast<int>(voters.size());
     for (const NodeId voter : voters) {
         const bool mayJudge = m_node.placement.mayJudge(partition, voter);
         if (count - std::ssize(broken[voter]) >= majorityOf(count))
-            at->second.push_back({voter, mayJudge ? fitnessOf(voter) : Fitness::None});
+            at->second.push_back(
+                {voter, mayJudge ? fitnessOf(voter) : Fitness::None, lasting[voter].empty()});
     }
     return at->second;
 }
@@ -124,12 +130,12 @@ const std::vector<Homes::Voter> &Homes::reachableVoters(quint8 partition) const
 /// Returns 0 if no voter can be the home.
 NodeId Homes::homeOf(quint8 partition) const
 {
-    std::tuple<Fitness, quint64, NodeId> best{Fitness::None, 0, 0};
-    for (const auto &[id, fitness] : reachableVoters(partition)) {
+    std::tuple<Fitness, bool, quint64, NodeId> best{Fitness::None, false, 0, 0};
+    for (const auto &[id, fitness, reachesAll] : reachableVoters(partition)) {
         if (fitness != Fitness::None)
-            best = std::max(best, {fitness, rankOf(partition, id), id});
+            best = std::max(best, {fitness, reachesAll, rankOf(partition, id), id});
     }
-    return std::get<2>(best);
+    return std::get<3>(best);
 }
 
 /// Uses what \a member says of itself. Without a heartbeat, only the gossip is known.
@@ -155,6 +161,15 @@ std::span<const NodeId> Homes::reportOf(NodeId member) const
         return m_unreachable;
     const Link *const link = m_links.to(member);
     return link != nullptr ? link->last.unreachable : std::span<const NodeId>();
+}
+
+/// See Health::unreachedMembers().
+std::span<const NodeId> Homes::lastingReportOf(NodeId member) const
+{
+    if (member == m_node.state.node)
+        return m_node.unreached;
+    const Link *const link = m_links.to(member);
+    return link != nullptr ? link->last.unreached : std::span<const NodeId>();
 }
 
 bool Homes::reports(NodeId reporter, NodeId member) const

@@ -32,7 +32,8 @@ struct Route
 /// 1. **Report.** Each member reports the peers whose link is missing, or has been silent for
 ///    700 ms. A connection is broken while one of its ends says so.
 /// 2. **Choose.** The home is the first voter, in rendezvous order, that is ready, connected with a
-///    majority, and not outgoing, stopping, just back from a pause, or unable to store.
+///    majority, and not outgoing, stopping, just back from a pause, or unable to store. The ends of
+///    a connection that stays broken come last.
 /// 3. **Hand over.** A home *claims* its partitions in its heartbeats until its last round there
 ///    has ended. The new home starts when no reachable voter has a claim, or after kHandoverMs.
 ///    Updates wait at their senders until then.
@@ -87,6 +88,7 @@ private:
     {
         NodeId id = 0;
         Fitness fitness = Fitness::None;
+        bool reachesAll = false; ///< It has no lasting break with another voter that is up.
     };
 
     void findHomes(qint64 nowMs);
@@ -94,6 +96,7 @@ private:
     [[nodiscard]] NodeId homeOf(quint8 partition) const;
     [[nodiscard]] Fitness fitnessOf(NodeId member) const;
     [[nodiscard]] std::span<const NodeId> reportOf(NodeId member) const;
+    [[nodiscard]] std::span<const NodeId> lastingReportOf(NodeId member) const;
     [[nodiscard]] bool reports(NodeId reporter, NodeId member) const;
     [[nodiscard]] bool isBroken(NodeId one, NodeId other) const;
     [[nodiscard]] bool mayBeClaimed(quint8 partition) const;
