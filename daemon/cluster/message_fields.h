@@ -81,6 +81,7 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(19, List{m.runs, core::kRunsMax});
     visit(20, m.isRefused);
     describeRetirement(m.retirement, visit, 20);
+    visit(24, m.watermark);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

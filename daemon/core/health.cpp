@@ -202,11 +202,12 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
         QByteArray advice;
         const bool hasMajority =
             m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
-        if (downMs >= kLostMs || member.id == m_node.retired())
-            advice = "; " + m_retiring.describe(member.id, now.monoMs) +
-                     "; if it will not come back, run: dynakv forget " + row.address;
+        if (downMs >= kLostMs || member.id == m_node.retired() || m_retiring.isMemoryShort())
+            advice = "; " + m_retiring.describe(member.id, now.monoMs);
+        if (downMs >= kLostMs)
+            advice += "; if it will not come back, run: dynakv forget " + row.address;
         else if (hasMajority && std::ranges::any_of(m_node.members.all(), replaces))
-            advice = "; a new node runs there, and takes its place after a minute";
+            advice += "; a new node runs there, and takes its place after a minute";
         return addProblem(row, ProblemKind::Down,
                           "has been down for " + durationText(downMs) +
                               m_node.dialer.faultOf({Dialer::Key::Kind::Member, member.id}) +

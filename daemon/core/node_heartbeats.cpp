@@ -30,7 +30,7 @@ std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
 
 void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
 {
-    if (!heardRetirement(link, heartbeat.retirement))
+    if (!heardRetirement(link, heartbeat.retirement, heartbeat.holdings.watermark))
         return;
     m_isViewDirty |=
         link.last.problems != heartbeat.problems || link.last.caughtUp != heartbeat.caughtUp;

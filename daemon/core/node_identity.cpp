@@ -156,10 +156,10 @@ void Node::Impl::beginRepair()
 
 /// Takes the retirement that the peer on \a link has stored. Returns false if that has closed the
 /// link.
-bool Node::Impl::heardRetirement(const Link &link, const Retirement &told)
+bool Node::Impl::heardRetirement(const Link &link, const Retirement &told, quint64 watermark)
 {
     const LinkId id = link.id;
-    switch (m_retiring.heard(link.theirs->node, told, turn())) {
+    switch (m_retiring.heard(link.theirs->node, told, watermark, turn())) {
     case Retiring::News::None:
         break;
     case Retiring::News::Changed:
@@ -167,7 +167,9 @@ bool Node::Impl::heardRetirement(const Link &link, const Retirement &told)
         break;
     case Retiring::News::SelfRetired:
         dropAllLinks();
-        m_handoff.dropHints(); // They could bring a purged key to a member that is being repaired.
+        // Hints could bring a purged key to another member that is being repaired.
+        for (const auto &[member, record] : m_node.members.all())
+            m_handoff.dropHints(member);
         beginRepair();
         m_node.dialer.hurry(m_now.monoMs);
         break;
@@ -181,6 +183,9 @@ void Node::Impl::followRetirement()
     m_isViewDirty = true;
     if (const Link *const fenced = m_node.links.to(m_node.retired()))
         dropLink(fenced->id);
+    // The member has to drop its old keys before it has room for the new ones.
+    if (const NodeId member = m_node.state.retirement.member; !m_node.links.isLinked(member))
+        m_handoff.dropHints(member);
     // A damaged file may have lost the fence, so that this node has copied from the retired member.
     if (m_node.state.mayLack && m_node.retired() != 0) {
         m_catchUp.startOver();

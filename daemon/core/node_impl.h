@@ -148,7 +148,7 @@ private:
     [[nodiscard]] bool heardWatermark(const Link &link, quint64 watermark);
     void repairAsMember();
     void beginRepair();
-    [[nodiscard]] bool heardRetirement(const Link &link, const Retirement &told);
+    [[nodiscard]] bool heardRetirement(const Link &link, const Retirement &told, quint64 watermark);
     void followRetirement();
     void becomeRefused(const QByteArray &why);
     void noteCaller(const Link &link);

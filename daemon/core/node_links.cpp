@@ -102,6 +102,7 @@ Hello Node::Impl::makeHello(const Link &link) const
         hello.runs = m_node.state.runs;
     hello.isRefused = m_node.state.isRefused;
     hello.retirement = m_retiring.stored();
+    hello.watermark = m_node.state.watermark;
     hello.programVersion = m_node.config.programVersion;
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
@@ -185,7 +186,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                       "node " + toHex16(hello.node) + " has run at " + known->api.toString() +
                           " with newer data than it has now");
     }
-    if (!heardRetirement(link, hello.retirement))
+    if (!heardRetirement(link, hello.retirement, hello.watermark))
         return;
     if (hello.node == m_node.retired()) // This node's Hello has told it why.
         return dropLink(link.id, Redial::Soon, "it answers, but has not begun its repair");

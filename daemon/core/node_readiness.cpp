@@ -174,6 +174,8 @@ void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
     if (readiness == Readiness::Ready) {
         m_isMoveDue = true;
         PersistedState &state = m_node.saver.edit();
+        if (state.wasRetired)
+            m_purger.purgeAgain(turn());
         state.caughtUpOnce = true;
         state.mayLack = state.wasRetired = false;
     }

@@ -87,6 +87,37 @@ private Q_SLOTS:
         QVERIFY(!cluster.hasRetired(0, kDead) && !cluster.hasRetired(1, kDead));
     }
 
+    /// The old and the new keys do not fit into the memory together.
+    void repairFillsNoMemoryAfterAllKeysWereReplaced()
+    {
+        RetiringCluster cluster(9);
+        QVERIFY(beginWithKeys(cluster));
+        const auto write = [&](const char *prefix, RecordKind kind) {
+            WriteGroup group;
+            for (int i = 0; i < 480; ++i)
+                group.writes.push_back(
+                    {.key = prefix + keyOf(i), .kind = kind, .concern = kQuorum});
+            return std::ranges::count(cluster.outcomesOf(0, group), WriteStatus::Done,
+                                      &WriteOutcome::status);
+        };
+        QCOMPARE(write("old", RecordKind::Value), 480);
+        cluster.crash(kDead);
+        cluster.run(5000);
+        QCOMPARE(write("old", RecordKind::Tombstone), 480);
+        cluster.remove(0, "deleted", kQuorum);
+        QVERIFY(cluster.runUntil(200'000, [&] { return cluster.records(0).recordCount() == 1; }));
+        cluster.run(20'000);
+        QCOMPARE(write("new", RecordKind::Value), 480);
+        QCOMPARE_GT(cluster.records(0).memoryBytes(), 40'000 * 6 / 10);
+
+        cluster.start(kDead);
+        for (int i = 0; i < 400; ++i) {
+            QVERIFY(succeeds(cluster, cluster.put(i % 2, "kept", "v", kQuorum)));
+            QCOMPARE(cluster.records(0).recordCount(), 481);
+        }
+        QVERIFY(recovers(cluster));
+    }
+
     void memberCanBeRetiredAgain()
     {
         RetiringCluster cluster(2);

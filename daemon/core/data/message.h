@@ -51,6 +51,7 @@ struct Hello
     std::vector<quint64> runs = {};
     bool isRefused = false;     ///< See PersistedState::isRefused.
     Retirement retirement = {}; ///< The last one that the sender has stored.
+    quint64 watermark = 0;      ///< As in Holdings.
 
     bool operator==(const Hello &) const = default;
 };

@@ -157,9 +157,8 @@ QByteArray CatchUp::missingMembers() const
         return {};
     if (missing > kNamedMax)
         names += " and " + QByteArray::number(missing - kNamedMax) + " more";
-    return "; it reaches too few members. Start the others, or use `dynakv forget --force` for "
-           "those "
-           "that are gone: " +
+    return "; it does not reach these members. If one stays down, start it, or use `dynakv forget "
+           "--force` if it is lost: " +
            names;
 }
 

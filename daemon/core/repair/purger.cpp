@@ -109,9 +109,8 @@ void Purger::tick(const Turn &turn)
     // A node that catches up may need this room to become ready.
     if (m_node.readiness != Readiness::Leaving && m_node.readiness != Readiness::Left)
         deleteExpired(turn);
-    // The deleted keys from before its retirement would leave no room for the repair.
-    if (m_node.state.wasRetired && m_purging.heardWatermark() > m_node.state.watermark)
-        m_saver.edit().watermark = m_purging.heardWatermark();
+    if (m_node.state.wasRetired)
+        purgeAgain(turn);
     if (m_node.readiness != Readiness::Ready)
         return;
     if (m_node.members.memberCount() <= 1)

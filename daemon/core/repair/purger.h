@@ -38,6 +38,9 @@ public:
     /// Whether this node has run for the purge delay or has agreed with a steady peer, and its wall
     /// clock has not jumped ahead within that delay.
     [[nodiscard]] bool isClockSteady(Time now) const;
+    /// Repeats the last purge, because the repair of a retired member makes tombstones below the
+    /// watermark.
+    void purgeAgain(const Turn &turn) const { turn.out.push_back(Purge{m_purged}); }
     void beginSave();
     void saved(const Turn &turn);
 

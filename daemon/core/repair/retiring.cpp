@@ -7,7 +7,8 @@
 
 namespace dynakv::core {
 
-Retiring::News Retiring::heard(NodeId peer, const Retirement &told, const Turn &turn)
+Retiring::News Retiring::heard(NodeId peer, const Retirement &told, quint64 watermark,
+                               const Turn &turn)
 {
     const Retirement own = m_node.state.retirement;
     const Retirement ended{told.member, told.id, m_clock.at(turn.now)};
@@ -26,6 +27,8 @@ Retiring::News Retiring::heard(NodeId peer, const Retirement &told, const Turn &
         PersistedState &state = m_saver.edit();
         state.retirement = ended;
         state.mayLack = state.wasRetired = true;
+        // The deleted keys from before the retirement would leave no room for the repair.
+        state.watermark = std::max(state.watermark, watermark);
         return News::SelfRetired;
     }
     set(told.isOpen() ? told : ended, turn);
@@ -36,10 +39,10 @@ void Retiring::set(const Retirement &retirement, const Turn &turn)
 {
     const NodeId before = m_node.retired();
     m_saver.edit().retirement = retirement;
-    if (m_node.retired() != 0)
+    if (m_node.members.find(m_node.retired()) != nullptr)
         turn.warn("member " + toHex16(retirement.member) +
                   " is retired: deleted keys are purged without it, because they fill the memory");
-    else if (before != 0)
+    else if (m_node.members.find(before) != nullptr)
         turn.info("member " + toHex16(before) + " has returned, and is being repaired");
 }
 
@@ -138,8 +141,6 @@ QByteArray Retiring::obstacle(NodeId member, qint64 nowMs) const
     return {};
 }
 
-/// Returns whether, on some node, the keys that wait for the purge take half of the space that the
-/// other data leaves.
 bool Retiring::isMemoryShort() const
 {
     const auto isShort = [](const MemoryUse &use, qint64 limitBytes) {

@@ -35,8 +35,8 @@ public:
     {
     }
 
-    /// Takes the last retirement that \a peer knows.
-    News heard(NodeId peer, const Retirement &told, const Turn &turn);
+    /// Takes the last retirement that \a peer knows, and its \a watermark.
+    News heard(NodeId peer, const Retirement &told, quint64 watermark, const Turn &turn);
     /// Retires a member if this node decides, and all conditions hold. Returns true then.
     bool tick(const Turn &turn);
     /// To be called after each save. Returns whether stored() has changed.
@@ -46,6 +46,9 @@ public:
     [[nodiscard]] const Retirement &stored() const { return m_stored; }
     /// Returns the member that this node agrees to retire, and for how long it has been down.
     [[nodiscard]] Consent consent(qint64 nowMs) const;
+    /// Whether, on some node, the keys that wait for the purge take half of the space that the
+    /// other data leaves.
+    [[nodiscard]] bool isMemoryShort() const;
     /// Says that \a member, which is down, is retired, or why it is not. For operators.
     [[nodiscard]] QByteArray describe(NodeId member, qint64 nowMs) const;
 
@@ -53,7 +56,6 @@ private:
     [[nodiscard]] NodeId onlyDownMember() const;
     [[nodiscard]] QByteArray ownObstacle(NodeId member) const;
     [[nodiscard]] QByteArray obstacle(NodeId member, qint64 nowMs) const;
-    [[nodiscard]] bool isMemoryShort() const;
     void set(const Retirement &retirement, const Turn &turn);
 
     StateSaver &m_saver;

@@ -20,7 +20,9 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
     m_beganMs = turn.now.monoMs; // Before its reply, the peer may have replayed hints for long.
     m_progress = {m_beganMs};
     m_theirs = reply;
-    m_theirWatermark = reply.holdings.watermark;
+    // A retired member may have got a later watermark from another peer.
+    m_theirWatermark =
+        std::max(reply.holdings.watermark, m_node.state.wasRetired ? m_node.state.watermark : 0);
     if (m_terms.needsPromise && reply.promise == 0)
         return fail();
     const TreeRoots mine = m_node.records.treeRoots();
@@ -226,10 +228,17 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
             return fail(); // It was purged here since, so the peer's record is needed.
         if (!record || (isUnknownThere && isPurgedThere(*record)))
             continue; // Deleted here too, and purged soon.
-        partition.given.push_back(key);
-        if (record->version.clock > m_theirWatermark)
+        // A retired member can have as many such keys as the others have room for. So its
+        // tombstones stay below the watermark, where it purges them and no peer takes them.
+        const bool isOld = record->version.clock <= m_theirWatermark;
+        const bool isPurged = isOld && isUnknownThere && m_node.state.wasRetired;
+        if (!isPurged)
+            partition.given.push_back(key);
+        if (!isOld)
             continue;
-        const Version version{m_theirWatermark + 1, m_node.config.bootId};
+        const Version version = isPurged
+                                    ? Version{record->version.clock, record->version.writer + 1}
+                                    : Version{m_theirWatermark + 1, m_node.config.bootId};
         if (isUnknownThere) {
             *record = {.key = key, .kind = RecordKind::Tombstone};
             const qint64 updatedAtMs = updatedAtMsOf(*record);

@@ -19,8 +19,8 @@ QByteArray explainMemory(const MemoryUse &use, const QByteArray &forValues)
 }
 
 /// Returns a text about the first member that is up and uses more than \a permille of its limit.
-/// This node comes first. A member that is down cannot store a record anyway, and a new one does
-/// not count yet. With \a partition, only its voters count.
+/// This node comes first. A member that is down cannot store a record anyway, and one that is new
+/// or being repaired does not count yet. With \a partition, only its voters count.
 std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
                                                     std::optional<quint8> partition) const
 {
@@ -37,7 +37,7 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
         if (used <= permille || !link.isEstablished)
             continue;
         const MemberRecord *member = m_node.members.find(link.theirs->node);
-        if (member != nullptr && member->state < MemberState::Down &&
+        if (member != nullptr && member->state < MemberState::Down && !link.last.mayLack &&
             (partition ? m_node.placement.isVoter(*partition, member->id)
                        : m_node.placement.isVoter(member->id)))
             return text("member " + toHex16(member->id) + " at " + member->api.toString(), used,

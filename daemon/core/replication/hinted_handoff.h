@@ -60,11 +60,11 @@ public:
     /// See Tick::busyLinks.
     void linkWasBusy(LinkId link);
     void linkLost(NodeId peer);
-    /// Forgets all hints. No member may have a link.
-    void dropHints()
+    /// Forgets the hints for \a peer, which must have no link.
+    void dropHints(NodeId peer)
     {
-        m_members.clear();
-        m_bytes = 0;
+        if (const auto member = m_members.extract(peer))
+            m_bytes -= member.mapped().bytes;
     }
     /// A comparison with \a peer has repaired what it missed before \a beganMs, when the counter
     /// was at \a beganId. \a isWhole: the peer has stored all of it.

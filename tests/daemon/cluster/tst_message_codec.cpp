@@ -100,12 +100,12 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.hasMembers = true;
     hello.programVersion = "0.1.0";
     hello.runs = {6, 7};
-    QCOMPARE(encodeMessage(hello).toHex(), "000000450100b7"
+    QCOMPARE(encodeMessage(hello).toHex(), "000000490100b818"
                                            "0101021b11223344556677880318a104030507"
                                            "064007191a0508194115"
                                            "09f50a200b000c45302e312e30"
                                            "0d000ef40f001000114012801382060714f4"
-                                           "150016001700");
+                                           "150016001700181800");
 }
 
 // Golden bytes: every later version must be able to read them.
