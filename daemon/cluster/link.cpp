@@ -5,6 +5,7 @@
 #include "daemon/cluster/node_clock.h"
 #include "daemon/cluster/socket_options.h"
 #include "shared/base/endpoint.h"
+#include "shared/net/native_socket.h"
 
 #include <QHostAddress>
 #include <QTcpSocket>
@@ -167,8 +168,10 @@ void Link::write()
     if (m_queue.dataBytes() < kDataLaneBytesMax / 2 && std::exchange(m_isOverflowing, false))
         Q_EMIT overflowed(true);
     const bool isFlushed = (m_queue.isEmpty() || !m_hasFrame) && m_socket->bytesToWrite() == 0;
+    // The peer closes its end when it has read everything. If this end were closed before, the
+    // peer's next message would reset the connection, and destroy what is still on its way.
     if (m_phase == Phase::Flushing && isFlushed)
-        m_socket->disconnectFromHost();
+        net::closeWriting(m_socket->socketDescriptor());
 }
 
 bool Link::writeNow(QByteArrayView bytes)
@@ -185,9 +188,7 @@ void Link::closeWhenFlushed()
         return;
     m_phase = Phase::Flushing;
     m_deadline.start(kFlushTimeoutMs);
-    // Closing a socket with unread data resets the connection, and then the peer may lose our last
-    // messages. So read() discards all input from now on.
-    read();
+    read(); // It discards all input from now on.
     write();
 }
 

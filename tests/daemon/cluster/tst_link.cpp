@@ -95,6 +95,7 @@ private Q_SLOTS:
     void unknownMessageTypeIsIgnored();
     void messageBeforePeersCloseIsReceived();
     void lastMessageReachesPeerThatKeepsSending();
+    void closeWaitsUntilPeerHasReadEverything();
     void closeTimesOutIfPeerDoesNotRead();
 };
 
@@ -418,6 +419,24 @@ void TestLink::lastMessageReachesPeerThatKeepsSending()
     QTRY_VERIFY(pair.peer->isClosed());
     QCOMPARE(pair.peer->messages().size(), 1);
     QCOMPARE(pair.peer->count<core::Refusal>(), 1);
+}
+
+/// The peer sends again after this end has passed its last message to the kernel.
+void TestLink::closeWaitsUntilPeerHasReadEverything()
+{
+    Pair pair;
+    QVERIFY(pair.exchangeHello());
+    pair.peer->setReading(false);
+    pair.link->send(pushOf(1, 300'000));
+    pair.link->closeWhenFlushed();
+    for (quint64 i = 0; i < 100; ++i) {
+        pair.peer->send(pushOf(i, 10));
+        QCoreApplication::processEvents();
+    }
+    pair.peer->setReading(true);
+    QTRY_VERIFY(pair.peer->isClosed());
+    QCOMPARE(pair.peer->count<core::Push>(), 1);
+    QTRY_COMPARE(pair.closes, 1);
 }
 
 void TestLink::closeTimesOutIfPeerDoesNotRead()
