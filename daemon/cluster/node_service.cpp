@@ -10,6 +10,7 @@
 
 #include <QRandomGenerator>
 
+#include <algorithm>
 #include <future>
 #include <numeric>
 
@@ -294,8 +295,9 @@ void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts, qin
     };
     const auto view = clusterView();
     const bool isReady = view->readiness == core::Readiness::Ready;
-    const bool forwards = !isReady || !view->placement.hasAllKeys();
     GroupInParts::Part part = parts->takePart();
+    const bool forwards = !isReady || !view->placement.hasAllKeys() ||
+                          std::ranges::any_of(part.writes, &core::WriteRequest::isForHome);
     Call<core::WriteGroup> call{{std::move(part.writes)}};
     int &timeoutMs = call.request.writes.front().timeoutMs;
     timeoutMs -= isReady ? 0 : static_cast<int>(monotonicMs() - beganMs);

@@ -50,6 +50,20 @@ private Q_SLOTS:
         QCOMPARE(valueOn(cluster, (home + 1) % 3, "k"), "4");
     }
 
+    void linesOfOneKeyKeepTheirOrderWhenTheHomeStops()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(3));
+        const int home = firstVoterOf(cluster, "k");
+        WriteRequest line = additionOf("k");
+        line.isForHome = true;
+        cluster.beginStop(home); // The other members do not know that yet.
+        const auto outcomes = cluster.outcomesOf((home + 1) % 3, WriteGroup{{line, line, line}});
+        QCOMPARE(outcomes.size(), 3U);
+        for (std::size_t i = 0; i < outcomes.size(); ++i)
+            QCOMPARE(outcomes[i].reply, QByteArray::number(i + 1));
+    }
+
     void newHomeWaitsOnlyBrieflyForOldOneThatHangs()
     {
         Split cluster;

@@ -124,15 +124,16 @@ private:
     struct Unrouted : Job<WriteGroup>
     {
         Origin origin = Origin::Client;
-        qint64 sinceMs = 0; ///< The time-out of the first write counts from here.
-        Route route = {};   ///< The last one.
-        WriteGroup::Outcome refusals = {};
+        qint64 sinceMs = 0;                ///< The time-out of the first write counts from here.
+        Route route = {};                  ///< The last one.
+        WriteGroup::Outcome outcomes = {}; ///< On that route.
     };
 
     void route(Job<WriteGroup> group, Origin origin, const Turn &turn);
     [[nodiscard]] Route routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) const;
     [[nodiscard]] Job<WriteGroup> withRetry(Job<WriteGroup> group, Origin origin, Route route,
                                             qint64 nowMs);
+    void retry(Unrouted group, const Turn &turn);
     void routeAgain(const Turn &turn);
     void writeArrived(const Turn &turn);
     void distribute(Job<WriteGroup> group, Origin origin, const Turn &turn);
@@ -142,7 +143,7 @@ private:
     [[nodiscard]] bool followsUpdates(const WriteRequest &write, const Turn &turn) const;
     void followUpdates(Job<WriteGroup> job, Origin origin, const Turn &turn);
     void settleOutbid(Replicator::Outbid outbid, const Turn &turn);
-    void judge(Job<WriteGroup> write, Origin origin, const Turn &turn);
+    void judge(Job<WriteGroup> write, const Turn &turn);
     void read(Job<ReadRequest> job, const Turn &turn);
     void ask(ReadJob read, const Turn &turn);
     void ask(ReadJob read, quint8 partition, const Turn &turn);

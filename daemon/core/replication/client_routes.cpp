@@ -4,7 +4,9 @@
 #include "daemon/core/replication/joined_writes.h"
 
 #include <algorithm>
+#include <deque>
 #include <memory>
+#include <set>
 
 /// Chooses the node that does the work for a request.
 namespace dynakv::core {
@@ -83,6 +85,9 @@ void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &tur
     scatter(std::move(group), routeOfEach, [&](Route route, Job<WriteGroup> &part) {
         switch (route.kind) {
         case Route::Kind::Here:
+            if (std::ranges::any_of(part.what.writes, &WriteRequest::isJudged))
+                part = withRetry(std::move(part), origin, route, nowMs);
+            return distribute(std::move(part), origin, turn);
         case Route::Kind::Nowhere:
             return distribute(std::move(part), origin, turn);
         case Route::Kind::Peer:
@@ -121,44 +126,61 @@ bool ClientRequests::hasStandIn(qint64 nowMs) const
            });
 }
 
-/// Returns \a group with an answer that keeps refused writes for routeAgain(). Several lines of a
-/// batch for one key are not repeated, because a later one may have passed.
+/// Returns \a group with an answer that keeps it for retry() if a write is refused.
 Job<WriteGroup> ClientRequests::withRetry(Job<WriteGroup> group, Origin origin, Route route,
                                           qint64 nowMs)
 {
-    const auto hasOrder = [](const WriteRequest &each) { return each.isForHome && !each.origin; };
-    if (origin != Origin::Client && std::ranges::any_of(group.what.writes, hasOrder))
-        return group;
     Job<WriteGroup> attempt{group.what};
     attempt.answer = [this, kept = Unrouted{std::move(group), origin, nowMs, route}](
                          WriteGroup::Outcome outcomes, const Turn &later) mutable {
-        if (!std::ranges::all_of(outcomes, isRefusal, &WriteOutcome::status))
+        if (std::ranges::none_of(outcomes, isRefusal, &WriteOutcome::status))
             return kept.answer(std::move(outcomes), later);
-        kept.refusals = std::move(outcomes);
+        kept.outcomes = std::move(outcomes);
         m_refused.push_back(std::move(kept));
     };
     return attempt;
 }
 
-/// Sends the refused and the waiting writes on if their route has changed.
-void ClientRequests::routeAgain(const Turn &turn)
+/// Repeats the refused writes of \a group whose route has changed, and answers the group. A write
+/// is not repeated if a later one of its key has passed.
+void ClientRequests::retry(Unrouted group, const Turn &turn)
 {
     // After a long wait, the client may have given up and written a newer value through another
     // node.
     constexpr qint64 kPlainWaitMsMax = 500;
-    for (Unrouted &refused : std::exchange(m_refused, {})) {
-        WriteRequest &first = refused.what.writes.front();
-        const qint64 waitedMs = turn.now.monoMs - refused.sinceMs;
-        const Route now = routeOf(first, refused.origin, turn.now.monoMs);
-        const bool mayRepeat = waitedMs < kPlainWaitMsMax ||
-                               std::ranges::all_of(refused.what.writes, &WriteRequest::isJudged);
-        first.timeoutMs -= static_cast<int>(waitedMs);
-        if (now != refused.route && now.kind != Route::Kind::Nowhere && mayRepeat &&
-            first.timeoutMs > 0)
-            route(std::move(refused), refused.origin, turn);
-        else
-            refused.answer(std::move(refused.refusals), turn);
+    const qint64 waitedMs = turn.now.monoMs - group.sinceMs;
+    const int leftMs = group.what.writes.front().timeoutMs - static_cast<int>(waitedMs);
+    std::deque<std::size_t> places;
+    std::set<QByteArray> passed;
+    for (std::size_t i = group.outcomes.size(); leftMs > 0 && i-- > 0;) {
+        const WriteRequest &write = group.what.writes[i];
+        const Route now = routeOf(write, group.origin, turn.now.monoMs);
+        if (!isRefusal(group.outcomes[i].status))
+            passed.insert(write.key);
+        else if (now != group.route && now.kind != Route::Kind::Nowhere &&
+                 !passed.contains(write.key) && (write.isJudged() || waitedMs < kPlainWaitMsMax))
+            places.push_front(i);
     }
+    if (places.empty())
+        return group.answer(std::move(group.outcomes), turn);
+    Job<WriteGroup> again;
+    for (const std::size_t place : places)
+        again.what.writes.push_back(std::move(group.what.writes[place]));
+    again.what.writes.front().timeoutMs = leftMs;
+    again.answer = [places, all = std::move(group.outcomes), answer = std::move(group.answer)](
+                       WriteGroup::Outcome some, const Turn &later) mutable {
+        for (std::size_t i = 0; i < places.size(); ++i)
+            all[places[i]] = std::move(some[i]);
+        answer(std::move(all), later);
+    };
+    route(std::move(again), group.origin, turn);
+}
+
+/// Sends the refused and the waiting writes on if their route has changed.
+void ClientRequests::routeAgain(const Turn &turn)
+{
+    for (Unrouted &refused : std::exchange(m_refused, {}))
+        retry(std::move(refused), turn);
     for (Unrouted &waiting :
          m_homes.takeNewRoutes() ? std::exchange(m_waiting, {}) : std::vector<Unrouted>()) {
         int &timeoutMs = waiting.what.writes.front().timeoutMs;
@@ -182,7 +204,7 @@ void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn
     };
     scatter(std::move(group), partOf, [&](std::size_t name, Job<WriteGroup> &part) {
         if (name < kFirstGroup)
-            judge(std::move(part), origin, turn);
+            judge(std::move(part), turn);
         else if (isSingle && origin != Origin::Batch &&
                  followsUpdates(part.what.writes.front(), turn))
             followUpdates(std::move(part), origin, turn);
@@ -194,7 +216,7 @@ void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn
 }
 
 /// Gives a single update to the judge, or refuses it.
-void ClientRequests::judge(Job<WriteGroup> write, Origin origin, const Turn &turn)
+void ClientRequests::judge(Job<WriteGroup> write, const Turn &turn)
 {
     const WriteRequest &update = write.what.writes.front();
     const quint8 partition = slotOf(update.key).partition;
@@ -203,7 +225,6 @@ void ClientRequests::judge(Job<WriteGroup> write, Origin origin, const Turn &tur
         refused = noMajority("this node reaches too few", m_node.placement.replicasOf(partition));
     if (refused)
         return write.answer({*std::move(refused)}, turn);
-    write = withRetry(std::move(write), origin, {Route::Kind::Here}, turn.now.monoMs);
     const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
         answer({std::move(outcome)}, later);
     };
