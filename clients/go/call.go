@@ -62,7 +62,7 @@ func (c *Client) call(ctx context.Context, silence time.Duration, isRepeatable b
 		return errors.New("the client has no nodes")
 	}
 	var failure *Error
-	for pause := 10 * time.Millisecond; ctx.Err() == nil; place++ {
+	for pause := 10 * time.Millisecond; ctx.Err() == nil; {
 		at := route[place%len(route)]
 		err := attempt(at)
 		if err == nil || errors.Is(err, ErrNotFound) {
@@ -72,11 +72,15 @@ func (c *Client) call(ctx context.Context, silence time.Duration, isRepeatable b
 		if !errors.As(err, &latest) || latest.Status != 503 && latest.Code != "other_cluster" {
 			return err
 		}
-		c.mutex.Lock()
-		if c.place == place {
-			c.place++
+		// A node that reports an unknown outcome is up. The next one may be the cause.
+		if latest.Outcome == "" || latest.Code != "too_few_replicas" {
+			c.mutex.Lock()
+			if c.place == place {
+				c.place++
+			}
+			c.mutex.Unlock()
+			place++
 		}
-		c.mutex.Unlock()
 		// The answer of a node says more than a dead address.
 		if failure == nil || failure.Outcome == "" && (latest.Outcome != "" || latest.Code != "unavailable") {
 			failure = latest

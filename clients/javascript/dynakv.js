@@ -294,7 +294,7 @@ class Route {
   async call(limit, attempt, isRepeatable) {
     const { nodes } = this;
     let failure;
-    for (let { place } = this, pauseMs = 10; ; place++, pauseMs = Math.min(2 * pauseMs, 500)) {
+    for (let { place } = this, pauseMs = 10; ; pauseMs = Math.min(2 * pauseMs, 500)) {
       const node = nodes[place % nodes.length];
       try {
         const result = await attempt(node);
@@ -303,7 +303,10 @@ class Route {
         return result;
       } catch (error) {
         if (error.status !== 503 && error.code !== "other_cluster") throw error;
-        if (this.place === place) this.place = place + 1;
+        // A node that reports an unknown outcome is up. The next one may be the cause.
+        const step = error instanceof OutcomeUnknown && error.code === "too_few_replicas" ? 0 : 1;
+        if (this.place === place) this.place = place + step;
+        place += step;
         if (error instanceof OutcomeUnknown && !isRepeatable) throw error;
         // The answer of a node says more than a dead address.
         const saysMore = error instanceof OutcomeUnknown || error.code !== "unavailable";

@@ -434,8 +434,10 @@ class Client:
             except Error as error:
                 if error.status != 503 and error.code != "other_cluster":
                     raise
+                # A node that reports an unknown outcome is up. The next one may be the cause.
+                step = 0 if isinstance(error, OutcomeUnknown) and error.code == "too_few_replicas" else 1
                 if self._place == place:
-                    self._place = place + 1
+                    self._place = place + step
                 if isinstance(error, OutcomeUnknown) and not is_repeatable:
                     raise
                 # The answer of a node says more than a dead address.
@@ -445,7 +447,7 @@ class Client:
             time.sleep(min(random.uniform(pause / 2, pause), limit.left()))
             if limit.left() < limit.seconds / 12:
                 raise failure
-            place, pause = place + 1, min(2 * pause, 0.5)
+            place, pause = place + step, min(2 * pause, 0.5)
         if failure and route is self._route:
             self._place = place
         if node is not self._informant or self._are_members_due():

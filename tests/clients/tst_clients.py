@@ -159,6 +159,13 @@ class ClientTests:
         self.connect_to_script(None, UNKNOWN, STORED)
         self.assertIs(self.call("touch", "k", ttl=60), True)
 
+    def test_node_that_reports_unknown_outcome_is_kept(self):
+        first, second = self.script(UNKNOWN, STORED, UNKNOWN, STORED), self.script(STORED)
+        self.connect(url_of(first), url_of(second))
+        self.assertEqual([self.call("put", "k", value=value) for value in (1, 2)], ["unknown", "v"])
+        self.assertIs(self.call("touch", "k", ttl=60), True)
+        self.assertEqual(second.writes, [])
+
     def test_node_of_other_cluster_is_passed_over(self):
         refusal = (421, {"code": "other_cluster", "request_id": "1"})
         self.connect_to_script(refusal, refusal, STORED)  # fetch() asks twice by itself.
