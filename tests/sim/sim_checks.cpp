@@ -26,13 +26,14 @@ void SimCluster::checkRepair(Machine &machine)
             const auto held = machine.records->find(key);
             const core::PurgeBound bound{
                 std::max(m_nodes[at(index)].disk.watermark, machine.disk.watermark),
-                timeAt(m_nodes[at(index)]).wallMs};
+                std::max(wallMs(index), wallMs(machine.index))};
             if (core::isPurgeable(record, bound) && (!held || core::isPurgeable(*held, bound)))
                 continue; // Purged by one of them, and deleted or expired here.
             if (const Machine &giver = m_nodes[at(index)];
                 giver.disk.retirement.member == giver.disk.node &&
-                giver.records->stampOf(key) < core::stampOf(record))
-                continue; // A retired member has given up a write that only it had.
+                giver.records->stampOf(key) != core::stampOf(record) &&
+                (!held || giver.records->stampOf(key) < core::stampOf(record)))
+                continue; // A retired member has given up a record that only it had.
             if (!held || core::stampOf(*held) < core::stampOf(record))
                 m_violation = "node " + QByteArray::number(machine.index) +
                               " was ready before it was repaired: at " +

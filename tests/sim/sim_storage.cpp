@@ -222,6 +222,12 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
 {
     if (!machine.records->apply(record))
         return;
+    if (static const QByteArray traced = qgetenv("DYNAKV_SIM_KEY"); record.key == traced)
+        note(QByteArray::number(machine.index) + ": stores " + record.version.toString() + " '" +
+             record.value.left(20) + "' expiring in " +
+             QByteArray::number(record.expiresAtMs ? record.expiresAtMs - timeAt(machine).wallMs
+                                                   : 0) +
+             " ms, watermark " + core::toHex16(machine.disk.watermark));
     if (m_onStore)
         m_onStore(record);
     const core::Stamp stamp = core::stampOf(record);
@@ -231,10 +237,17 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
     const auto isLearnedTombstone = [&] {
         const core::Layout &layout = machine.disk.layout;
         return record.kind == core::RecordKind::Tombstone && m_diskLosses > 0 && layout.step > 0 &&
-               std::ranges::count(layout.groups[core::slotOf(record.key).partition].voters,
-                                  machine.disk.node) == 0;
+               !layout.groups[core::slotOf(record.key).partition].isVoter(machine.disk.node);
     };
-    if (stamp < newestStamps && !isLearnedTombstone())
+    // A retired member purges during its repair, and may then copy what a peer has not purged yet.
+    const bool isDeadCopy = machine.disk.wasRetired && !record.isLive(timeAt(machine).wallMs);
+    // It may also give a write without a majority to one peer, and delete it for the next one.
+    const auto isOwnWrite = [&](const WriteResult &write) {
+        return write.node == machine.index && write.outcome.version == record.version &&
+               write.outcome.acked == 1 && machine.disk.retirement.member == machine.disk.node;
+    };
+    if (stamp < newestStamps && !isLearnedTombstone() && !isDeadCopy &&
+        std::ranges::none_of(m_writeResults, isOwnWrite))
         m_violation = "a purged record came back: " + record.key + " at node " +
                       QByteArray::number(machine.index) + ", at " + QByteArray::number(m_nowMs) +
                       " ms, as " + record.version.toString();

@@ -270,7 +270,7 @@ void TestQuorumReads::truncatedNodeDoesNotCountForQuorum()
         QCOMPARE(cluster.readResult(each).outcome.status, ReadStatus::TooFewReplicas);
     // A comparison with node 2 is not enough, because node 2 does not have the write.
     QVERIFY(!isReady(cluster, 1));
-    QVERIFY(cluster.view(1).detail.contains("reaches too few members"));
+    QVERIFY(cluster.view(1).detail.contains("does not reach these members"));
     QCOMPARE(write(cluster, 2, "other", "1").status, WriteStatus::NotReady);
     cluster.start(0);
     QVERIFY(cluster.runUntil(20'000, [&] { return cluster.allReady(); }));

@@ -122,15 +122,21 @@ bool CatchUp::hasComparedWithAll() const
 
 bool CatchUp::mustPostpone(NodeId peer) const
 {
-    const MemberRecord *const other = m_node.members.find(peer);
-    const Link *const link = m_node.links.to(peer);
-    // Before the first heartbeat, the member table may have an old standing of the peer.
-    const bool mayLack = other == nullptr || other->standing == Standing::Lacking ||
-                         (link != nullptr && link->last.sequence == 0);
-    return m_node.state.mayLack && mayLack &&
-           std::ranges::any_of(m_node.members.all(), [this](const auto &each) {
-               return isCounted(each.second) && !m_compared.contains(each.first);
-           });
+    // The stored standing of a member can be old. It is current after the first heartbeat.
+    const auto heardStanding = [this](NodeId id) -> std::optional<Standing> {
+        const MemberRecord *const member = m_node.members.find(id);
+        const Link *const link = m_node.links.to(id);
+        if (member == nullptr || link == nullptr || link->last.sequence == 0)
+            return std::nullopt;
+        return member->standing;
+    };
+    const auto comesFirst = [&](const auto &each) {
+        const auto &[id, member] = each;
+        return id != m_node.state.node && isReplica(member) && !m_compared.contains(id) &&
+               heardStanding(id) != Standing::Lacking;
+    };
+    return m_node.state.mayLack && heardStanding(peer) != Standing::Sound &&
+           std::ranges::any_of(m_node.members.all(), comesFirst);
 }
 
 bool CatchUp::mayAnswer(NodeId peer) const
