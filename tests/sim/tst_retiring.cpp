@@ -87,6 +87,27 @@ private Q_SLOTS:
         QVERIFY(!cluster.hasRetired(0, kDead) && !cluster.hasRetired(1, kDead));
     }
 
+    /// A node that has told the others would otherwise let the member in again after a crash.
+    void retirementIsStoredBeforeItIsTold()
+    {
+        RetiringCluster cluster(4);
+        QVERIFY(beginWithKeys(cluster));
+        cluster.crash(kDead);
+        cluster.setSyncMs(0, 600);
+        cluster.setSyncMs(1, 600);
+        int told = 0;
+        int toldEarly = 0;
+        cluster.onSend([&](const Message &message) {
+            const auto *const heartbeat = std::get_if<Heartbeat>(&message);
+            if (heartbeat != nullptr && heartbeat->retirement.isOpen())
+                ++(cluster.hasRetired(0, kDead) || cluster.hasRetired(1, kDead) ? told : toldEarly);
+            return 0;
+        });
+        QVERIFY(purgesWithoutDead(cluster));
+        QCOMPARE_GT(told, 0);
+        QCOMPARE(toldEarly, 0);
+    }
+
     /// The old and the new keys do not fit into the memory together.
     void repairFillsNoMemoryAfterAllKeysWereReplaced()
     {
