@@ -6,29 +6,13 @@
 #include <utility>
 
 namespace dynakv::cluster {
-namespace {
-
-qsizetype bytesOfOne(const core::WriteRequest &write)
-{
-    return write.key.size() + write.value.size();
-}
-
-} // namespace
-
-qsizetype bytesOf(const std::vector<core::WriteRequest> &group)
-{
-    qsizetype bytes = 0;
-    for (const core::WriteRequest &write : group)
-        bytes += bytesOfOne(write);
-    return bytes;
-}
 
 GroupInParts::Part GroupInParts::takePart()
 {
     Part part{m_next, {}};
     part.writes.reserve(std::min(m_writes.size() - m_next, core::kGroupWritesMax));
     for (qsizetype bytes = 0; hasPart() && part.writes.size() < core::kGroupWritesMax; ++m_next) {
-        bytes += bytesOfOne(m_writes[m_next]);
+        bytes += bytesOf(m_writes[m_next]);
         if (bytes > core::kGroupBytesMax && !part.writes.empty())
             break;
         part.writes.push_back(std::move(m_writes[m_next]));

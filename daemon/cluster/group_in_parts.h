@@ -43,7 +43,4 @@ private:
     core::Coordinator::Done<core::WriteGroup> m_done;
 };
 
-/// Returns the size of all keys and values.
-qsizetype bytesOf(const std::vector<core::WriteRequest> &group);
-
 } // namespace dynakv::cluster

@@ -19,7 +19,8 @@ constexpr MessageType kTypes[] = {
     MessageType::ForwardedWrite, MessageType::ForwardedOutcome, MessageType::ListRequest,
     MessageType::ListReply,      MessageType::RevokedTokens,    MessageType::RevokedTokensKept,
     MessageType::Layout,         MessageType::ChangesRequest,   MessageType::ChangesReply,
-    MessageType::LeaseRequest,   MessageType::LeaseStatus,
+    MessageType::LeaseRequest,   MessageType::LeaseStatus,      MessageType::ClockRequest,
+    MessageType::ClockReply,     MessageType::PrepareRequest,   MessageType::PrepareReply,
 };
 static_assert(std::size(kTypes) == core::kMessageKinds);
 

@@ -43,6 +43,10 @@ enum class MessageType : quint8 {
     ChangesReply = 36,
     LeaseRequest = 37,
     LeaseStatus = 38,
+    ClockRequest = 39,
+    ClockReply = 40,
+    PrepareRequest = 41,
+    PrepareReply = 42,
 };
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.

@@ -7,6 +7,7 @@
 
 #include <QtEndian>
 
+#include <array>
 #include <map>
 #include <utility>
 
@@ -44,6 +45,27 @@ void pack(Of<core::ChangedKey> auto &row, auto &&fields)
 {
     fields(row.version.clock, row.version.writer, row.kind, row.valueBytes, row.laterS, row.aheadS,
            row.key);
+}
+void pack(Of<core::Prepare> auto &row, auto &&fields)
+{
+    fields(row.id, row.ballot.clock, row.ballot.writer, row.isForUpdate, row.key);
+}
+void pack(Of<core::Promise> auto &row, auto &&fields)
+{
+    fields(row.id, row.isGiven, row.stamp.version.clock, row.stamp.version.writer,
+           row.stamp.contentHash, row.valueBytes, row.isAccepted, row.isStoring);
+}
+
+/// A core::Purpose. The fields that its kind does not have are 0.
+struct PurposeRow
+{
+    quint8 kind = 0; ///< Its index in the variant.
+    quint64 clock = 0;
+    core::Version version = {};
+};
+void pack(Of<PurposeRow> auto &row, auto &&fields)
+{
+    fields(row.kind, row.clock, row.version.clock, row.version.writer);
 }
 
 template <typename T>
@@ -246,17 +268,54 @@ Fault take(Input &in, std::optional<qint64> &ttlMs)
     return number < 0 || number > base::limits::kTtlMsMax ? "a ttl is out of range" : nullptr;
 }
 
-void put(Output &out, const std::optional<quint64> &clock)
+void put(Output &out, const core::Purpose &purpose)
 {
-    put(out, clock.value_or(0));
+    if (std::holds_alternative<core::ClientWrite>(purpose))
+        return putBytes(out, {});
+    const core::WriteRequest write{.purpose = purpose};
+    const PurposeRow row{static_cast<quint8>(purpose.index()), write.deletionClock().value_or(0),
+                         write.stampedVersion().value_or(core::Version{})};
+    putBytes(out, packed(std::vector{row}));
 }
 
-Fault take(Input &in, std::optional<quint64> &clock)
+Fault take(Input &in, core::Purpose &purpose)
 {
-    const Fault fault = take(in, clock.emplace());
-    if (clock == 0U)
-        clock.reset();
-    return fault;
+    constexpr Fault kInvalid = "the purpose of a write is invalid";
+    std::vector<PurposeRow> rows;
+    if (const Fault fault = takeRows(in, rows, 1, kInvalid, kInvalid, 0))
+        return fault;
+    const auto [kind, clock, version] = rows.empty() ? PurposeRow() : rows.front();
+    const std::array<core::Purpose, std::variant_size_v<core::Purpose>> all{
+        core::ClientWrite{},
+        core::OrderedWrite{},
+        core::StampedWrite{version},
+        core::PrefixDeletion{clock},
+        core::StampedDeletion{clock, version},
+        core::HomeRead{}};
+    if (kind >= all.size())
+        return kInvalid;
+    purpose = all[kind];
+    return nullptr;
+}
+
+void put(Output &out, const std::vector<core::Prepare> &rows)
+{
+    putBytes(out, packed(rows));
+}
+
+Fault take(Input &in, std::vector<core::Prepare> &rows)
+{
+    return takeRows(in, rows, core::kSharedMax, "too many prepares", "a prepare is cut short");
+}
+
+void put(Output &out, const std::vector<core::Promise> &rows)
+{
+    putBytes(out, packed(rows));
+}
+
+Fault take(Input &in, std::vector<core::Promise> &rows)
+{
+    return takeRows(in, rows, core::kSharedMax, "too many promises", "a promise is cut short", 0);
 }
 
 // Numbers are big endian. First come the number of ids (u16) and the ids (u64). Each group then has

@@ -27,9 +27,9 @@ Fault take(Input &in, core::Refusal::Reason &reason);
 /// The time to live of a write. 0 on the wire means that it has none.
 void put(Output &out, const std::optional<qint64> &ttlMs);
 Fault take(Input &in, std::optional<qint64> &ttlMs);
-/// 0 on the wire means that a write has no clock of its own.
-void put(Output &out, const std::optional<quint64> &clock);
-Fault take(Input &in, std::optional<quint64> &clock);
+/// An empty byte string means a core::ClientWrite.
+void put(Output &out, const core::Purpose &purpose);
+Fault take(Input &in, core::Purpose &purpose);
 /// 4 on the wire means that the write does not specify a durability.
 void put(Output &out, const std::optional<core::Durability> &durability);
 Fault take(Input &in, std::optional<core::Durability> &durability);
@@ -49,6 +49,10 @@ void put(Output &out, const std::vector<core::ListedPrefix> &rows);
 Fault take(Input &in, std::vector<core::ListedPrefix> &rows);
 void put(Output &out, const std::vector<core::ChangedKey> &rows);
 Fault take(Input &in, std::vector<core::ChangedKey> &rows);
+void put(Output &out, const std::vector<core::Prepare> &rows);
+Fault take(Input &in, std::vector<core::Prepare> &rows);
+void put(Output &out, const std::vector<core::Promise> &rows);
+Fault take(Input &in, std::vector<core::Promise> &rows);
 
 /// The three fields of a retirement get the numbers after \a base.
 void describeRetirement(Of<core::Retirement> auto &retirement, auto &&visit, int base)
@@ -247,22 +251,24 @@ void describe(Of<core::WriteRequest> auto &write, auto &&visit)
     visit(9, AtMost{write.timeoutMs, base::limits::kRequestTimeoutMsMax});
     visit(10, write.condition.ifMatch);
     visit(11, write.condition.ifNoneMatch);
-    visit(12, write.isForHome);
+    visit(12, write.purpose);
     visit(13, Bytes{write.function, core::kFunctionBytesMax, textFault});
-    visit(14, write.asOfClock);
     visit(15, List{write.arguments, core::kArgumentsMax});
-    visit(16, write.origin);
-    visit(17, write.wantsRecord);
     visit(18, AtMost{write.expiresAtMs, std::numeric_limits<qint64>::max()});
     visit(19, write.author.token);
     visit(20, Bytes{write.author.name, base::limits::kTokenNameBytesMax, textFault});
 }
 
+void describe(Of<core::ForwardedGroup> auto &group, auto &&visit)
+{
+    visit(1, group.id);
+    visit(2, List{group.writes, core::kGroupWritesMax});
+}
+
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
 {
-    visit(1, m.id);
-    visit(2, List{m.writes, core::kGroupWritesMax});
-    visit(4, m.clock);
+    visit(1, List{m.groups, core::kSharedMax});
+    visit(2, m.clock);
 }
 
 void describe(Of<core::WriteOutcome> auto &outcome, auto &&visit)
@@ -281,17 +287,21 @@ void describe(Of<core::WriteOutcome> auto &outcome, auto &&visit)
     visit(12, outcome.records);
 }
 
+void describe(Of<core::GroupOutcome> auto &group, auto &&visit)
+{
+    visit(1, group.id);
+    visit(2, List{group.outcomes, core::kGroupWritesMax});
+}
+
 void describe(Of<core::ForwardedOutcome> auto &m, auto &&visit)
 {
-    visit(1, m.id);
-    visit(2, List{m.outcomes, core::kGroupWritesMax});
+    visit(1, List{m.groups, core::kSharedMax});
 }
 
 void describe(Of<core::CopyRequest> auto &m, auto &&visit)
 {
     visit(1, m.id);
-    visit(2, Bytes{m.key, kKeyBytesMax});
-    visit(3, m.ballot);
+    visit(2, Bytes{m.key, kKeyBytesMax, keyFault});
     visit(4, m.wantsRecord);
 }
 
@@ -310,8 +320,30 @@ void describe(Of<core::CopyReply> auto &m, auto &&visit)
     visit(12, m.clock);
     visit(13, m.isAccepted);
     visit(14, m.isStoring);
-    visit(15, m.isPromised);
     visit(16, m.records);
+}
+
+void describe(Of<core::ClockRequest> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+    visit(2, m.clock);
+}
+
+void describe(Of<core::ClockReply> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+    visit(2, m.clock);
+}
+
+void describe(Of<core::PrepareRequest> auto &m, auto &&visit)
+{
+    visit(1, m.prepares);
+}
+
+void describe(Of<core::PrepareReply> auto &m, auto &&visit)
+{
+    visit(1, m.promises);
+    visit(2, m.clock);
 }
 
 void describe(Of<core::ListRequest> auto &m, auto &&visit)

@@ -216,7 +216,7 @@ void NodeService::admit(Call<Request> call)
         // sends one group at a time, and would end at a refusal.
         const core::WriteRequest &first = firstOf(call.request);
         if (bytes >= WriteWindow::kLargeBytes && first.concern != core::WriteConcern{} &&
-            !first.asOfClock && clusterView()->members.size() > 1)
+            !first.is<core::PrefixDeletion>() && clusterView()->members.size() > 1)
             return postToWindow(std::move(call), bytes);
     }
     post(std::move(call));
@@ -296,8 +296,9 @@ void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts, qin
     const auto view = clusterView();
     const bool isReady = view->readiness == core::Readiness::Ready;
     GroupInParts::Part part = parts->takePart();
-    const bool forwards = !isReady || !view->placement.hasAllKeys() ||
-                          std::ranges::any_of(part.writes, &core::WriteRequest::isForHome);
+    const bool forwards =
+        !isReady || !view->placement.hasAllKeys() ||
+        std::ranges::any_of(part.writes, &core::WriteRequest::is<core::OrderedWrite>);
     Call<core::WriteGroup> call{{std::move(part.writes)}};
     int &timeoutMs = call.request.writes.front().timeoutMs;
     timeoutMs -= isReady ? 0 : static_cast<int>(monotonicMs() - beganMs);

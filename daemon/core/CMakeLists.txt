@@ -64,6 +64,7 @@ dynakv_library(dynakv_core
         replication/leases.h replication/leases.cpp
         replication/listing_reader.h replication/listing_reader.cpp
         replication/majority_lister.h replication/majority_lister.cpp
+        replication/outbox.h
         replication/quorum_reader.h replication/quorum_reader.cpp
         replication/replica_inquiry.h replication/replica_inquiry.cpp
         replication/replicator.h replication/replicator.cpp

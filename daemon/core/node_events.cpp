@@ -50,7 +50,7 @@ void Node::Impl::finish()
         m_node.links.beatToAll(m_now.monoMs);
         sendHeartbeats();
     }
-    m_requests.sendRefusals(turn());
+    m_requests.sendOutcomes(turn());
     if (std::exchange(m_isSyncUrgent, false))
         beginSync();
     saveState();

@@ -177,8 +177,8 @@ void TestProtocolVersions::additionsOfNextVersionAreIgnored()
     // All messages must have passed the relay, and the first link must still exist.
     for (const MessageType type :
          {MessageType::Heartbeat, MessageType::Gossip, MessageType::Push, MessageType::PushAck,
-          MessageType::RootsRequest, MessageType::CopyReply, MessageType::ForwardedWrite,
-          MessageType::ForwardedOutcome})
+          MessageType::RootsRequest, MessageType::ClockReply, MessageType::PrepareReply,
+          MessageType::ForwardedWrite, MessageType::ForwardedOutcome})
         QVERIFY2(m_relay->seen(typeOf(type)) > 0, QByteArray::number(typeOf(type)).constData());
     QCOMPARE(m_relay->seen(typeOf(MessageType::Hello)),
              4); // The first link only names the cluster.

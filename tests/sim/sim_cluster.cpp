@@ -406,6 +406,12 @@ void SimCluster::tick(int node, quint64 boot)
     });
 }
 
+void SimCluster::forge(int from, int to, core::Message message)
+{
+    Machine &machine = m_nodes[at(from)];
+    transmit(machine, machine.node->linkTo(idOf(to)), std::move(message));
+}
+
 void SimCluster::deliver(int node, quint64 boot, core::Event event)
 {
     Machine &machine = m_nodes[at(node)];

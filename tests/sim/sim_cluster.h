@@ -186,6 +186,8 @@ public:
     [[nodiscard]] DiskSnapshot diskSnapshot(int node) const;
     void restoreDisk(int node, const DiskSnapshot &kept);
     /// Cuts or heals the path from \a from to \a to, in this direction only.
+    /// Sends \a message as if the node \a from had made it. The two nodes must have a link.
+    void forge(int from, int to, core::Message message);
     void setCut(int from, int to, bool isCut);
     void setCutBothWays(int one, int two, bool isCut);
     void healAll();

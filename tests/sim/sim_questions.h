@@ -261,4 +261,20 @@ inline void fillDisks(SimCluster &cluster, const std::set<int> &full)
     }
 }
 
+/// Whether \a message asks a voter for its copy, its clock or its promise.
+inline bool isQuestion(const core::Message &message)
+{
+    return std::holds_alternative<core::CopyRequest>(message) ||
+           std::holds_alternative<core::ClockRequest>(message) ||
+           std::holds_alternative<core::PrepareRequest>(message);
+}
+
+/// Whether \a message answers such a question.
+inline bool isAnswer(const core::Message &message)
+{
+    return std::holds_alternative<core::CopyReply>(message) ||
+           std::holds_alternative<core::ClockReply>(message) ||
+           std::holds_alternative<core::PrepareReply>(message);
+}
+
 } // namespace dynakv::sim

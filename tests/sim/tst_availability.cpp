@@ -358,7 +358,7 @@ private Q_SLOTS:
         Load load(static_cast<quint64>(seed));
         SimCluster &cluster = load.cluster;
         cluster.setPurgeDelay(120'000);
-        const qint64 memoryBytes = 420'000 * 3 / nodes + 40'000;
+        const qint64 memoryBytes = 400'000 * 3 / nodes + 40'000;
         QVERIFY(load.begin(nodes, memoryBytes));
         QVERIFY(succeeds(cluster, cluster.put(0, "deleted", "v", kAll)));
         qint64 mostBytes = 0;

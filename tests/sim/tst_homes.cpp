@@ -56,7 +56,7 @@ private Q_SLOTS:
         QVERIFY(cluster.begin(3));
         const int home = firstVoterOf(cluster, "k");
         WriteRequest line = additionOf("k");
-        line.isForHome = true;
+        line.purpose = OrderedWrite{};
         cluster.beginStop(home); // The other members do not know that yet.
         const auto outcomes = cluster.outcomesOf((home + 1) % 3, WriteGroup{{line, line, line}});
         QCOMPARE(outcomes.size(), 3U);

@@ -238,8 +238,8 @@ private Q_SLOTS:
         Leased cluster;
         QVERIFY(cluster.begin());
         cluster.setDelay([](int, int to, const Message &message) {
-            const bool isLost = to == 2 && (std::holds_alternative<Push>(message) ||
-                                            std::holds_alternative<CopyReply>(message));
+            const bool isLost =
+                to == 2 && (std::holds_alternative<Push>(message) || isAnswer(message));
             return isLost ? std::nullopt : std::optional(0);
         });
         QCOMPARE(cluster.store(0, "1").acked, 2);

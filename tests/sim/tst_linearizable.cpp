@@ -232,13 +232,15 @@ private:
             client.request = m_cluster.read(node, {key.name, kQuorum, {}, 1000});
             return;
         }
-        WriteRequest write{.key = key.name, .timeoutMs = 1000, .wantsRecord = true};
+        WriteRequest write{.key = key.name, .timeoutMs = 1000};
         if (client.operation % 2 == 0)
             write.concern = kDefaultWriteConcern;
         if (isComputed)
             makeComputed(key, client, write);
         else
             makeWrite(key, client, write, isBlind);
+        if (write.isUpdate())
+            write.purpose = HomeRead{};
         client.request = m_cluster.write(node, write);
     }
 
@@ -436,7 +438,7 @@ int leaveUnfinished(SimCluster &cluster, int asked, const Version &tag, const QB
     cluster.setDelay([&](int from, int to, const Message &message) -> std::optional<int> {
         const bool isPush = std::holds_alternative<Push>(message);
         judge = isPush ? from : judge;
-        if (isPush || (std::holds_alternative<CopyRequest>(message) && unasked.contains(to)))
+        if (isPush || (isQuestion(message) && unasked.contains(to)))
             return std::nullopt;
         return 0;
     });
@@ -580,9 +582,8 @@ void TestLinearizable::overtakenBallotIsNotUsed()
     SimCluster cluster(1);
     QVERIFY(cluster.form(3));
     QVERIFY(succeeds(cluster, cluster.put(0, "k", "old", kAll)));
-    cluster.setDelay([](int, int, const Message &message) {
-        return std::holds_alternative<CopyRequest>(message) ? 500 : 0;
-    });
+    cluster.setDelay(
+        [](int, int, const Message &message) { return isQuestion(message) ? 500 : 0; });
     const std::size_t renewal = cluster.write(0, renewalOf("k"));
     cluster.run(50);
     cluster.setDelay({});
@@ -616,7 +617,8 @@ void TestLinearizable::readsOfNewMembersWriteNothing()
     QCOMPARE(readAt(cluster, 2), "v");
     QCOMPARE(cluster.records(2).find("k")->version, taken.version);
     // A deletion by prefix that began before the take-over still deletes the value.
-    const WriteRequest removal{.key = "k", .kind = RecordKind::Tombstone, .asOfClock = other.clock};
+    const WriteRequest removal{
+        .key = "k", .kind = RecordKind::Tombstone, .purpose = PrefixDeletion{other.clock}};
     QVERIFY(succeeds(cluster, cluster.write(1, removal)));
     QCOMPARE(valueOn(cluster, 1, "k"), "(deleted)");
 }

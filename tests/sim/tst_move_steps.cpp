@@ -86,9 +86,10 @@ private Q_SLOTS:
         move.run(1000);
         int judged = 0;
         move.setDelay([&](int from, int, const Message &message) {
-            const auto *const request = std::get_if<CopyRequest>(&message);
-            if (request != nullptr && request->ballot)
-                judged += move.groupOf(request->key).outgoing == move.idOf(from) ? 1 : 0;
+            if (const auto *const request = std::get_if<PrepareRequest>(&message)) {
+                for (const Prepare &prepare : request->prepares)
+                    judged += move.groupOf(prepare.key).outgoing == move.idOf(from) ? 1 : 0;
+            }
             return 0;
         });
         for (int i = 0; i < 100; ++i) {

@@ -15,7 +15,7 @@ WriteRequest prefixDeleteAfter(const QByteArray &key, const Version &put)
     return {.key = key,
             .kind = RecordKind::Tombstone,
             .concern = kDefaultWriteConcern,
-            .asOfClock = put.clock + 1};
+            .purpose = PrefixDeletion{put.clock + 1}};
 }
 
 bool exists(SimCluster &cluster, const QByteArray &key)
@@ -67,7 +67,7 @@ void TestRenewedKeys::deletedKeyStaysDeleted()
         WriteRequest removal =
             prefixDeleteAfter(key, outcomeOf(cluster, cluster.put(0, key, "v", kQuorum)).version);
         if (round % 2 == 0)
-            removal.asOfClock.reset();
+            removal.purpose = ClientWrite{};
         if (round % 3 == 0)
             removal.concern = kQuorum;
         std::size_t deletion = 0;
@@ -92,9 +92,9 @@ void TestRenewedKeys::groupDeletesTheRenewedKeyAgain()
     QVERIFY(succeeds(cluster, cluster.put(0, "later", "v", kAll)));
     // Only the acknowledgements tell node 0 of the renewal.
     cluster.setDelay([](int, int to, const Message &message) {
-        const bool isLost = to == 0 && (std::holds_alternative<CopyRequest>(message) ||
-                                        std::holds_alternative<Push>(message) ||
-                                        std::holds_alternative<RootsReply>(message));
+        const bool isLost =
+            to == 0 && (isQuestion(message) || std::holds_alternative<Push>(message) ||
+                        std::holds_alternative<RootsReply>(message));
         return isLost ? std::nullopt : std::optional(0);
     });
     WriteRequest renewal = renewalOf("renewed");

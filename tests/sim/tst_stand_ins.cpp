@@ -122,7 +122,7 @@ void TestStandIns::groupIsOneMessageForEachHomeAndKeepsItsOrder()
     for (int i = 0; i < 10; ++i) {
         const QByteArray key = "new" + QByteArray::number(i);
         group.writes.push_back({.key = key, .value = "1", .condition = kIsNew});
-        group.writes.push_back({.key = key, .value = "2", .isForHome = true});
+        group.writes.push_back({.key = key, .value = "2", .purpose = OrderedWrite{}});
         group.writes.push_back({.key = key, .value = "3", .condition = kIsNew});
     }
     outcomes = cluster.outcomesOf(kJoiner, group);

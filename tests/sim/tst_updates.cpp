@@ -70,6 +70,8 @@ private Q_SLOTS:
     void savesBesideRenewalsSucceedAndStay();
     void outbidWriteTakesEffectOnce();
     void plainWritesDoNotStarveUpdates();
+    void busyKeyReturnsToPlainWritesAfterOneRenewal();
+    void updateAfterPauseWaitsForTwoSyncs();
     void plainWriteOfUpdatedKeyNeedsNoMajority();
     void lateWriteAtHomeReplacesNoLaterOne();
     void membersAgreeOnTheNextHome_data();
@@ -146,7 +148,7 @@ void TestUpdates::lateUpdateWaitsForNextRound()
         if (to == m_home &&
             (std::holds_alternative<Push>(message) || std::holds_alternative<RootsReply>(message)))
             return std::nullopt;
-        return to == m_home && std::holds_alternative<CopyReply>(message) ? 300 : 0;
+        return to == m_home && isAnswer(message) ? 300 : 0;
     });
     QVERIFY(succeeds(cluster, cluster.put(m_other, "ends the lease of the home", "1", kQuorum)));
     cluster.write(m_home, additionOf("k"));
@@ -209,7 +211,7 @@ void TestUpdates::conditionDoesNotFailOnChangeThatIsLost()
     QCOMPARE(statusOf(cluster, second), WriteStatus::NotReady);
 }
 
-/// Another member outbids the proposal of the home, and adopts it.
+/// The other members outbid the proposal of the home, and a later round adopts it.
 void TestUpdates::outbidProposalIsNotRepeated()
 {
     SimCluster &cluster = *m_cluster;
@@ -218,7 +220,9 @@ void TestUpdates::outbidProposalIsNotRepeated()
     cluster.run(100);
     QCOMPARE(valueOn(cluster, m_home, "k"), "1");
     const Version above{cluster.records(m_home).find("k")->version.clock + 1, 1};
-    QVERIFY(readOutcomeOf(cluster, cluster.read(m_other, {"k", kAll, {}, 3000, above})).record);
+    const int third = 3 - m_home - m_other;
+    cluster.forge(m_other, third, PrepareRequest{{{0, "k", above}}});
+    cluster.forge(third, m_other, PrepareRequest{{{0, "k", above}}});
     cluster.setDelay({});
     QCOMPARE(statusOf(cluster, write), WriteStatus::TooFewReplicas);
     QCOMPARE(readAt(cluster, m_other), "1");
@@ -336,6 +340,48 @@ void TestUpdates::plainWriteOfUpdatedKeyNeedsNoMajority()
         outcomeOf(cluster, cluster.put(m_other, "k", "7", kDefaultWriteConcern));
     QCOMPARE(outcome.status, WriteStatus::Done);
     QCOMPARE(outcome.acked, 1);
+}
+
+void TestUpdates::busyKeyReturnsToPlainWritesAfterOneRenewal()
+{
+    SimCluster &cluster = *m_cluster;
+    const auto preparesOfWrites = [&](int count) {
+        cluster.resetSent();
+        for (int i = 0; i < count; ++i) {
+            cluster.put(i % 3, "k", "1", kDefaultWriteConcern);
+            cluster.run(1000);
+        }
+        return cluster.sent<PrepareRequest>();
+    };
+    QCOMPARE(preparesOfWrites(3), 0);
+    QVERIFY(succeeds(cluster, cluster.write(0, renewalOf("k"))));
+    QCOMPARE(preparesOfWrites(10), 20);
+    preparesOfWrites(110);
+    QCOMPARE(preparesOfWrites(10), 0);
+}
+
+void TestUpdates::updateAfterPauseWaitsForTwoSyncs()
+{
+    SimCluster &cluster = *m_cluster;
+    constexpr qint64 kSyncMs = 100;
+    for (int node = 0; node < 3; ++node)
+        cluster.setSyncMs(node, kSyncMs);
+    QVERIFY(succeeds(cluster, cluster.write(m_home, additionOf("other"))));
+    std::vector<qint64> waitsMs;
+    for (int i = 0; i < 9; ++i) {
+        cluster.run(3000 + 5111 * i);
+        const qint64 beganMs = cluster.nowMs();
+        QVERIFY(succeeds(cluster, cluster.write(m_home, additionOf("k"))));
+        waitsMs.push_back(cluster.nowMs() - beganMs);
+    }
+    std::ranges::sort(waitsMs); // A few can meet a save of the limit.
+    QCOMPARE_LT(waitsMs[6], 3 * kSyncMs);
+
+    // Without updates, the limit is not saved any more.
+    cluster.run(125'000);
+    const quint64 limit = cluster.diskState(m_home).ballotLimit;
+    cluster.run(10'000);
+    QCOMPARE(cluster.diskState(m_home).ballotLimit, limit);
 }
 
 void TestUpdates::lateWriteAtHomeReplacesNoLaterOne()

@@ -47,14 +47,18 @@ const char *kindName(std::size_t index)
                                       "changes_request",
                                       "changes_reply",
                                       "lease_request",
-                                      "lease_status"};
+                                      "lease_status",
+                                      "clock_request",
+                                      "clock_reply",
+                                      "prepare_request",
+                                      "prepare_reply"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }
 
 namespace {
 
-/// Whether \a message is a small part of a client's read.
+/// Whether \a message is a small question or answer that a client waits for.
 bool isQuery(const Message &message)
 {
     if (const auto *const question = std::get_if<FetchRequest>(&message))
@@ -64,7 +68,11 @@ bool isQuery(const Message &message)
                (answer->records.empty() ||
                 answer->records.front().value.size() <= kQueryValueBytesMax);
     return std::holds_alternative<CopyRequest>(message) ||
-           std::holds_alternative<CopyReply>(message);
+           std::holds_alternative<CopyReply>(message) ||
+           std::holds_alternative<ClockRequest>(message) ||
+           std::holds_alternative<ClockReply>(message) ||
+           std::holds_alternative<PrepareRequest>(message) ||
+           std::holds_alternative<PrepareReply>(message);
 }
 
 } // namespace

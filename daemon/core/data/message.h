@@ -118,7 +118,7 @@ struct Heartbeat
     qint64 diskRoomBytes = -1;     ///< See DiskUse::roomBytes.
     bool isClockConfirmed = false; ///< See ClockVote.
     bool isClockSteady = false;    ///< See Purger::isClockSteady().
-    /// The id of the last ForwardedWrite that it has taken on this link. With kIsStopping, it takes
+    /// The id of the last ForwardedGroup that it has taken on this link. With kIsStopping, it takes
     /// no later one.
     quint64 lastForwarded = 0;
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
@@ -251,9 +251,7 @@ struct FetchReply
 struct CopyRequest
 {
     quint64 id = 0;
-    QByteArray key = {}; ///< Empty: the sender wants only the clock, see ClockRound.
-    /// The receiver moves its clock past this version, and promises it for the key.
-    std::optional<Version> ballot = {};
+    QByteArray key = {};
     bool wantsRecord = false; ///< The sender does not have the partition. This saves a fetch.
     bool operator==(const CopyRequest &) const = default;
 };
@@ -265,25 +263,84 @@ struct CopyReply
     quint64 clock = 0;       ///< Not below any record or promise of the sender.
     bool isAccepted = false; ///< The record counts towards a majority, see Acceptor.
     bool isStoring = false;  ///< A record of the key is on its way to the sender's disk.
-    bool isPromised = false; ///< The sender has promised the ballot.
     /// The record, if it was wanted and its value has at most kQueryValueBytesMax.
     std::vector<Record> records = {};
     bool operator==(const CopyReply &) const = default;
 };
 
+/// Asks for the clock of the receiver, see ClockRound.
+struct ClockRequest
+{
+    quint64 id = 0;
+    quint64 clock = 0; ///< The receiver moves its own clock past it.
+    bool operator==(const ClockRequest &) const = default;
+};
+struct ClockReply
+{
+    quint64 id = 0;
+    quint64 clock = 0; ///< As in CopyReply.
+    bool operator==(const ClockReply &) const = default;
+};
+
+/// Asks for the promise of a ballot, and for the version that the receiver holds: phase 1 of Paxos.
+struct Prepare
+{
+    quint64 id = 0;
+    QByteArray key = {};
+    Version ballot = {};      ///< The receiver moves its clock past it.
+    bool isForUpdate = false; ///< The round has a function or a condition, see Promises.
+    bool operator==(const Prepare &) const = default;
+};
+/// Answers a Prepare.
+struct Promise
+{
+    quint64 id = 0;
+    bool isGiven = false;
+    Stamp stamp = {}; ///< Of the record that the sender holds. Zero: it has none.
+    qint64 valueBytes = 0;
+    bool isAccepted = false; ///< As in CopyReply.
+    bool isStoring = false;  ///< The same.
+    bool operator==(const Promise &) const = default;
+};
+/// The rounds that begin in one turn share these messages.
+struct PrepareRequest
+{
+    std::vector<Prepare> prepares = {}; ///< At most kSharedMax.
+    bool operator==(const PrepareRequest &) const = default;
+};
+struct PrepareReply
+{
+    std::vector<Promise> promises = {}; ///< At most kSharedMax. They can answer several requests.
+    quint64 clock = 0;                  ///< As in CopyReply.
+    bool operator==(const PrepareReply &) const = default;
+};
+/// Limit for the requests that share one message, or one commit.
+inline constexpr std::size_t kSharedMax = 64;
+
 /// Writes of a client that the sender does not coordinate itself, see Forwarder. The receiver
 /// handles them like those of its own clients.
-struct ForwardedWrite
+struct ForwardedGroup
 {
     quint64 id = 0;
     std::vector<WriteRequest> writes = {}; ///< As in WriteGroup.
-    quint64 clock = 0;                     ///< The new versions have to be above it.
+    bool operator==(const ForwardedGroup &) const = default;
+};
+struct GroupOutcome
+{
+    quint64 id = 0;
+    std::vector<WriteOutcome> outcomes = {}; ///< In the order of the writes.
+    bool operator==(const GroupOutcome &) const = default;
+};
+/// The small groups of one turn share these messages. Each is answered by itself.
+struct ForwardedWrite
+{
+    std::vector<ForwardedGroup> groups = {}; ///< At most kSharedMax.
+    quint64 clock = 0;                       ///< The new versions have to be above it.
     bool operator==(const ForwardedWrite &) const = default;
 };
 struct ForwardedOutcome
 {
-    quint64 id = 0;
-    std::vector<WriteOutcome> outcomes = {}; ///< In the order of the writes.
+    std::vector<GroupOutcome> groups = {}; ///< At most kSharedMax.
     bool operator==(const ForwardedOutcome &) const = default;
 };
 
@@ -380,7 +437,8 @@ using AnyMessage =
                  RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
                  ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
-                 ChangesReply, LeaseRequest, LeaseStatus>;
+                 ChangesReply, LeaseRequest, LeaseStatus, ClockRequest, ClockReply, PrepareRequest,
+                 PrepareReply>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 

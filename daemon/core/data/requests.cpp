@@ -59,6 +59,30 @@ std::optional<ReadConcern> parseReadConcern(QByteArrayView text)
     return isNumber ? std::optional(ReadConcern{Kind::Count, count}) : std::nullopt;
 }
 
+std::optional<quint64> WriteRequest::deletionClock() const
+{
+    if (const auto *const deletion = std::get_if<PrefixDeletion>(&purpose))
+        return deletion->clock;
+    const auto *const stamped = std::get_if<StampedDeletion>(&purpose);
+    return stamped ? std::optional(stamped->clock) : std::nullopt;
+}
+
+std::optional<Version> WriteRequest::stampedVersion() const
+{
+    if (const auto *const write = std::get_if<StampedWrite>(&purpose))
+        return write->version;
+    const auto *const deletion = std::get_if<StampedDeletion>(&purpose);
+    return deletion ? std::optional(deletion->version) : std::nullopt;
+}
+
+qsizetype bytesOf(const std::vector<WriteRequest> &writes)
+{
+    qsizetype bytes = 0;
+    for (const WriteRequest &write : writes)
+        bytes += bytesOf(write);
+    return bytes;
+}
+
 QByteArray toText(WriteOutcome::Status status)
 {
     switch (status) {

@@ -54,6 +54,49 @@ using ReadConcern = WriteConcern;
 std::optional<WriteConcern> parseWriteConcern(QByteArrayView text);
 std::optional<ReadConcern> parseReadConcern(QByteArrayView text);
 
+/// @name The purposes of a WriteRequest
+/// @{
+/// A write as a client has sent it.
+struct ClientWrite
+{
+    bool operator==(const ClientWrite &) const = default;
+};
+/// A plain write that the home of its key decides, so that it keeps its order with updates.
+struct OrderedWrite
+{
+    bool operator==(const OrderedWrite &) const = default;
+};
+/// A plain write that got its version before it went to its home. The home writes it only if that
+/// version is above originOf() the current record.
+struct StampedWrite
+{
+    Version version = {};
+    bool operator==(const StampedWrite &) const = default;
+};
+/// One key of a deletion by prefix. It uses `clock` instead of a new one, and replaces only a value
+/// with an older tag. Otherwise nothing is written, and the outcome has no version.
+struct PrefixDeletion
+{
+    quint64 clock = 0;
+    bool operator==(const PrefixDeletion &) const = default;
+};
+/// A PrefixDeletion that was stored under `version` and outbid, so that its home has to decide.
+struct StampedDeletion
+{
+    quint64 clock = 0;
+    Version version = {};
+    bool operator==(const StampedDeletion &) const = default;
+};
+/// Asks the home for the settled record of the key, see WriteOutcome::records. Without a function
+/// or a condition it changes nothing.
+struct HomeRead
+{
+    bool operator==(const HomeRead &) const = default;
+};
+using Purpose = std::variant<ClientWrite, OrderedWrite, StampedWrite, PrefixDeletion,
+                             StampedDeletion, HomeRead>;
+/// @}
+
 /// A client's write. The REST layer has checked its limits. A put or delete without a condition is
 /// a *plain write*. All others are *updates*: the home of the key decides them, see UpdateJudge.
 struct WriteRequest
@@ -66,9 +109,7 @@ struct WriteRequest
     std::optional<qint64> ttlMs = {};
     WriteConcern concern = {};
     WriteCondition condition = {};
-    /// Whether the home decides it even if it is a plain write. If a batch has an update and other
-    /// writes for one key, all of them go there, so that they keep their order.
-    bool isForHome = false;
+    Purpose purpose = {};
     /// Durability at the coordinator, if it differs from that node's mode. The other members use
     /// their own mode.
     std::optional<Durability> durability = {};
@@ -76,15 +117,8 @@ struct WriteRequest
     /// Name of the UpdateFunction that computes the new value. Empty: this is a put or delete.
     QByteArray function = {};
     std::vector<qint64> arguments = {}; ///< For that function. At most kArgumentsMax.
-    /// Clock to use instead of a new one, for deletions by prefix. Only a value with an older tag
-    /// is replaced. Otherwise nothing is written, and the outcome has no version.
-    std::optional<quint64> asOfClock = {};
-    /// The version that a plain write has got before it went to its home. The home writes it only
-    /// if it is above originOf() the current record. Not for clients.
-    std::optional<Version> origin = {};
-    bool wantsRecord = false; ///< See WriteOutcome::records. Not for clients.
-    qint64 expiresAtMs = 0;   ///< For a put without `ttlMs`: Unix ms. 0: never.
-    Author author = {};       ///< For the history of the key.
+    qint64 expiresAtMs = 0;             ///< For a put without `ttlMs`: Unix ms. 0: never.
+    Author author = {};                 ///< For the history of the key.
 
     /// Returns when the value expires if it is written at \a wallMs. 0: never.
     [[nodiscard]] qint64 expiryAt(qint64 wallMs) const
@@ -93,7 +127,19 @@ struct WriteRequest
     }
     [[nodiscard]] bool isUpdate() const { return !function.isEmpty() || !condition.isEmpty(); }
     /// Whether only the home of its key may decide it.
-    [[nodiscard]] bool isJudged() const { return isUpdate() || isForHome || origin; }
+    [[nodiscard]] bool isJudged() const
+    {
+        return isUpdate() || !(is<ClientWrite>() || is<PrefixDeletion>());
+    }
+    template <typename Kind>
+    [[nodiscard]] bool is() const
+    {
+        return std::holds_alternative<Kind>(purpose);
+    }
+    /// Returns the clock of a PrefixDeletion or a StampedDeletion.
+    [[nodiscard]] std::optional<quint64> deletionClock() const;
+    /// Returns the version of a StampedWrite or a StampedDeletion.
+    [[nodiscard]] std::optional<Version> stampedVersion() const;
     bool operator==(const WriteRequest &) const = default;
 };
 
@@ -109,6 +155,13 @@ struct WriteGroup
     using Outcome = std::vector<WriteOutcome>; ///< In the order of the writes.
     std::vector<WriteRequest> writes = {};
 };
+
+/// Return the size of keys and values.
+inline qsizetype bytesOf(const WriteRequest &write)
+{
+    return write.key.size() + write.value.size();
+}
+qsizetype bytesOf(const std::vector<WriteRequest> &writes);
 
 /// Limits for a group of writes in one turn: their number, and their bytes of keys and values. A
 /// single write may have more bytes.
@@ -140,7 +193,7 @@ struct WriteOutcome
     QByteArray detail = {};
     std::optional<Version> tag = {};  ///< If set, clients get it instead of `version`, see tagOf().
     QByteArray reply = {};            ///< From the UpdateFunction. Core does not read it.
-    std::vector<Record> records = {}; ///< With `wantsRecord`: the record that the update found.
+    std::vector<Record> records = {}; ///< For a HomeRead: the record that it found.
     bool operator==(const WriteOutcome &) const = default;
 };
 /// Returns the name in snake_case.
@@ -194,7 +247,6 @@ struct ReadRequest
     ReadConcern concern = {};
     std::optional<Version> atLeast = {}; ///< An older record is no answer.
     int timeoutMs = 3000;
-    std::optional<Version> ballot = {};         ///< See CopyRequest. Not for clients.
     std::shared_ptr<RequestMemory> memory = {}; ///< Counts the value. Null: there is no limit.
     /// The version that this node has told its watches. An older record is the answer only if no
     /// member with that version answers.

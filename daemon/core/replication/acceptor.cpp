@@ -99,26 +99,28 @@ bool Acceptor::committed(const Committed &event, const Turn &turn)
     return true;
 }
 
-std::optional<CopyReply> Acceptor::ask(LinkId link, const CopyRequest &request, const Turn &turn)
+void Acceptor::prepare(LinkId link, const Prepare &prepare, const Turn &turn)
 {
-    if (request.ballot)
-        m_clock.observe(request.ballot->clock, turn.now);
-    if (!request.ballot || request.key.isEmpty() || m_promised.size() >= kPromisedMax ||
-        !m_promises.give(request.key, *request.ballot))
-        return replyTo(request, turn);
-    Promised promised{link, request, stateOnTheWay(request.key).version, turn.now.monoMs};
-    if (!sendIfStored(promised, turn))
-        m_promised.emplace(request.key, std::move(promised));
-    return std::nullopt;
+    m_clock.observe(prepare.ballot.clock, turn.now);
+    if (m_promised.size() >= kPromisedMax || !m_promises.give(prepare, turn.now.monoMs))
+        return answer(link, prepare, false, turn);
+    Promised promised{link, prepare, stateOnTheWay(prepare.key).version, turn.now.monoMs};
+    if (!answerIfStored(promised, turn))
+        m_promised.emplace(prepare.key, std::move(promised));
+}
+
+quint64 Acceptor::observeClock(quint64 clock, Time now)
+{
+    m_clock.observe(m_node.records.newestClock(), now);
+    m_clock.observe(clock, now);
+    return m_clock.at(now);
 }
 
 CopyReply Acceptor::replyTo(const CopyRequest &request, const Turn &turn)
 {
     const auto record = m_node.records.find(request.key);
     CopyReply reply{request.id, copyOf(record)};
-    m_clock.observe(m_node.records.newestClock(), turn.now);
-    m_clock.observe(reply.copy.stamp.version.clock, turn.now);
-    reply.clock = m_clock.at(turn.now);
+    reply.clock = observeClock(reply.copy.stamp.version.clock, turn.now);
     reply.isAccepted =
         record && (!record->isCopy || m_promises.allows(record->key, record->version));
     reply.isStoring = m_inFlight.contains(request.key);
@@ -127,38 +129,54 @@ CopyReply Acceptor::replyTo(const CopyRequest &request, const Turn &turn)
     return reply;
 }
 
-bool Acceptor::sendIfStored(const Promised &promised, const Turn &turn)
+bool Acceptor::answerIfStored(const Promised &promised, const Turn &turn)
 {
-    const CopyRequest &request = promised.request;
+    const Prepare &prepare = promised.prepare;
     // The promise of a single node matters only as long as its process runs.
     if (m_node.members.memberCount() > 1 || promised.link != kOwnLink) {
-        m_promises.makeDurable(*request.ballot);
-        if (!m_promises.isDurable(*request.ballot))
+        m_promises.makeDurable(prepare.ballot.clock);
+        if (!m_promises.isDurable(prepare.ballot))
             return false;
     }
-    if (m_inFlight.contains(request.key) &&
-        m_node.records.stateOf(request.key, 0).version < promised.onTheWay)
+    if (m_inFlight.contains(prepare.key) &&
+        m_node.records.stateOf(prepare.key, 0).version < promised.onTheWay)
         return false;
-    CopyReply reply = replyTo(request, turn);
-    reply.isPromised = true;
-    send(promised.link, reply, turn);
+    answer(promised.link, prepare, true, turn);
     return true;
+}
+
+void Acceptor::answer(LinkId link, const Prepare &prepare, bool isGiven, const Turn &turn)
+{
+    const CopyReply held = replyTo({prepare.id, prepare.key}, turn);
+    const Promise promise{prepare.id,           isGiven,         held.copy.stamp,
+                          held.copy.valueBytes, held.isAccepted, held.isStoring};
+    if (link == kOwnLink)
+        m_ownReplies.emplace_back(promise);
+    else
+        m_answers.add(link, promise);
 }
 
 void Acceptor::sendPromises(const Turn &turn)
 {
+    m_answers.takeAll([&](LinkId link, std::vector<Promise> promises) {
+        turn.send(link, PrepareReply{std::move(promises), m_clock.at(turn.now)});
+    });
+}
+
+void Acceptor::reviewPromises(const Turn &turn)
+{
     std::erase_if(m_promised, [&](const auto &each) {
-        return sendIfStored(each.second, turn) ||
+        return answerIfStored(each.second, turn) ||
                turn.now.monoMs - each.second.sinceMs > base::limits::kRequestTimeoutMsMax;
     });
 }
 
-void Acceptor::send(LinkId link, Message reply, const Turn &turn)
+void Acceptor::send(LinkId link, PushAck ack, const Turn &turn)
 {
     if (link == kOwnLink)
-        m_ownReplies.push_back(std::move(reply));
+        m_ownReplies.emplace_back(std::move(ack));
     else
-        turn.send(link, std::move(reply));
+        turn.send(link, std::move(ack));
 }
 
 void Acceptor::linkLost(LinkId link)
@@ -189,7 +207,7 @@ void Acceptor::leave(const Record &record, const Turn &turn)
         m_inFlight.erase(at);
     }
     for (auto [at, end] = m_promised.equal_range(record.key); at != end;)
-        at = sendIfStored(at->second, turn) ? m_promised.erase(at) : std::next(at);
+        at = answerIfStored(at->second, turn) ? m_promised.erase(at) : std::next(at);
 }
 
 void Acceptor::appended(Ticket ticket, Durability durability)

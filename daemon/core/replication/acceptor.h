@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/replication/outbox.h"
 #include "daemon/core/state/node_context.h"
 
 #include <map>
@@ -40,15 +41,20 @@ public:
     /// Stores the pushed records that are newer than the table. If there are none, acknowledges at
     /// once. Records without room are left out, and the push is refused.
     void receive(LinkId link, const Push &push, const Turn &turn);
-    /// Returns the reply to \a request. If this node makes a promise, it returns nothing, and
-    /// sends the reply when the disk has all that the promise needs.
-    std::optional<CopyReply> ask(LinkId link, const CopyRequest &request, const Turn &turn);
-    /// Takes the replies that were sent to kOwnLink.
-    std::vector<Message> takeOwnReplies() { return std::exchange(m_ownReplies, {}); }
+    CopyReply replyTo(const CopyRequest &request, const Turn &turn);
+    /// Moves this node's clock past \a clock and past all records. Returns where it is then.
+    quint64 observeClock(quint64 clock, Time now);
+    /// Gives or refuses a promise. The answer waits until the disk has all that the promise needs.
+    void prepare(LinkId link, const Prepare &prepare, const Turn &turn);
+    /// Sends the promises of this turn.
+    void sendPromises(const Turn &turn);
+    /// Takes the replies to kOwnLink.
+    using OwnReply = std::variant<PushAck, Promise>;
+    std::vector<OwnReply> takeOwnReplies() { return std::exchange(m_ownReplies, {}); }
     /// To be called for every Append. Returns whether it was the Append of a push.
     bool committed(const Committed &event, const Turn &turn);
-    /// Sends the promises that waited for the node's state. Drops those that waited too long.
-    void sendPromises(const Turn &turn);
+    /// Answers the prepares that waited for the node's state. Drops those that waited too long.
+    void reviewPromises(const Turn &turn);
     void linkLost(LinkId link);
 
     /// Counts \a record as on its way to the table, until leave().
@@ -102,16 +108,16 @@ private:
     struct Promised
     {
         LinkId link = 0;
-        CopyRequest request = {};
+        Prepare prepare = {};
         Version onTheWay = {}; ///< Accepted before the promise, so the reply must not miss it.
         qint64 sinceMs = 0;
     };
 
     static constexpr std::size_t kPromisedMax = 50'000;
 
-    CopyReply replyTo(const CopyRequest &request, const Turn &turn);
-    bool sendIfStored(const Promised &promised, const Turn &turn);
-    void send(LinkId link, Message reply, const Turn &turn);
+    bool answerIfStored(const Promised &promised, const Turn &turn);
+    void answer(LinkId link, const Prepare &prepare, bool isGiven, const Turn &turn);
+    void send(LinkId link, PushAck ack, const Turn &turn);
 
     HybridClock &m_clock;
     Links &m_links;
@@ -121,7 +127,8 @@ private:
     qsizetype m_receivedBytes = 0;
     std::map<QByteArray, InFlight> m_inFlight;
     std::multimap<QByteArray, Promised> m_promised;
-    std::vector<Message> m_ownReplies;
+    Outbox<Promise> m_answers;
+    std::vector<OwnReply> m_ownReplies;
     /// Every record in the table is at least this durable. Records are appended to one file, so
     /// that a sync for the last one covers all before it.
     Durability m_heldAtLeast = Durability::Sync;

@@ -26,7 +26,7 @@ void ClientRequests::read(Job<ReadRequest> job, const Turn &turn)
         else
             answer(std::move(found.outcome), later);
     };
-    ask({std::move(job.what), then}, turn);
+    ask(ReadJob{std::move(job.what), then}, turn);
 }
 
 /// A ReadGroup that is under way.
@@ -61,7 +61,7 @@ void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &t
             readNext(reads, later);
         };
         const ReadGroup &group = reads->what;
-        ReadRequest request{group.keys[place], group.concern, {}, leftMs, {}, group.memory};
+        ReadRequest request{group.keys[place], group.concern, {}, leftMs, group.memory};
         if (const auto least = group.atLeast.find(place); least != group.atLeast.end())
             request.atLeast = least->second;
         if (const auto told = group.announced.find(place); told != group.announced.end())
@@ -72,36 +72,47 @@ void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &t
         turn.answer<ReadGroup>(reads->request, std::move(reads->outcomes));
 }
 
-void ClientRequests::ask(ReadJob read, const Turn &turn)
+void ClientRequests::ask(Question question, const Turn &turn)
 {
-    const quint8 partition = slotOf(read.what.key).partition;
-    ask(std::move(read), partition, turn);
+    const quint8 partition =
+        std::visit([](const auto &job) { return slotOf(job.what.key).partition; }, question);
+    std::vector<LinkId> links;
+    links.reserve(kCopiesDefault);
+    for (const Link *const link : linksOf(partition)) {
+        if (isCaughtUp(*link))
+            links.push_back(link->id);
+    }
+    m_reader.ask(std::move(question), links, countsItself(partition), turn);
 }
 
-void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
+/// A member that catches up may lack records, but its clock counts.
+void ClientRequests::askForClocks(ClockRound &round, quint8 partition, const Turn &turn)
 {
     std::vector<LinkId> links;
     for (const Link *const link : linksOf(partition)) {
-        const bool needsNoRecord = read.what.key.isEmpty(); // See ClockRound.
-        if (isCaughtUp(*link) || (needsNoRecord && isSound(link->theirs->node)))
+        if (isCaughtUp(*link) || isSound(link->theirs->node))
             links.push_back(link->id);
     }
-    const bool countsItself = m_node.readiness == Readiness::Ready &&
-                              m_node.placement.ownRole(partition) >= Role::Incoming;
-    m_reader.read(std::move(read), links, countsItself, turn, partition);
+    m_acceptor.observeClock(0, turn.now);
+    const ClockRequest request{++m_node.ids, m_replicator.newBallot(turn.now).clock};
+    round.ask(request, links, countsItself(partition), turn);
 }
 
-/// Makes the read an update, which changes nothing and returns the settled record.
+bool ClientRequests::countsItself(quint8 partition) const
+{
+    return m_node.readiness == Readiness::Ready &&
+           m_node.placement.ownRole(partition) >= Role::Incoming;
+}
+
+/// Lets the home of the key settle the record, and answers the read with it.
 void ClientRequests::settleAtHome(Job<ReadRequest>::Answer answer, Found found, const Turn &turn)
 {
-    WriteRequest probe{found.read.key, RecordKind::Tombstone};
-    probe.condition.ifMatch = VersionSet{}; // It never holds.
-    probe.wantsRecord = true;
+    WriteRequest probe{.key = found.read.key, .purpose = HomeRead{}};
     probe.timeoutMs = static_cast<int>(std::max<qint64>(found.deadlineMs - turn.now.monoMs, 1));
     const auto then = [=, this](const WriteOutcome &verdict, const Turn &later) mutable {
         ReadOutcome &outcome = found.outcome;
-        const bool isDecided = verdict.status == WriteOutcome::Status::ConditionFailed;
-        // The home was lost. The update is safe to repeat at the next one.
+        const bool isDecided = verdict.status == WriteOutcome::Status::Done;
+        // The home was lost. The read is safe to repeat at the next one.
         if (verdict.status == WriteOutcome::Status::TooFewReplicas &&
             later.now.monoMs < found.deadlineMs)
             return settleAtHome(answer, found, later);

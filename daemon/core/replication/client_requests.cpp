@@ -36,16 +36,39 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
             m_reader.answered(link.id, ack, turn);
         },
         [&](const ForwardedWrite &sent) {
-            if (auto group = m_forwarder.accept(link.id, sent, turn))
-                route(*std::move(group), Origin::Peer, turn);
-        },
-        [&](const ForwardedOutcome &outcome) { m_forwarder.receive(link.id, outcome, turn); },
-        [&](const CopyRequest &request) {
-            if (auto reply = m_acceptor.ask(link.id, request, turn)) {
-                reply->hasLease =
-                    m_leases.lease().covers(slotOf(request.key).partition, turn.now.monoMs);
-                turn.send(link.id, *reply);
+            m_clock.observe(sent.clock, turn.now);
+            for (const ForwardedGroup &each : sent.groups) {
+                if (auto group = m_forwarder.accept(link.id, each))
+                    route(*std::move(group), Origin::Peer, turn);
             }
+        },
+        [&](const ForwardedOutcome &told) {
+            for (const GroupOutcome &group : told.groups)
+                m_forwarder.receive(link.id, group, turn);
+        },
+        [&](const ClockRequest &request) {
+            turn.send(link.id,
+                      ClockReply{request.id, m_acceptor.observeClock(request.clock, turn.now)});
+        },
+        [&](const ClockReply &reply) {
+            m_clock.observe(reply.clock, turn.now);
+            for (auto &[partition, round] : m_clockRounds)
+                round.answered(link.id, reply.id);
+        },
+        [&](const PrepareRequest &request) {
+            for (const Prepare &prepare : request.prepares)
+                m_acceptor.prepare(link.id, prepare, turn);
+        },
+        [&](const PrepareReply &reply) {
+            m_clock.observe(reply.clock, turn.now);
+            for (const Promise &promise : reply.promises)
+                m_reader.answered(link.id, promise, turn);
+        },
+        [&](const CopyRequest &request) {
+            CopyReply reply = m_acceptor.replyTo(request, turn);
+            reply.hasLease =
+                m_leases.lease().covers(slotOf(request.key).partition, turn.now.monoMs);
+            turn.send(link.id, std::move(reply));
         },
         [&](const CopyReply &reply) {
             m_clock.observe(reply.clock, turn.now);
@@ -82,44 +105,48 @@ void ClientRequests::proceed(const Turn &turn)
         routeAgain(turn);
         for (Replicator::Outbid &outbid : m_replicator.takeOutbid())
             settleOutbid(std::move(outbid), turn);
-        for (ReadJob &question : m_judge.takeQuestions())
+        for (Question &question : m_judge.takeQuestions())
             ask(std::move(question), turn);
-        for (const auto &[partition, each] : m_clockRounds) {
-            auto question = each->takeQuestion(turn.now.monoMs);
-            if (!question)
-                continue;
-            question->what.ballot = m_replicator.newBallot(turn.now);
-            const auto then = [this, round = each, id = question->request](const Found &found,
-                                                                           const Turn &later) {
-                if (found.outcome.status != ReadOutcome::Status::Done)
-                    releaseDefaultWrites(*round, false, later);
-                for (Job<WriteGroup> &group : round->answered(id, found.outcome, later))
-                    coordinate(std::move(group), true, later);
-            };
-            ask({question->what, then}, partition, turn);
-        }
-        const std::vector<Message> replies = m_acceptor.takeOwnReplies();
-        for (const Message &reply : replies) {
-            if (const auto *const ack = std::get_if<PushAck>(&reply))
-                m_reader.answered(kOwnLink, *ack, turn);
-            else
-                m_reader.answered(kOwnLink, std::get<CopyReply>(reply), turn);
-        }
-        hasMore = m_reader.deliver(turn) || !replies.empty() || !m_refused.empty();
+        const bool hasEndedRounds = proceedClockRounds(turn);
+        const std::vector<Acceptor::OwnReply> replies = m_acceptor.takeOwnReplies();
+        for (const Acceptor::OwnReply &reply : replies)
+            std::visit([&](const auto &each) { m_reader.answered(kOwnLink, each, turn); }, reply);
+        hasMore =
+            m_reader.deliver(turn) || hasEndedRounds || !replies.empty() || !m_refused.empty();
     }
     m_waits.proceed(turn);
+    m_acceptor.sendPromises(turn);
+    m_reader.sendPrepares(turn);
+    m_forwarder.sendWrites(turn);
+}
+
+/// Asks for clocks, and goes on with the writes that have them. Returns whether a question has
+/// ended.
+bool ClientRequests::proceedClockRounds(const Turn &turn)
+{
+    bool hasEnded = false;
+    for (auto &[partition, round] : m_clockRounds) {
+        if (round.isQuestionDue(turn.now.monoMs))
+            askForClocks(round, partition, turn);
+        while (const auto ended = round.takeEnded()) {
+            hasEnded = true;
+            if (!ended->hasMajority)
+                releaseDefaultWrites(round, false, turn);
+            for (Job<WriteGroup> &group : round.release(*ended, turn))
+                coordinate(std::move(group), true, turn);
+        }
+    }
+    return hasEnded;
 }
 
 void ClientRequests::layoutChanged(const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
     m_homes.follow(m_judge.busyPartitions(), nowMs);
-    for (ReadJob &read : m_reader.takeAll(nowMs)) {
-        if (!read.what.key.isEmpty()) // The others belong to the clock rounds.
-            ask(std::move(read), turn);
-    }
-    for (const auto &[partition, round] : std::exchange(m_clockRounds, {})) {
-        for (Job<WriteGroup> &group : round->takeAll(nowMs))
+    for (Question &question : m_reader.takeAll(nowMs))
+        ask(std::move(question), turn);
+    for (auto &[partition, round] : std::exchange(m_clockRounds, {})) {
+        for (Job<WriteGroup> &group : round.takeAll(nowMs))
             route(std::move(group), Origin::Peer, turn);
     }
     for (const Asked<ListingRequest> &listing : m_listings.takeAll(nowMs))
@@ -135,13 +162,16 @@ void ClientRequests::tick(const Tick &tick, const Turn &turn)
     m_homes.follow(m_judge.busyPartitions(), nowMs);
     m_replicator.expire(turn);
     m_promises.tick(nowMs);
-    m_acceptor.sendPromises(turn);
-    std::erase_if(m_clockRounds, [&](const auto &each) {
-        if (!m_leases.reachesMajority(each.first, nowMs) || each.second->hasLateDefaultWrite(nowMs))
-            releaseDefaultWrites(*each.second, false, turn);
-        each.second->expire(turn);
-        return each.second->isIdle(nowMs);
-    });
+    if (m_node.members.memberCount() > 1 && m_disk.whyFull().isEmpty())
+        m_promises.keepLimitAhead(m_clock.at(turn.now), nowMs);
+    m_acceptor.reviewPromises(turn);
+    for (auto at = m_clockRounds.begin(); at != m_clockRounds.end();) {
+        auto &[partition, round] = *at;
+        if (!m_leases.reachesMajority(partition, nowMs) || round.hasLateDefaultWrite(nowMs))
+            releaseDefaultWrites(round, false, turn);
+        round.expire(turn);
+        at = round.isIdle(nowMs) ? m_clockRounds.erase(at) : std::next(at);
+    }
     m_judge.tick(turn);
     m_forwarder.expire(turn);
     m_inquiry.expire(turn);
@@ -156,6 +186,8 @@ void ClientRequests::linkLost(const Link &lost, const Turn &turn)
     m_homes.linksChanged();
     m_homes.follow(m_judge.busyPartitions(), turn.now.monoMs);
     m_acceptor.linkLost(link);
+    for (auto &[partition, round] : m_clockRounds)
+        round.linkLost(link);
     m_replicator.linkLost(link, turn);
     m_forwarder.linkLost(link, turn);
     m_inquiry.linkLost(link, turn);

@@ -67,10 +67,11 @@ public:
     /// Returns false if \a committed does not answer an Append of a write.
     bool committed(const Committed &committed, const Turn &turn);
     void exclusionsChanged(const Turn &turn) { m_replicator.exclusionsChanged(turn); }
-    void stateSaved(const Turn &turn) { m_acceptor.sendPromises(turn); }
+    void stateSaved(const Turn &turn) { m_acceptor.reviewPromises(turn); }
     /// Passes questions and answers between its parts. To be called at the end of each turn.
     void proceed(const Turn &turn);
-    void sendRefusals(const Turn &turn) { m_forwarder.sendRefusals(turn); }
+    /// See Forwarder::sendOutcomes().
+    void sendOutcomes(const Turn &turn) { m_forwarder.sendOutcomes(turn); }
     /// Answers what has waited long enough.
     void tick(const Tick &tick, const Turn &turn);
     void linkLost(const Link &lost, const Turn &turn);
@@ -138,6 +139,7 @@ private:
     void writeArrived(const Turn &turn);
     void distribute(Job<WriteGroup> group, Origin origin, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
+    bool proceedClockRounds(const Turn &turn);
     void releaseDefaultWrites(ClockRound &round, bool hasClocks, const Turn &turn);
     void coordinate(Job<WriteGroup> group, bool hasClocks, const Turn &turn);
     [[nodiscard]] bool followsUpdates(const WriteRequest &write, const Turn &turn) const;
@@ -145,8 +147,9 @@ private:
     void settleOutbid(Replicator::Outbid outbid, const Turn &turn);
     void judge(Job<WriteGroup> write, const Turn &turn);
     void read(Job<ReadRequest> job, const Turn &turn);
-    void ask(ReadJob read, const Turn &turn);
-    void ask(ReadJob read, quint8 partition, const Turn &turn);
+    void ask(Question question, const Turn &turn);
+    void askForClocks(ClockRound &round, quint8 partition, const Turn &turn);
+    [[nodiscard]] bool countsItself(quint8 partition) const;
     void readNext(const std::shared_ptr<Reads> &reads, const Turn &turn);
     void settleAtHome(Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
     [[nodiscard]] std::vector<const Link *> servingLinks() const;
@@ -180,7 +183,7 @@ private:
     Leases &m_leases;
     Acceptor m_acceptor;
     Replicator m_replicator{m_node, m_clock, m_acceptor, m_leases};
-    std::map<quint8, std::shared_ptr<ClockRound>> m_clockRounds; ///< By Placement::groupOf().
+    std::map<quint8, ClockRound> m_clockRounds; ///< By Placement::groupOf().
     /// The plain writes that writeArrived() is about to join, by Placement::groupOf(). Otherwise
     /// empty.
     std::map<quint8, std::vector<Job<WriteGroup>>> m_arrived;

@@ -21,7 +21,8 @@ int homeTimeoutOf(qint64 leftMs)
 /// A write that is not strong gets its version here, so it needs a lease. See write().
 bool ClientRequests::followsUpdates(const WriteRequest &write, const Turn &turn) const
 {
-    return write.concern != WriteConcern{} && !write.asOfClock && m_promises.has(write.key) &&
+    return write.concern != WriteConcern{} && write.is<ClientWrite>() &&
+           m_promises.wasUpdated(write.key) &&
            (isStrong(write) ||
             m_leases.lease().covers(slotOf(write.key).partition, turn.now.monoMs));
 }
@@ -33,17 +34,18 @@ void ClientRequests::followUpdates(Job<WriteGroup> job, Origin origin, const Tur
     WriteRequest update = job.what.writes.front();
     const qint64 deadlineMs = turn.now.monoMs + update.timeoutMs;
     update.timeoutMs = homeTimeoutOf(update.timeoutMs);
-    update.isForHome = true;
-    // With this version, a write that reaches its home late cannot replace a later one. A strong
-    // write would need the clocks of a majority for it.
-    if (!isStrong(update))
-        update.origin = m_replicator.newVersion(update.key, turn.now);
+    // With a version, a write that reaches its home late cannot replace a later one. A strong write
+    // would need the clocks of a majority for it.
+    if (isStrong(update))
+        update.purpose = OrderedWrite{};
+    else
+        update.purpose = StampedWrite{m_replicator.newVersion(update.key, turn.now)};
     const auto then = [this, job = std::move(job), update, deadlineMs](WriteOutcome outcome,
                                                                        const Turn &later) mutable {
         const bool hasTime = later.now.monoMs < deadlineMs;
-        if (hasTime && update.origin && outcome.status == Status::TooFewReplicas) {
+        if (hasTime && update.is<StampedWrite>() && outcome.status == Status::TooFewReplicas) {
             // If the value is no longer there, nobody knows its tag, and the outcome stays unknown.
-            outcome.version = *update.origin;
+            outcome.version = *update.stampedVersion();
             return settleOutbid({job.answer, {outcome}, {update}, {0}, deadlineMs}, later);
         }
         if (!hasTime || !isRefusal(outcome.status))

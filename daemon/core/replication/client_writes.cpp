@@ -22,17 +22,16 @@ void ClientRequests::write(Job<WriteGroup> group, const Turn &turn)
                                    ? m_node.placement.votersOf(partition).size() > 1
                                    : first.concern == kDefaultWriteConcern && !hasLease &&
                                          m_leases.reachesMajority(partition, nowMs);
-    if (asksForClocks && !first.asOfClock && !refusalOf(first, false, turn)) {
-        auto &round = m_clockRounds[partition];
-        if (!round)
-            round = std::make_shared<ClockRound>(m_node.placement.replicasOf(partition));
-        return round->add(std::move(group), nowMs);
+    if (asksForClocks && !first.is<PrefixDeletion>() && !refusalOf(first, false, turn)) {
+        const int replicas = m_node.placement.replicasOf(partition);
+        return m_clockRounds.try_emplace(partition, replicas)
+            .first->second.add(std::move(group), nowMs);
     }
     // Two writes of a batch for one key must keep their order.
     if (const auto round = m_clockRounds.find(partition);
         round != m_clockRounds.end() && first.concern == kDefaultWriteConcern)
-        releaseDefaultWrites(*round->second, hasLease, turn);
-    const bool hasClocks = hasLease || first.asOfClock;
+        releaseDefaultWrites(round->second, hasLease, turn);
+    const bool hasClocks = hasLease || first.is<PrefixDeletion>();
     coordinate(std::move(group), hasClocks, turn);
 }
 

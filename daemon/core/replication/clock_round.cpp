@@ -31,38 +31,65 @@ Job<WriteGroup> ClockRound::Waiting::take(qint64 nowMs)
 void ClockRound::add(Job<WriteGroup> group, qint64 nowMs)
 {
     const int timeoutMs = group.what.writes.front().timeoutMs;
-    m_timeoutMs = std::max(m_timeoutMs, timeoutMs);
     m_waiting.push_back({std::move(group), nowMs + timeoutMs, m_asked + 1});
 }
 
-std::optional<Asked<ReadRequest>> ClockRound::takeQuestion(qint64 nowMs)
+bool ClockRound::isQuestionDue(qint64 nowMs) const
+{
+    return !m_waiting.empty() && m_waiting.back().question > m_asked && nowMs >= m_nextMs;
+}
+
+void ClockRound::ask(const ClockRequest &request, std::vector<LinkId> links, bool countsItself,
+                     const Turn &turn)
 {
     // Writes gather while a question is under way, but not for a whole round trip of a long line.
     constexpr qint64 kGatherMs = 10;
-    if (m_waiting.empty() || m_waiting.back().question <= m_asked || nowMs < m_nextMs)
-        return std::nullopt;
-    m_nextMs = nowMs + kGatherMs;
-    const int timeoutMs = std::exchange(m_timeoutMs, 0);
-    return Asked<ReadRequest>{++m_asked, {{}, {ReadConcern::Kind::Quorum}, {}, timeoutMs}};
+    m_nextMs = turn.now.monoMs + kGatherMs;
+    for (const LinkId link : links)
+        turn.send(link, request);
+    m_open.push_back(
+        {request.id, ++m_asked, std::move(links), majorityOf(m_replicas) - (countsItself ? 1 : 0)});
 }
 
-std::vector<Job<WriteGroup>> ClockRound::answered(RequestId question, const ReadOutcome &outcome,
-                                                  const Turn &turn)
+void ClockRound::answered(LinkId link, quint64 id)
 {
-    if (question == m_asked)
+    const auto question = std::ranges::find(m_open, id, &Open::id);
+    if (question != m_open.end() && std::erase(question->awaited, link) > 0)
+        --question->missing;
+}
+
+void ClockRound::linkLost(LinkId link)
+{
+    for (Open &question : m_open)
+        std::erase(question.awaited, link);
+}
+
+std::optional<ClockRound::Ended> ClockRound::takeEnded()
+{
+    const auto question = std::ranges::find_if(
+        m_open, [](const Open &each) { return each.missing <= 0 || each.awaited.empty(); });
+    if (question == m_open.end())
+        return std::nullopt;
+    const Ended ended{question->number, question->missing <= 0};
+    m_open.erase(question);
+    if (ended.number == m_asked)
         m_nextMs = 0;
+    return ended;
+}
+
+std::vector<Job<WriteGroup>> ClockRound::release(const Ended &question, const Turn &turn)
+{
     std::vector<Job<WriteGroup>> ready;
     std::erase_if(m_waiting, [&](Waiting &each) {
-        const qint64 leftMs = each.deadlineMs - turn.now.monoMs;
-        if (outcome.status == ReadOutcome::Status::Done) {
-            if (each.question > question || leftMs <= 0)
+        if (question.hasMajority) {
+            if (each.question > question.number || each.deadlineMs <= turn.now.monoMs)
                 return false;
             ready.push_back(each.take(turn.now.monoMs));
             return true;
         }
-        if (each.question == question)
-            refuse(each, outcome.detail, turn);
-        return each.question == question;
+        if (each.question == question.number)
+            refuse(each, "too few of the members that have this key can be asked", turn);
+        return each.question == question.number;
     });
     return joinNeighbours(std::move(ready));
 }
@@ -101,6 +128,9 @@ void ClockRound::expire(const Turn &turn)
             return false;
         refuse(each, "too few replicas answered in time", turn);
         return true;
+    });
+    std::erase_if(m_open, [this](const Open &question) {
+        return m_waiting.empty() || question.number < m_waiting.front().question;
     });
 }
 

@@ -21,12 +21,24 @@ public:
     }
 
     void add(Job<WriteGroup> group, qint64 nowMs);
-    /// Returns the question that has to be asked now, if any, with a number of this class.
-    std::optional<Asked<ReadRequest>> takeQuestion(qint64 nowMs);
+    [[nodiscard]] bool isQuestionDue(qint64 nowMs) const;
+    /// Sends \a request on \a links. \a countsItself: this node is one of the majority.
+    void ask(const ClockRequest &request, std::vector<LinkId> links, bool countsItself,
+             const Turn &turn);
+    /// The member on \a link has told its clock. Ignores the ids of other rounds.
+    void answered(LinkId link, quint64 id);
+    void linkLost(LinkId link);
+
+    /// A question that a majority has answered, or never will.
+    struct Ended
+    {
+        quint64 number = 0;
+        bool hasMajority = false;
+    };
+    std::optional<Ended> takeEnded();
     /// Returns the writes that may be stamped now, in their order, each with the time it has left.
-    /// They are joined, see joinNeighbours(). Refuses them if the question has failed.
-    std::vector<Job<WriteGroup>> answered(RequestId question, const ReadOutcome &outcome,
-                                          const Turn &turn);
+    /// They are joined, see joinNeighbours(). Refuses them if \a question has no majority.
+    std::vector<Job<WriteGroup>> release(const Ended &question, const Turn &turn);
     /// Takes out the writes without `w`, in their order. Those go on without the clocks too.
     std::vector<Job<WriteGroup>> takeDefaultWrites(qint64 nowMs);
     /// Whether one of those has used up half of its time.
@@ -41,7 +53,7 @@ private:
     struct Waiting : Job<WriteGroup>
     {
         qint64 deadlineMs = 0;
-        RequestId question = 0; ///< The first one that begins after the write arrived.
+        quint64 question = 0; ///< The number of the first one that begins after the write arrived.
 
         [[nodiscard]] bool isDefault() const
         {
@@ -51,13 +63,21 @@ private:
         Job<WriteGroup> take(qint64 nowMs);
     };
 
+    struct Open
+    {
+        quint64 id = 0; ///< Of its messages.
+        quint64 number = 0;
+        std::vector<LinkId> awaited = {};
+        int missing = 0; ///< Answers, for a majority.
+    };
+
     void refuse(const Waiting &waiting, const QByteArray &why, const Turn &turn) const;
 
     int m_replicas;
     std::deque<Waiting> m_waiting;
-    RequestId m_asked = 0;
+    std::vector<Open> m_open;
+    quint64 m_asked = 0; ///< The number of the last question.
     qint64 m_nextMs = 0; ///< When the next question may begin.
-    int m_timeoutMs = 0; ///< The longest of the writes that wait for the next question.
 };
 
 /// Returns the outcome of a write for which no majority could be asked. \a why is for people.

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/forwarder.h"
 
+#include "daemon/core/replication/acceptor.h"
+
+#include <algorithm>
+
 namespace dynakv::core {
 namespace {
 
@@ -27,11 +31,21 @@ void Forwarder::forward(Job<WriteGroup> group, LinkId link, const Turn &turn)
     const int timeoutMs = group.what.writes.front().timeoutMs;
     m_outgoing.emplace(++m_node.ids, Outgoing{std::move(group.answer), group.what.writes.size(),
                                               link, turn.now.monoMs + timeoutMs + kReturnMs});
-    turn.send(link, ForwardedWrite{m_node.ids, std::move(group.what.writes), m_clock.at(turn.now)},
-              timeoutMs);
+    const qsizetype bytes = bytesOf(group.what.writes);
+    m_writes.add(link, {m_node.ids, std::move(group.what.writes)}, bytes);
 }
 
-void Forwarder::receive(LinkId link, const ForwardedOutcome &told, const Turn &turn)
+void Forwarder::sendWrites(const Turn &turn)
+{
+    m_writes.takeAll([&](LinkId link, std::vector<ForwardedGroup> groups) {
+        int waitMs = 0;
+        for (const ForwardedGroup &group : groups)
+            waitMs = std::max(waitMs, group.writes.front().timeoutMs);
+        turn.send(link, ForwardedWrite{std::move(groups), m_clock.at(turn.now)}, waitMs);
+    });
+}
+
+void Forwarder::receive(LinkId link, const GroupOutcome &told, const Turn &turn)
 {
     const auto it = m_outgoing.find(told.id);
     if (it == m_outgoing.end() || it->second.link != link ||
@@ -56,23 +70,19 @@ const char *Forwarder::obstacleTo(const Link &link, qsizetype bytes) const
     return nullptr;
 }
 
-std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWrite &sent,
-                                                 const Turn &turn)
+std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedGroup &sent)
 {
     if (sent.writes.empty())
         return std::nullopt;
     WriteGroup group{sent.writes};
-    qsizetype bytes = 0;
-    for (const WriteRequest &write : group.writes)
-        bytes += write.key.size() + write.value.size() + kOverheadBytes;
+    const qsizetype bytes = bytesOf(group.writes) + std::ssize(group.writes) * kOverheadBytes;
     Link &from = m_links.at(link);
     if (const char *const why = obstacleTo(from, bytes)) {
-        turn.send(link, ForwardedOutcome{sent.id, refusalOf(group, why)});
+        m_outcomes.add(link, {sent.id, refusalOf(group, why)});
         return std::nullopt;
     }
     m_incomingBytes += bytes;
     from.lastForwarded = sent.id;
-    m_clock.observe(sent.clock, turn.now);
     // The home may not reach a voter that uses this node as a relay. So it gets the records here.
     std::set<QByteArray> relayed;
     for (const WriteRequest &write : group.writes) {
@@ -90,22 +100,23 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWri
             if (auto record = m_node.records.find(key))
                 later.send(link, Push{++m_node.ids, {*std::move(record)}});
         }
+        qsizetype replyBytes = 0;
         for (WriteOutcome &outcome : outcomes) {
             if (!outcome.detail.isEmpty() && outcome.status != Status::Rejected)
                 outcome.detail.prepend(m_node.members.self().api.toString() + " says: ");
+            replyBytes +=
+                outcome.reply.size() + outcome.detail.size() + waitingBytesOf(outcome.records);
         }
-        if (isRefusal(outcomes.front().status))
-            m_refusals.emplace_back(link, ForwardedOutcome{id, std::move(outcomes)});
-        else
-            later.send(link, ForwardedOutcome{id, std::move(outcomes)});
+        m_outcomes.add(link, {id, std::move(outcomes)}, replyBytes);
     };
     return Job<WriteGroup>{std::move(group), answer};
 }
 
-void Forwarder::sendRefusals(const Turn &turn)
+void Forwarder::sendOutcomes(const Turn &turn)
 {
-    for (auto &[link, refusal] : std::exchange(m_refusals, {}))
-        turn.send(link, std::move(refusal));
+    m_outcomes.takeAll([&turn](LinkId link, std::vector<GroupOutcome> groups) {
+        turn.send(link, ForwardedOutcome{std::move(groups)});
+    });
 }
 
 std::set<LinkId> Forwarder::awaitedLinks() const

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/homes.h"
+#include "daemon/core/replication/outbox.h"
 
 #include <map>
 #include <optional>
@@ -26,15 +27,16 @@ public:
     }
 
     void forward(Job<WriteGroup> group, LinkId link, const Turn &turn);
+    /// Sends the writes of this turn.
+    void sendWrites(const Turn &turn);
     /// Takes the outcomes of such writes.
-    void receive(LinkId link, const ForwardedOutcome &told, const Turn &turn);
+    void receive(LinkId link, const GroupOutcome &told, const Turn &turn);
     /// Returns a peer's writes, whose outcomes go back to it. Refuses them if there are too many,
     /// or if the peer may have given up on them.
-    std::optional<Job<WriteGroup>> accept(LinkId link, const ForwardedWrite &sent,
-                                          const Turn &turn);
-    /// Sends the refusals of this turn. They follow the heartbeat that gives their reason, so that
-    /// the peer can choose another home.
-    void sendRefusals(const Turn &turn);
+    std::optional<Job<WriteGroup>> accept(LinkId link, const ForwardedGroup &sent);
+    /// Sends the outcomes of this turn. A refusal must follow the heartbeat that gives its reason,
+    /// so that the peer can choose another home.
+    void sendOutcomes(const Turn &turn);
 
     [[nodiscard]] bool hasWrites() const { return !m_outgoing.empty(); }
     [[nodiscard]] bool hasIncoming() const { return m_incomingBytes > 0; }
@@ -63,7 +65,8 @@ private:
     Links &m_links;
     const Homes &m_homes;
     std::map<quint64, Outgoing> m_outgoing;
-    std::vector<std::pair<LinkId, ForwardedOutcome>> m_refusals;
+    Outbox<ForwardedGroup> m_writes;
+    Outbox<GroupOutcome> m_outcomes;
     qsizetype m_incomingBytes = 0;
 };
 

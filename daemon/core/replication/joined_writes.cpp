@@ -19,7 +19,7 @@ bool fitsWith(const WriteRequest &first, const WriteGroup &group)
     };
     const WriteRequest &other = group.writes.front();
     return first.concern == other.concern && first.durability == other.durability &&
-           first.author == other.author && first.asOfClock == other.asOfClock &&
+           first.author == other.author && first.purpose == other.purpose &&
            first.timeoutMs <= other.timeoutMs && other.timeoutMs - first.timeoutMs < kTickMs &&
            std::ranges::all_of(group.writes, isAlike);
 }

@@ -16,26 +16,37 @@ Stamp stampOrZero(const std::optional<Record> &record)
 
 } // namespace
 
-void QuorumReader::read(ReadJob read, const std::vector<LinkId> &links, bool isReady,
-                        const Turn &turn, quint8 partition)
+void QuorumReader::ask(Question question, const std::vector<LinkId> &links, bool isReady,
+                       const Turn &turn)
 {
-    const Placement &placement = m_node.placement;
-    CopyRequest request{++m_node.ids, read.what.key, read.what.ballot};
-    Open open{{read.what, turn.now.monoMs + read.what.timeoutMs},
-              std::move(read.answer),
-              turn.now.monoMs,
-              partition};
-    open.outcome.replicas = placement.replicasOf(partition);
-    open.outcome.required = placement.requiredOf(read.what.concern, open.outcome.replicas);
-    if (auto reply = isReady ? m_acceptor.ask(kOwnLink, request, turn) : std::nullopt) {
-        reply->hasLease = m_leases.lease().covers(partition, turn.now.monoMs);
-        open.answers[kOwnLink] = {*reply};
-    } else if (isReady) {
-        open.awaited.insert(kOwnLink);
+    std::visit([&](auto &job) { begin(std::move(job), links, isReady, turn); }, question);
+}
+
+QuorumReader::Reads::iterator QuorumReader::open(ReadJob read, qint64 nowMs)
+{
+    const qint64 deadlineMs = nowMs + read.what.timeoutMs;
+    ReadOutcome outcome{.replicas = m_node.placement.replicasOf(read.what.key)};
+    outcome.required = m_node.placement.requiredOf(read.what.concern, outcome.replicas);
+    return m_reads.emplace_hint(m_reads.end(), ++m_node.ids,
+                                Open{{std::move(read.what), deadlineMs, std::move(outcome)},
+                                     std::move(read.answer),
+                                     nowMs});
+}
+
+void QuorumReader::begin(ReadJob read, const std::vector<LinkId> &links, bool isReady,
+                         const Turn &turn)
+{
+    const auto at = open(std::move(read), turn.now.monoMs);
+    Open &open = at->second;
+    const quint8 partition = slotOf(open.read.key).partition;
+    CopyRequest request{at->first, open.read.key};
+    if (isReady) {
+        Answer &own = open.answers[kOwnLink] = {m_acceptor.replyTo(request, turn)};
+        own.hasLease = m_leases.lease().covers(partition, turn.now.monoMs);
     }
-    request.wantsRecord = placement.ownRole(partition) != Role::Reader;
+    request.wantsRecord = m_node.placement.ownRole(partition) != Role::Reader;
     const bool asksOne =
-        request.wantsRecord && read.what.concern == ReadConcern() && !read.what.atLeast;
+        request.wantsRecord && open.read.concern == ReadConcern() && !open.read.atLeast;
     for (const LinkId link : links) {
         if (asksOne && link != links.front()) {
             open.spares.push_back(link);
@@ -45,26 +56,62 @@ void QuorumReader::read(ReadJob read, const std::vector<LinkId> &links, bool isR
         turn.send(link, request);
         request.wantsRecord = false;
     }
-    proceed(m_reads.emplace(request.id, std::move(open)).first, turn);
+    proceed(at, turn);
+}
+
+void QuorumReader::begin(PromiseJob job, const std::vector<LinkId> &links, bool isReady,
+                         const Turn &turn)
+{
+    const PromiseRequest &asked = job.what;
+    ReadRequest read{asked.key, {ReadConcern::Kind::Quorum}, {}, asked.timeoutMs};
+    const auto at = open({std::move(read), std::move(job.answer)}, turn.now.monoMs);
+    const Prepare prepare{at->first, asked.key, asked.ballot, asked.isForUpdate};
+    Open &open = at->second;
+    open.promise = std::move(job.what);
+    if (isReady) {
+        open.awaited.insert(kOwnLink);
+        m_acceptor.prepare(kOwnLink, prepare, turn);
+    }
+    for (const LinkId link : links) {
+        open.awaited.insert(link);
+        m_prepares.add(link, prepare, prepare.key.size());
+    }
+    proceed(at, turn);
+}
+
+void QuorumReader::sendPrepares(const Turn &turn)
+{
+    m_prepares.takeAll([&turn](LinkId link, std::vector<Prepare> prepares) {
+        turn.send(link, PrepareRequest{std::move(prepares)});
+    });
 }
 
 void QuorumReader::askSpares(Reads::iterator at, const Turn &turn)
 {
     for (const LinkId link : std::exchange(at->second.spares, {})) {
         at->second.awaited.insert(link);
-        turn.send(link, CopyRequest{at->first, at->second.read.key, {}, true});
+        turn.send(link, CopyRequest{at->first, at->second.read.key, true});
     }
 }
 
-std::vector<ReadJob> QuorumReader::takeAll(qint64 nowMs)
+std::vector<Question> QuorumReader::takeAll(qint64 nowMs)
 {
-    std::vector<ReadJob> reads;
+    std::vector<Question> questions;
     for (auto &[id, open] : std::exchange(m_reads, {})) {
         endFetch(open);
-        open.read.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
-        reads.push_back({std::move(open.read), std::move(open.answer)});
+        questions.push_back(questionOf(std::move(open), nowMs));
     }
-    return reads;
+    return questions;
+}
+
+/// Returns the question of \a open, with the time that it has left.
+Question QuorumReader::questionOf(Open open, qint64 nowMs)
+{
+    open.read.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
+    if (!open.promise)
+        return ReadJob{std::move(open.read), std::move(open.answer)};
+    open.promise->timeoutMs = open.read.timeoutMs;
+    return PromiseJob{*std::move(open.promise), std::move(open.answer)};
 }
 
 /// Only the records of a voter can be trusted. Before its repair, it may have values whose deletion
@@ -78,12 +125,28 @@ std::optional<Record> QuorumReader::ownRecord(const QByteArray &key) const
 
 void QuorumReader::answered(LinkId link, const CopyReply &reply, const Turn &turn)
 {
-    const auto at = m_reads.find(reply.id);
-    if (at == m_reads.end() || at->second.awaited.erase(link) == 0)
-        return;
-    Answer &answer = at->second.answers[link] = {reply};
+    Answer answer{reply};
     if (!reply.copy.isHeld)
         answer.copy = {};
+    take(link, std::move(answer), turn);
+}
+
+void QuorumReader::answered(LinkId link, const Promise &promise, const Turn &turn)
+{
+    Answer answer{{.id = promise.id,
+                   .copy = {.stamp = promise.stamp, .valueBytes = promise.valueBytes},
+                   .isAccepted = promise.isAccepted,
+                   .isStoring = promise.isStoring},
+                  promise.isGiven};
+    take(link, std::move(answer), turn);
+}
+
+void QuorumReader::take(LinkId link, Answer answer, const Turn &turn)
+{
+    const auto at = m_reads.find(answer.id);
+    if (at == m_reads.end() || at->second.awaited.erase(link) == 0)
+        return;
+    at->second.answers[link] = std::move(answer);
     proceed(at, turn);
 }
 
@@ -133,8 +196,7 @@ void QuorumReader::beginAgain(Reads::iterator at, const Turn &turn)
     links.insert(links.end(), open.awaited.begin(), open.awaited.end());
     links.insert(links.end(), open.spares.begin(), open.spares.end());
     const bool isReady = std::erase(links, kOwnLink) > 0;
-    open.read.timeoutMs = static_cast<int>(open.deadlineMs - turn.now.monoMs);
-    read({std::move(open.read), std::move(open.answer)}, links, isReady, turn, open.partition);
+    ask(questionOf(std::move(open), turn.now.monoMs), links, isReady, turn);
 }
 
 void QuorumReader::linkLost(LinkId link, const Turn &turn)
@@ -308,8 +370,9 @@ void QuorumReader::settle(Reads::iterator at, const Turn &turn)
     const bool mustSettle = m_node.placement.isStrong(open.read.concern, outcome.replicas);
     const bool isEverywhere = equal >= outcome.replicas;
     outcome.isSettled = mustSettle && (!outcome.record || accepted >= majority || isEverywhere);
-    open.isPromised = promised >= majority && chosen.version < open.read.ballot;
-    if (open.isPromised || !outcome.record)
+    if (open.promise && promised >= majority && chosen.version < open.promise->ballot)
+        open.promised = open.promise->ballot;
+    if (open.promised || !outcome.record)
         return finish(at);
 
     const bool isUnsettled = mustSettle && !outcome.isSettled;

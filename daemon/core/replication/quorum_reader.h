@@ -12,15 +12,27 @@
 
 namespace dynakv::core {
 
-/// The result of a read.
+/// Asks a majority to promise \a ballot, and for the newest record: phase 1 of Paxos.
+struct PromiseRequest
+{
+    QByteArray key = {};
+    Version ballot = {};
+    bool isForUpdate = false; ///< See Prepare.
+    int timeoutMs = 0;
+};
+
+/// The result of a read or of a PromiseRequest.
 struct Found
 {
     ReadRequest read = {};
     qint64 deadlineMs = 0;
     ReadOutcome outcome = {};
-    bool isPromised = false; ///< A majority has promised the ballot, and the record is below it.
+    /// The ballot, if a majority has promised it and the record is below it.
+    std::optional<Version> promised = {};
 };
 using ReadJob = Job<ReadRequest, Found>;
+using PromiseJob = Job<PromiseRequest, Found>;
+using Question = std::variant<ReadJob, PromiseJob>;
 
 /// Reads that must not be answered from this node's table alone. Members are asked for the version
 /// that they hold. When enough have answered, the client gets the newest record, from this node's
@@ -37,6 +49,9 @@ using ReadJob = Job<ReadRequest, Found>;
 /// A node without the partition asks the first member for the record itself. If one answer is
 /// enough, it asks the others only when that member fails, has no lease or is slow.
 ///
+/// A PromiseRequest finds the newest record in the same way. With the promises of a majority, it
+/// does not wait until the record is settled.
+///
 /// The driver limits the number of reads, this class the bytes that are fetched at a time.
 class QuorumReader : Part
 {
@@ -48,13 +63,15 @@ public:
     {
     }
 
-    /// \a links: to the voters of \a partition that are caught up, the best first. \a isReady:
-    /// whether this node is such a voter.
-    void read(ReadJob read, const std::vector<LinkId> &links, bool isReady, const Turn &turn,
-              quint8 partition = 0);
-    /// Takes out the reads that are under way, each with the time it has left.
-    std::vector<ReadJob> takeAll(qint64 nowMs);
+    /// \a links: to the voters of the key that are caught up, the best first. \a isReady: whether
+    /// this node is such a voter.
+    void ask(Question question, const std::vector<LinkId> &links, bool isReady, const Turn &turn);
+    /// Sends the prepares of this turn.
+    void sendPrepares(const Turn &turn);
+    /// Takes out the questions that are under way, each with the time it has left.
+    std::vector<Question> takeAll(qint64 nowMs);
     void answered(LinkId link, const CopyReply &reply, const Turn &turn);
+    void answered(LinkId link, const Promise &promise, const Turn &turn);
     void answered(LinkId link, const FetchReply &reply, const Turn &turn);
     void answered(LinkId link, const PushAck &ack, const Turn &turn);
     /// Answers the reads that have ended. Their answers may begin new ones. Returns false if there
@@ -74,14 +91,15 @@ private:
     enum class Repair : quint8 { None, Sent, Accepted, Refused };
     struct Answer : CopyReply
     {
+        bool isPromised = false;
         Repair repair = Repair::None;
     };
     struct Open : Found
     {
         ReadJob::Answer answer = {};
         qint64 beganMs = 0;
-        quint8 partition = 0;
-        std::set<LinkId> awaited = {}; ///< Asked for their version.
+        std::optional<PromiseRequest> promise = {}; ///< Nothing for a read.
+        std::set<LinkId> awaited = {};              ///< Asked for their version.
         std::map<LinkId, Answer> answers = {};
         std::optional<Fetch> fetch = {};
         std::optional<Stamp> chosen = {}; ///< Of the record in the outcome, once that is known.
@@ -89,6 +107,11 @@ private:
     };
     using Reads = std::map<quint64, Open>;
 
+    void begin(ReadJob read, const std::vector<LinkId> &links, bool isReady, const Turn &turn);
+    void begin(PromiseJob job, const std::vector<LinkId> &links, bool isReady, const Turn &turn);
+    Reads::iterator open(ReadJob read, qint64 nowMs);
+    static Question questionOf(Open open, qint64 nowMs);
+    void take(LinkId link, Answer answer, const Turn &turn);
     void askSpares(Reads::iterator at, const Turn &turn);
     void beginAgain(Reads::iterator at, const Turn &turn);
     [[nodiscard]] std::optional<Record> ownRecord(const QByteArray &key) const;
@@ -106,6 +129,7 @@ private:
     Acceptor &m_acceptor;
     const Leases &m_leases;
     Reads m_reads = {}; ///< By the id of their messages.
+    Outbox<Prepare> m_prepares = {};
     qint64 m_fetchBytes = 0;
     std::vector<Open> m_ended = {};
 };

@@ -36,12 +36,15 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
     return record;
 }
 
-/// Returns the plain write that has stored \a record.
-WriteRequest writeOf(const Record &record)
+/// Returns the plain write that has stored \a record, for its home.
+WriteRequest writeOf(const Record &record, std::optional<quint64> deletionClock)
 {
     WriteRequest write{record.key, record.kind, record.value, record.contentType};
     write.expiresAtMs = record.expiresAtMs;
-    write.origin = originOf(record);
+    if (deletionClock)
+        write.purpose = StampedDeletion{*deletionClock, originOf(record)};
+    else
+        write.purpose = StampedWrite{originOf(record)};
     return write;
 }
 
@@ -96,9 +99,9 @@ Replicator::Pending Replicator::begin(Job<WriteGroup>::Answer answer, const Writ
                                       const Turn &turn) const
 {
     Pending pending{
-        std::move(answer), first.concern, first.durability, first.asOfClock,
+        std::move(answer), first.concern, first.durability, first.deletionClock(),
         m_node.placement.isStrong(first.concern, m_node.placement.replicasOf(first.key)) &&
-            !first.asOfClock};
+            !first.is<PrefixDeletion>()};
     pending.partition = slotOf(first.key).partition;
     pending.author = first.author;
     pending.sinceMs = turn.now.monoMs;
@@ -119,6 +122,7 @@ void Replicator::updateReplicas(Pending &pending) const
 void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn)
 {
     const Time now = turn.now;
+    const auto asOfClock = asked.deletionClock();
     WriteOutcome &outcome = pending.outcomes.emplace_back();
     const auto refuse = [&](WriteOutcome::Status status, const char *detail) {
         outcome = pending.shared;
@@ -126,15 +130,15 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
         outcome.detail = detail;
     };
     // If the new version is above every record in the table, the key need not be looked up.
-    const bool isAboveAll = !isAlone && asked.kind == RecordKind::Value && !asked.asOfClock &&
+    const bool isAboveAll = !isAlone && asked.kind == RecordKind::Value && !asOfClock &&
                             m_node.records.newestClock() <= m_clock.at(now);
     const KeyState newest = isAboveAll ? m_acceptor.stateOnTheWay(asked.key)
                                        : m_acceptor.stateOf(asked.key, turn.wallMs());
     // A newer value stays, but not an old one that was only renewed or taken over.
-    if (asked.asOfClock && newest.version.clock >= *asked.asOfClock &&
-        m_acceptor.newestTagOf(asked.key).clock >= *asked.asOfClock)
+    if (asOfClock && newest.version.clock >= *asOfClock &&
+        m_acceptor.newestTagOf(asked.key).clock >= *asOfClock)
         return;
-    if (asked.asOfClock && *asked.asOfClock <= m_purgePromise)
+    if (asOfClock && *asOfClock <= m_purgePromise)
         return refuse(WriteOutcome::Status::NotReady,
                       "it began so long ago that its clock cannot be given any more");
     if (newest.version.clock == std::numeric_limits<quint64>::max())
@@ -142,7 +146,6 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
             WriteOutcome::Status::ClockOff,
             "this key was written by a clock at the end of time; nothing newer can be written");
 
-    const auto asOfClock = asked.asOfClock;
     const Author author = std::move(asked.author);
     if (asOfClock)
         m_asOfUntilMs[*asOfClock] = now.monoMs + kAsOfMs;
@@ -381,10 +384,10 @@ void Replicator::handOver(Pending &pending)
         const std::size_t index = record++;
         if (acceptedBy(pending, pending.outbidAt[index]) >= majorityOf(pending.shared.replicas))
             continue;
-        WriteRequest &write = group.writes.emplace_back(writeOf(pending.records[index]));
+        WriteRequest &write =
+            group.writes.emplace_back(writeOf(pending.records[index], pending.deletionClock));
         write.concern = pending.concern;
         write.durability = pending.durability;
-        write.asOfClock = pending.asOfClock;
         write.author = pending.author;
         group.places.push_back(place);
     }

@@ -141,7 +141,7 @@ private:
         Job<WriteGroup>::Answer answer = {};
         WriteConcern concern = {};
         std::optional<Durability> durability = {};
-        std::optional<quint64> asOfClock = {};
+        std::optional<quint64> deletionClock = {};
         bool isStrong = false;   ///< A majority has to store it.
         bool isProposal = false; ///< A majority has to accept it.
         bool hasClocks = true;
@@ -173,7 +173,7 @@ private:
         std::size_t firstRecord = 0; ///< Index in Pending::records.
     };
 
-    /// A deletion by prefix may continue for this long after its last write, see `asOfClock`.
+    /// A deletion by prefix may continue for this long after its last write, see PrefixDeletion.
     static constexpr qint64 kAsOfMs = 60'000;
 
     [[nodiscard]] Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,

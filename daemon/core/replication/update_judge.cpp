@@ -27,7 +27,8 @@ WriteOutcome withCopies(WriteOutcome outcome, const WriteOutcome &stored)
 void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
 {
     // A purged record no longer tells whether this write has taken effect.
-    if (update.what.origin && update.what.origin->clock <= m_node.state.watermark)
+    if (const auto stamped = update.what.stampedVersion();
+        stamped && stamped->clock <= m_node.state.watermark)
         return update.answer(noMajority(kUndecided, m_node.placement.replicasOf(update.what.key)),
                              turn);
     const auto [at, isNew] = m_queues.try_emplace(update.what.key);
@@ -53,20 +54,26 @@ void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
     queue.isInBackoff = !queue.isInBackoff && queue.rounds >= kQuickRoundsMax;
     if (queue.isInBackoff)
         return;
-    ReadRequest read{at->first, {ReadConcern::Kind::Quorum}};
-    read.timeoutMs = static_cast<int>(queue.waiting.front().deadlineMs - turn.now.monoMs);
+    const auto timeoutMs = static_cast<int>(queue.waiting.front().deadlineMs - turn.now.monoMs);
     // A promise disturbs other writers, and a condition that fails usually needs none. A write
     // that will be refused must not wait for the promise of a failing disk.
     const auto needsBallot = [&, own = m_node.records.find(at->first)](const Update &each) {
-        return (each.what.origin || UpdateRound::mayChange(each.what, own, turn.wallMs())) &&
+        return (each.what.stampedVersion() ||
+                UpdateRound::mayChange(each.what, own, turn.wallMs())) &&
                !m_refusal(each.what, !each.what.function.isEmpty(), turn);
     };
-    if (++queue.rounds > 1 || std::ranges::any_of(queue.waiting, std::cref(needsBallot)))
-        read.ballot = m_replicator.newBallot(turn.now);
     const auto then = [this, at, question = ++m_lastId](const Found &found, const Turn &later) {
         decide(at, question, found, later);
     };
-    m_questions.push_back({std::move(read), then});
+    if (++queue.rounds == 1 && std::ranges::none_of(queue.waiting, std::cref(needsBallot))) {
+        m_questions.emplace_back(
+            ReadJob{{at->first, {ReadConcern::Kind::Quorum}, {}, timeoutMs}, then});
+        return;
+    }
+    const bool isForUpdate =
+        std::ranges::any_of(queue.waiting, [](const Update &each) { return each.what.isUpdate(); });
+    m_questions.emplace_back(
+        PromiseJob{{at->first, m_replicator.newBallot(turn.now), isForUpdate, timeoutMs}, then});
 }
 
 void UpdateJudge::decide(Queues::iterator at, RequestId question, const Found &found,
@@ -114,8 +121,8 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
     Queue &queue = at->second;
     const auto &old = found.outcome.record;
     const Version oldVersion = old ? old->version : Version{};
-    const Version ballot = found.read.ballot.value_or(Version{});
-    const bool mayPropose = found.isPromised && oldVersion.clock < ballot.clock;
+    const Version ballot = found.promised.value_or(Version{});
+    const bool mayPropose = found.promised && oldVersion.clock < ballot.clock;
     const WriteOutcome settled{.durability = m_node.config.durability,
                                .acked = found.outcome.required,
                                .required = found.outcome.required,
@@ -128,7 +135,7 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
         Update &update = queue.waiting.front();
         UpdateRound::Step step = round.run(update.what, m_node.config.functions);
         // A plain write is answered only when the members with a lease have it or its successor.
-        const bool mustSpread = update.what.origin && old;
+        const bool mustSpread = update.what.stampedVersion() && old;
         if (!step.next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {
             answerFirst(queue, queue.waiting, withCopies(std::move(step.outcome), settled), turn);
         } else if (oldVersion.clock >= HybridClock::kFollowedMax) {

@@ -39,8 +39,8 @@ public:
     }
 
     void add(Job<WriteRequest> update, const Turn &turn);
-    /// Takes the reads that have to be begun.
-    std::vector<ReadJob> takeQuestions() { return std::exchange(m_questions, {}); }
+    /// Takes the questions that have to be asked.
+    std::vector<Question> takeQuestions() { return std::exchange(m_questions, {}); }
     /// Answers the updates whose time is up, and ends the backoff of keys.
     void tick(const Turn &turn);
     /// Returns the partitions that have updates here.
@@ -86,7 +86,7 @@ private:
     Queues m_queues;
     std::array<int, kPartitionCount> m_queueCounts = {};
     PartitionSet m_busy;
-    std::vector<ReadJob> m_questions;
+    std::vector<Question> m_questions;
     RequestId m_lastId = 0;
 };
 

@@ -37,10 +37,12 @@ bool UpdateRound::mayChange(const WriteRequest &write, const std::optional<Recor
                             qint64 wallMs)
 {
     const auto live = liveTagOf(record, wallMs);
-    if (write.asOfClock)
-        return live && live->clock < write.asOfClock;
-    if (write.origin)
-        return !record || originOf(*record) < write.origin;
+    if (const auto clock = write.deletionClock())
+        return live && live->clock < clock;
+    if (const auto stamped = write.stampedVersion())
+        return !record || originOf(*record) < stamped;
+    if (write.is<HomeRead>() && !write.isUpdate())
+        return false;
     return write.condition.holds(live);
 }
 
@@ -50,7 +52,7 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
     const auto live = liveTagOf(m_record, m_wallMs);
     Step step{{.existed = live.has_value()}};
     WriteOutcome &outcome = step.outcome;
-    if (write.wantsRecord && m_record)
+    if (write.is<HomeRead>() && m_record)
         outcome.records = {*m_record};
     if (!write.condition.holds(live)) {
         outcome.status = Status::ConditionFailed;
@@ -60,9 +62,10 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
     }
     if (!mayChange(write, m_record, m_wallMs)) {
         // An earlier round may have stored this very value, under a tag of its own.
-        const bool isStored = write.origin && originOf(*m_record) == write.origin &&
+        const auto stamped = write.stampedVersion();
+        const bool isStored = stamped && m_record && originOf(*m_record) == stamped &&
                               m_record->kind == write.kind && m_record->value == write.value;
-        outcome.version = isStored ? tagOf(*m_record) : write.origin.value_or(Version{});
+        outcome.version = isStored ? tagOf(*m_record) : stamped.value_or(Version{});
         return step;
     }
 
@@ -109,10 +112,10 @@ Record UpdateRound::proposal() const
 /// A plain write sets a new origin. All other updates keep the origin of the old record.
 Version UpdateRound::originAfter(const WriteRequest &write) const
 {
-    if (write.asOfClock)
-        return {*write.asOfClock, 0};
-    if (write.function.isEmpty() && write.condition.isEmpty())
-        return write.origin.value_or(tag());
+    if (const auto clock = write.deletionClock())
+        return {*clock, 0};
+    if (!write.isUpdate())
+        return write.stampedVersion().value_or(tag());
     return m_record ? originOf(*m_record) : Version{};
 }
 

@@ -23,26 +23,46 @@ Version Promises::promiseOf(QByteArrayView key) const
         return {};
     const quint64 hash = hashBytes(key, 0);
     if (const auto recent = m_recent.find(hash); recent != m_recent.end())
-        return recent->second;
+        return recent->second.ballot;
     const auto old = m_old.find(hash);
-    return old != m_old.end() ? old->second : Version{};
+    return old != m_old.end() ? old->second.ballot : Version{};
 }
 
-bool Promises::give(QByteArrayView key, const Version &ballot)
+bool Promises::wasUpdated(QByteArrayView key) const
 {
-    if (!allows(key, ballot) || ballot.clock > HybridClock::kFollowedMax)
+    const auto isIn = [key](const ByKey &promises) {
+        const auto at = promises.empty() ? promises.end() : promises.find(hashBytes(key, 0));
+        return at != promises.end() && at->second.wasUpdated;
+    };
+    return isIn(m_recent) || isIn(m_old);
+}
+
+bool Promises::give(const Prepare &prepare, qint64 nowMs)
+{
+    const Version &ballot = prepare.ballot;
+    if (!allows(prepare.key, ballot) || ballot.clock > HybridClock::kFollowedMax)
         return false;
     if (m_recent.size() >= kRecentMax)
         mergeOld();
-    m_recent[hashBytes(key, 0)] = ballot;
+    Given &given = m_recent[hashBytes(prepare.key, 0)];
+    given = {ballot, given.wasUpdated || prepare.isForUpdate};
     m_greatest = std::max(m_greatest, ballot);
+    m_givenMs = nowMs;
     return true;
 }
 
-void Promises::makeDurable(const Version &ballot)
+void Promises::makeDurable(quint64 clock)
 {
-    if (ballot.clock + clockAt(kLimitAheadMs / 2) >= m_saver.state().ballotLimit)
-        m_saver.edit().ballotLimit = ballot.clock + clockAt(kLimitAheadMs);
+    if (clock + clockAt(kLimitAheadMs / 2) >= m_saver.state().ballotLimit)
+        m_saver.edit().ballotLimit = clock + clockAt(kLimitAheadMs);
+}
+
+/// Ballots follow the wall clocks, which run faster than an idle hybrid clock. But this node's wall
+/// clock can be wrong by years, and the limit would take that to the whole cluster.
+void Promises::keepLimitAhead(quint64 clock, qint64 nowMs)
+{
+    if (!m_recent.empty() || !m_old.empty())
+        makeDurable(std::max(clock, m_greatest.clock + clockAt(nowMs - m_givenMs)));
 }
 
 void Promises::inherit(const Version &ballot)
@@ -51,7 +71,7 @@ void Promises::inherit(const Version &ballot)
         return;
     m_floor = ballot;
     m_greatest = std::max(m_greatest, ballot);
-    makeDurable(ballot);
+    makeDurable(ballot.clock);
 }
 
 void Promises::tick(qint64 nowMs)
@@ -64,8 +84,8 @@ void Promises::tick(qint64 nowMs)
 
 void Promises::mergeOld()
 {
-    for (const auto &[hash, ballot] : m_old)
-        m_floor = std::max(m_floor, ballot);
+    for (const auto &[hash, given] : m_old)
+        m_floor = std::max(m_floor, given.ballot);
     m_old = std::exchange(m_recent, {});
 }
 

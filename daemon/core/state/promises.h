@@ -16,7 +16,7 @@ class Promises
 {
 public:
     static constexpr std::size_t kRecentMax = 50'000; ///< With more, they are merged earlier.
-    static constexpr qint64 kLimitAheadMs = 1000;
+    static constexpr qint64 kLimitAheadMs = 2000;
 
     /// Keeps each promise apart from the floor for \a keepMs or up to twice as long.
     Promises(StateSaver &saver, qint64 keepMs)
@@ -30,12 +30,15 @@ public:
     /// Returns whether no promise for \a key is above \a version. Always false at a new or damaged
     /// node, which does not know its promises yet.
     [[nodiscard]] bool allows(QByteArrayView key, const Version &version) const;
-    /// Returns whether \a key has a promise of its own, which means that it had an update lately.
-    [[nodiscard]] bool has(QByteArrayView key) const { return promiseOf(key) != Version{}; }
-    /// Promises \a ballot, or returns false. Tell other nodes only when isDurable().
-    bool give(QByteArrayView key, const Version &ballot);
-    /// Stores a limit above \a ballot, early enough that a steady load never waits for it.
-    void makeDurable(const Version &ballot);
+    /// Returns whether a promise for \a key that is not merged yet was given for an update.
+    [[nodiscard]] bool wasUpdated(QByteArrayView key) const;
+    /// Promises the ballot of \a prepare, or returns false. Tell other nodes only when isDurable().
+    bool give(const Prepare &prepare, qint64 nowMs);
+    /// Stores a limit above \a clock, early enough that a steady load never waits for it.
+    void makeDurable(quint64 clock);
+    /// Moves the limit on with the time while there are promises that are not merged yet. So the
+    /// next one does not wait for the disk either. \a clock is the node's hybrid clock.
+    void keepLimitAhead(quint64 clock, qint64 nowMs);
     [[nodiscard]] bool isDurable(const Version &ballot) const
     {
         return ballot.clock < m_saver.stored().ballotLimit;
@@ -47,6 +50,14 @@ public:
     void tick(qint64 nowMs);
 
 private:
+    struct Given
+    {
+        Version ballot = {};
+        bool wasUpdated = false;
+    };
+    /// By the hash of the key. Keys with the same hash share a promise, which is safe.
+    using ByKey = std::map<quint64, Given>;
+
     [[nodiscard]] Version promiseOf(QByteArrayView key) const;
     void mergeOld();
 
@@ -55,8 +66,8 @@ private:
     qint64 m_mergedMs = 0;
     Version m_floor;
     Version m_greatest;
-    /// By the hash of the key. Keys with the same hash share a promise, which is safe.
-    std::map<quint64, Version> m_recent, m_old;
+    qint64 m_givenMs = 0; ///< When the last promise was given.
+    ByKey m_recent, m_old;
 };
 
 } // namespace dynakv::core

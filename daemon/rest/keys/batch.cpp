@@ -245,7 +245,8 @@ std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &opti
             updates::makeMerge(write, valueBytesMax, base::limits::kBatchBytesMax / merges);
         // All lines of a key are handled in one place, which keeps their order.
         const auto at = updated.find(row.line.key);
-        write.isForHome = at != updated.end() && at->second > 1;
+        if (at != updated.end() && at->second > 1)
+            write.purpose = core::OrderedWrite{};
     }
     return writes;
 }

@@ -231,7 +231,7 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
     const auto newest = context.coordinator.clusterView()->placement.hasAllKeys()
                             ? outcomes.begin()
                             : std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version);
-    rest.options.asOfClock = newest->version.clock;
+    rest.options.purpose = core::PrefixDeletion{newest->version.clock};
     if (const auto job = context.deletions.begin(rest))
         return acceptedReply(toJson(*job), context);
     return http::unknownOutcomeReply(

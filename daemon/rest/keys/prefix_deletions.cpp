@@ -121,7 +121,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         std::vector<core::WriteRequest> group;
         for (const table::ListedKey &listed : page.keys) {
             query.after = listed.key;
-            if (listed.version.clock < order.options.asOfClock)
+            if (listed.version.clock < order.options.deletionClock())
                 group.emplace_back(order.options).key = listed.key;
         }
         if (group.empty())

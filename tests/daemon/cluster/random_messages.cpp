@@ -99,20 +99,25 @@ std::optional<core::VersionSet> RandomMessages::versionSet()
     return result;
 }
 
-core::ForwardedWrite RandomMessages::forwardedWrite()
+core::ForwardedGroup RandomMessages::forwardedGroup()
 {
-    core::ForwardedWrite result;
+    core::ForwardedGroup result;
     result.id = number();
     result.writes.resize(coin() ? 1 : 2);
     for (core::WriteRequest &write : result.writes) {
-        write.isForHome = coin();
-        write.wantsRecord = coin();
+        const core::Version version{number(), number()};
+        const std::vector<core::Purpose> purposes{core::ClientWrite{},
+                                                  core::OrderedWrite{},
+                                                  core::StampedWrite{version},
+                                                  core::PrefixDeletion{any()},
+                                                  core::StampedDeletion{any(), version},
+                                                  core::HomeRead{}};
+        write.purpose = purposes[any() % purposes.size()];
         write.author = {number(), coin() ? "deploy" : ""};
         write.expiresAtMs = static_cast<qint64>(any() >> 1);
         if (coin()) {
             write.function = "add";
             write.arguments = {static_cast<qint64>(any()), -1};
-            write.origin = {number(), number()};
         }
         write.key = bytes(1, 1024);
         write.kind = coin() ? core::RecordKind::Value : core::RecordKind::Tombstone;
@@ -125,11 +130,8 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
         write.condition = {versionSet(), versionSet()};
         if (coin())
             write.durability = static_cast<core::Durability>(m_random.bounded(4));
-        if (coin())
-            write.asOfClock = any() | 1;
         write.timeoutMs = m_random.bounded(60'001);
     }
-    result.clock = number();
     return result;
 }
 
@@ -306,9 +308,7 @@ core::Message RandomMessages::message(std::size_t index)
     case 15:
         return core::FetchReply{number(), records, static_cast<quint32>(number())};
     case 16:
-        return core::CopyRequest{
-            number(), bytes(0, 1024),
-            coin() ? std::optional(core::Version{number(), number()}) : std::nullopt, coin()};
+        return core::CopyRequest{number(), bytes(1, 1024), coin()};
     case 17:
         return core::CopyReply{number(),
                                {coin(),
@@ -320,12 +320,12 @@ core::Message RandomMessages::message(std::size_t index)
                                number(),
                                coin(),
                                coin(),
-                               coin(),
                                records};
     case 18:
-        return forwardedWrite();
+        return core::ForwardedWrite{{forwardedGroup(), forwardedGroup()}, number()};
     case 19:
-        return core::ForwardedOutcome{number(), {outcome(), outcome()}};
+        return core::ForwardedOutcome{
+            {{number(), {outcome(), outcome()}}, {number(), {outcome()}}}};
     case 20: {
         core::ListRequest request{number()};
         request.query.prefix = bytes(0, 1024);
@@ -359,6 +359,18 @@ core::Message RandomMessages::message(std::size_t index)
         return core::LeaseStatus{static_cast<qint64>(number()),
                                  std::vector<core::NodeId>(m_random.bounded(3U), number() | 1),
                                  std::vector<core::NodeId>(m_random.bounded(3U), number() | 1)};
+    case 29:
+        return core::ClockRequest{number(), number()};
+    case 30:
+        return core::ClockReply{number(), number()};
+    case 31:
+        return core::PrepareRequest{std::vector<core::Prepare>(
+            m_random.bounded(4U), {number(), bytes(1, 1024), {number(), number()}, coin()})};
+    case 32: {
+        const core::Promise promise{number(),       coin(), {{number(), number()}, number()},
+                                    signedNumber(), coin(), coin()};
+        return core::PrepareReply{std::vector(m_random.bounded(4U), promise), number()};
+    }
     default: {
         core::ChangesReply reply{
             number(), static_cast<qint64>(number() >> 1), number() | 1, number(), {}, coin(),

@@ -33,7 +33,7 @@ private:
     core::TreeRoots hashes();
     core::LeafSet leafSet();
     std::optional<core::VersionSet> versionSet();
-    core::ForwardedWrite forwardedWrite();
+    core::ForwardedGroup forwardedGroup();
     core::WriteOutcome outcome();
     core::Layout layout();
     core::ListReply listReply();

@@ -153,14 +153,21 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()
 {
-    QCOMPARE(encodeMessage(core::CopyRequest{7, "key"}).toHex(), "0000000e1a00a40107"
-                                                                 "02436b6579034004f4");
+    QCOMPARE(encodeMessage(core::CopyRequest{7, "key"}).toHex(),
+             "0000000c1a00a3010702436b657904f4");
     const core::ReplicaCopy copy{
         true, {{0x11, 0xa1}, 0x0123456789abcdef}, core::RecordKind::Tombstone, 0, 5, 9};
-    QCOMPARE(encodeMessage(core::CopyReply{7, copy}).toHex(), "0000002a1b00af010702f5031104"
+    QCOMPARE(encodeMessage(core::CopyReply{7, copy}).toHex(), "000000281b00ae010702f5031104"
                                                               "18a1051b0123456789abcdef"
                                                               "060107000805"
-                                                              "09090bf40c000df40ef40ff41040");
+                                                              "09090bf40c000df40ef41040");
+    QCOMPARE(encodeMessage(core::ClockRequest{7, 9}).toHex(), "000000072700a201070209");
+    QCOMPARE(encodeMessage(core::PrepareRequest{{{7, "key", {0x11, 0xa1}, true}}}).toHex(),
+             "000000242900a101581e0000000000000007000000000000001100000000000000a10100036b6579");
+    const core::Promise promise{7, true, copy.stamp, 5, true, false};
+    QCOMPARE(encodeMessage(core::PrepareReply{{promise}, 9}).toHex(),
+             "000000332a00a201582b000000000000000701000000000000001100000000000000a1"
+             "0123456789abcdef000000000000000501000209");
 }
 
 void TestMessageCodec::listMessagesMatchGoldenBytes()
@@ -446,10 +453,11 @@ void TestMessageCodec::anyTextFitsInItsField()
     QVERIFY2(refusal, refusal ? "" : refusal.error().message.constData());
     QCOMPARE(std::get<core::Refusal>(**refusal).text, received);
     core::ForwardedOutcome forwarded;
-    forwarded.outcomes.emplace_back().detail = text;
+    forwarded.groups.emplace_back().outcomes.emplace_back().detail = text;
     const auto outcome = decodeMessage(frameOf(forwarded));
     QVERIFY2(outcome, outcome ? "" : outcome.error().message.constData());
-    QCOMPARE(std::get<core::ForwardedOutcome>(**outcome).outcomes.at(0).detail, received);
+    QCOMPARE(std::get<core::ForwardedOutcome>(**outcome).groups.at(0).outcomes.at(0).detail,
+             received);
 }
 
 QTEST_GUILESS_MAIN(TestMessageCodec)

@@ -29,7 +29,7 @@ struct ReplicatorBench : ContextBench
     std::vector<Answered<WriteGroup>> groupReplies = {};
     std::vector<std::pair<LinkId, Push>> pushes = {};
     std::vector<std::pair<LinkId, PushAck>> acks = {};
-    std::vector<CopyReply> copyReplies = {};
+    std::vector<Promise> promises = {};
     RequestId lastRequest = 0;
 
     explicit ReplicatorBench(qint64 memoryBytesMax = 0)
@@ -55,8 +55,8 @@ struct ReplicatorBench : ContextBench
             pushes.emplace_back(send.link, *push);
         else if (const auto *ack = std::get_if<PushAck>(&send.message))
             acks.emplace_back(send.link, *ack);
-        else if (const auto *reply = std::get_if<CopyReply>(&send.message))
-            copyReplies.push_back(*reply);
+        else if (const auto *reply = std::get_if<PrepareReply>(&send.message))
+            promises.insert(promises.end(), reply->promises.begin(), reply->promises.end());
     }
 
     /// Calls \a call with a Turn, takes the effects, and returns the result.
@@ -67,9 +67,11 @@ struct ReplicatorBench : ContextBench
         const Turn turn{now, out};
         if constexpr (std::is_void_v<decltype(call(turn))>) {
             call(turn);
+            acceptor.sendPromises(turn);
             take(std::move(out));
         } else {
             auto result = call(turn);
+            acceptor.sendPromises(turn);
             take(std::move(out));
             return result;
         }

@@ -89,11 +89,13 @@ void TestAcceptor::deleteAsOfClockLimitsPromises()
     const quint64 clock = clockAt(kWallMs - kHour);
     bench.records.apply(record("a", {clock - 1, 9}));
     bench.records.apply(record("b", {clock - 1, 9}));
-    const WriteRequest first{.key = "a", .kind = RecordKind::Tombstone, .asOfClock = clock};
+    const WriteRequest first{
+        .key = "a", .kind = RecordKind::Tombstone, .purpose = PrefixDeletion{clock}};
     bench.commit(bench.write(first));
     QCOMPARE(bench.replicator.promise(clock + 5, bench.now.monoMs), clock - 1); // More may follow.
     QCOMPARE(bench.replicator.promise(clock + 5, bench.now.monoMs + 60'000), clock + 5);
-    const WriteRequest late{.key = "b", .kind = RecordKind::Tombstone, .asOfClock = clock};
+    const WriteRequest late{
+        .key = "b", .kind = RecordKind::Tombstone, .purpose = PrefixDeletion{clock}};
     bench.write(late);
     QCOMPARE(bench.replies.back().outcome.status, Status::NotReady);
     QVERIFY(bench.records.find("b")->isLive(kWallMs));
@@ -250,31 +252,31 @@ void TestAcceptor::promiseWaitsForTheDisk()
 {
     Bench bench;
     const auto ask = [&bench](const QByteArray &key, Version ballot) {
-        return bench.run([&](const Turn &turn) {
-            return bench.acceptor.ask(10, {1, key, ballot}, turn);
-        });
+        bench.run([&](const Turn &turn) { bench.acceptor.prepare(10, {1, key, ballot}, turn); });
     };
     const Ticket ticket = bench.receive(11, {77, {record("k", {5, 5})}});
-    QVERIFY(!ask("k", {9, 9}) && !ask("other", {9, 9}));
-    QVERIFY(bench.copyReplies.empty());
+    ask("k", {9, 9});
+    ask("other", {9, 9});
+    QVERIFY(bench.promises.empty());
     bench.run([&bench](const Turn &turn) {
         bench.node.saver.save(bench.node.members, turn);
         bench.node.saver.answered({1, true}, turn);
-        bench.acceptor.sendPromises(turn);
+        bench.acceptor.reviewPromises(turn);
     });
-    QCOMPARE(bench.copyReplies.size(), 1U);
+    QCOMPARE(bench.promises.size(), 1U);
     bench.commit(ticket);
-    QVERIFY(bench.copyReplies.at(1).isPromised && bench.copyReplies.at(1).isAccepted);
-    QCOMPARE(bench.copyReplies.at(1).copy.stamp.version, (Version{5, 5}));
+    QVERIFY(bench.promises.at(1).isGiven && bench.promises.at(1).isAccepted);
+    QCOMPARE(bench.promises.at(1).stamp.version, (Version{5, 5}));
     // Neither a smaller ballot is promised, nor one that no clock could pass.
-    QVERIFY(!ask("k", {8, 9}).value().isPromised);
-    QVERIFY(!ask("k", {HybridClock::kFollowedMax + 1, 9}).value().isPromised);
+    ask("k", {8, 9});
+    ask("k", {HybridClock::kFollowedMax + 1, 9});
+    QVERIFY(!bench.promises.at(2).isGiven && !bench.promises.at(3).isGiven);
 }
 
 void TestAcceptor::recordBelowPromiseIsOnlyACopy()
 {
     Bench bench;
-    QVERIFY(bench.node.promises.give("k", {9, 9}));
+    QVERIFY(bench.node.promises.give({1, "k", {9, 9}}, 0));
     for (const quint64 clock : {8U, 9U}) {
         bench.commit(
             bench.receive(10, {77, {record("k", {clock, 9}), record("other", {clock, 9})}}));
@@ -290,7 +292,7 @@ void TestAcceptor::manyPromisesBecomeTheFloor()
     Bench bench;
     for (quint64 i = 0; i <= 2 * Promises::kRecentMax; ++i) {
         QVERIFY(bench.node.promises.allows("other", {1, 1}));
-        QVERIFY(bench.node.promises.give(QByteArray::number(i), {i + 2, 1}));
+        QVERIFY(bench.node.promises.give({1, QByteArray::number(i), {i + 2, 1}}, 0));
     }
     QVERIFY(!bench.node.promises.allows("0", {1, 1}));
     QVERIFY(!bench.node.promises.allows("other", {1, 1}));

@@ -69,20 +69,20 @@ void TestNodeAnswers::stoppingNodeEndsForwardedWritesAndTakesNoMore()
     const NodeBench::Peer peer = bench.join(20);
     const WriteRequest write{.key = "k", .value = "1", .concern = {WriteConcern::Kind::Count, 1}};
     bench.isDiskHeld = true;
-    bench.receive(peer, ForwardedWrite{7, {write}});
+    bench.receive(peer, ForwardedWrite{{{7, {write}}}});
     bench.feed(Stopping{});
     const Heartbeat told = bench.sentOn<Heartbeat>(peer.link).back();
     QVERIFY((told.problems & kIsStopping) != 0);
     QCOMPARE(told.lastForwarded, 7U);
 
-    bench.receive(peer, ForwardedWrite{8, {write}});
+    bench.receive(peer, ForwardedWrite{{{8, {write}}}});
     QVERIFY(bench.node->hasWritesOfPeers());
     bench.releaseDisk();
     QVERIFY(!bench.node->hasWritesOfPeers());
     const auto answers = bench.sentOn<ForwardedOutcome>(peer.link);
     QCOMPARE(answers.size(), 2U);
-    QCOMPARE(answers[0].outcomes[0].status, WriteOutcome::Status::NotReady);
-    QCOMPARE(answers[1].outcomes[0].status, WriteOutcome::Status::Done);
+    QCOMPARE(answers[0].groups[0].outcomes[0].status, WriteOutcome::Status::NotReady);
+    QCOMPARE(answers[1].groups[0].outcomes[0].status, WriteOutcome::Status::Done);
 }
 
 void TestNodeAnswers::writeThatStoppingPeerHasNotTakenIsRefused()
@@ -99,7 +99,7 @@ void TestNodeAnswers::writeThatStoppingPeerHasNotTakenIsRefused()
     bench.receive(standIn, Heartbeat{.sequence = 2,
                                      .wallMs = bench.now.wallMs,
                                      .problems = kIsStopping,
-                                     .lastForwarded = sent[0].id});
+                                     .lastForwarded = sent[0].groups[0].id});
     bench.feed(LinkClosed{standIn.link});
     QCOMPARE(bench.replies.size(), 2U);
     QCOMPARE(bench.replies[0].request, 2U);

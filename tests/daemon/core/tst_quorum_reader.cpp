@@ -44,7 +44,7 @@ struct Bench : testing::ContextBench
     void read(ReadConcern concern, std::optional<Version> atLeast = {}, bool isReady = true,
               const std::vector<LinkId> &links = {2, 3})
     {
-        reader.read(jobOf({"k", concern, atLeast, 1000}), links, isReady, {{5000}, out});
+        reader.ask(jobOf({"k", concern, atLeast, 1000}), links, isReady, {{5000}, out});
     }
     template <typename T>
     [[nodiscard]] auto sent() const
@@ -71,7 +71,7 @@ struct Bench : testing::ContextBench
         if (const auto pushes = sent<Push>(); !pushes.empty())
             reader.answered(pushes.back().first, PushAck{pushes.back().second.id, true}, {{}, out});
         acceptor.committed({node.ids}, {{}, out});
-        for (const Message &ack : acceptor.takeOwnReplies())
+        for (const Acceptor::OwnReply &ack : acceptor.takeOwnReplies())
             reader.answered(kOwnLink, std::get<PushAck>(ack), {{}, out});
     }
     auto outcome()
@@ -102,7 +102,7 @@ private Q_SLOTS:
         for (const Status expected : {Status::Done, Status::NotReady}) {
             Bench bench;
             bench.records.apply(large);
-            bench.reader.read(bench.jobOf(read), {2, 3}, true, {{5000}, bench.out});
+            bench.reader.ask(bench.jobOf(read), {2, 3}, true, {{5000}, bench.out});
             bench.answer(3, copyOf(large));
             QCOMPARE(bench.outcome()->status, expected);
         }
@@ -170,7 +170,7 @@ private Q_SLOTS:
         for (const bool isHolderLost : {false, true}) {
             Bench bench;
             const ReadRequest read{.key = "k", .announced = recordOf(20).version};
-            bench.reader.read(bench.jobOf(read), {2, 3}, false, {{5000}, bench.out});
+            bench.reader.ask(bench.jobOf(read), {2, 3}, false, {{5000}, bench.out});
             bench.answer(2, copyOf(recordOf(10)));
             QVERIFY(bench.sent<FetchRequest>().empty());
             isHolderLost ? bench.reader.linkLost(3, {{}, bench.out})
@@ -388,8 +388,7 @@ private Q_SLOTS:
         int refused = 0;
         for (RequestId request = 1; request <= 10; ++request) {
             bench.out.clear();
-            bench.reader.read(bench.jobOf({"k", kQuorum, {}, 1000}), {2}, true,
-                              {{5000}, bench.out});
+            bench.reader.ask(bench.jobOf({"k", kQuorum, {}, 1000}), {2}, true, {{5000}, bench.out});
             bench.answer(2, large);
             refused += bench.outcome() && bench.outcome()->status == Status::NotReady ? 1 : 0;
         }

@@ -151,7 +151,8 @@ void TestReplicator::deleteAsOfClockSparesNewerRecords()
     bench.records.apply(record("new", {clock + 1, 9}));
     std::vector<WriteRequest> writes;
     for (const char *key : {"old", "same", "new", "none"})
-        writes.push_back({.key = key, .kind = RecordKind::Tombstone, .asOfClock = clock});
+        writes.push_back(
+            {.key = key, .kind = RecordKind::Tombstone, .purpose = PrefixDeletion{clock}});
     const quint64 before = bench.node.clock.at({0, kWallMs});
     const Ticket ticket = bench.writeGroup(writes);
     QCOMPARE(bench.appends[ticket].size(), 2U);
@@ -261,7 +262,7 @@ void TestReplicator::conditionalWriteNeedsMajority()
             });
         };
         bench.records.apply(record("k", {5, 5}));
-        QVERIFY(bench.node.promises.give("k", {7, 1}));
+        QVERIFY(bench.node.promises.give({1, "k", {7, 1}}, 0));
         QVERIFY(!propose({6, 1}, {5, 5})); // It was outbid.
         QCOMPARE(bench.replicator.promise(8, 0), 8U);
         QVERIFY(!propose({8, 1}, {5, 5})); // Others may have purged up to its ballot.

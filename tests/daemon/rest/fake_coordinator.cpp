@@ -248,10 +248,11 @@ void FakeCoordinator::run()
 core::WriteOutcome FakeCoordinator::apply(const core::WriteRequest &request)
 {
     core::WriteOutcome outcome;
+    const auto deletionClock = request.deletionClock();
     if (const auto held = m_table->stampOf(request.key);
-        held && request.asOfClock && held->version.clock >= *request.asOfClock)
+        held && deletionClock && held->version.clock >= *deletionClock)
         return outcome;
-    outcome.version = {request.asOfClock ? *request.asOfClock : ++m_clock, kSelf};
+    outcome.version = {deletionClock ? *deletionClock : ++m_clock, kSelf};
     outcome.acked = 1;
     outcome.replicas = 3;
     const auto before = m_table->find(request.key);

@@ -192,7 +192,8 @@ void TestBatch::additionsAndMergesAnswerWithTheirValue()
     QCOMPARE(codeOf(linesOf(reply)[1]), u"out_of_bounds");
     QCOMPARE(codeOf(linesOf(reply)[5]), u"not_json");
     QCOMPARE(codeOf(linesOf(reply)[7]), u"not_an_object");
-    QVERIFY(m_api->coordinator.lastRequest().isForHome); // The put must stay behind the additions.
+    QVERIFY(m_api->coordinator.lastRequest()
+                .is<core::OrderedWrite>()); // The put must stay behind the additions.
 }
 
 void TestBatch::invalidUpdatesAreRefused()
@@ -311,11 +312,11 @@ void TestBatch::lineMayHaveCondition()
     QCOMPARE(m_api->table.find("k")->value, "1");
     // If one line of a key has a condition, all its lines go to the home of the key, which keeps
     // them in order.
-    QVERIFY(!m_api->coordinator.lastRequest().isForHome);
+    QVERIFY(!m_api->coordinator.lastRequest().is<core::OrderedWrite>());
     QCOMPARE(
         statusesOf(post(put + "\"if_match\":\"*\"}\n" + R"({"op":"put","key":"k","value":2})")),
         (QList<int>{200, 200}));
-    QVERIFY(m_api->coordinator.lastRequest().isForHome);
+    QVERIFY(m_api->coordinator.lastRequest().is<core::OrderedWrite>());
 }
 
 void TestBatch::optionsApplyToAllWrites()

@@ -341,7 +341,7 @@ private Q_SLOTS:
         PrefixDeletions::Order order;
         order.prefix = "b";
         order.options.kind = core::RecordKind::Tombstone;
-        order.options.asOfClock = 2;
+        order.options.purpose = core::PrefixDeletion{2};
         int begun = 0;
         while (begun < 100 && m_api->deletions->begin(order))
             ++begun;

@@ -141,7 +141,7 @@ void TestKeyReads::readsSeenVersionFromTable()
     const Answer answer = ask({}, later.toString());
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
     QVERIFY(read);
-    QCOMPARE(read->request, (core::ReadRequest{"k", {}, later, 3000, {}, read->request.memory}));
+    QCOMPARE(read->request, (core::ReadRequest{"k", {}, later, 3000, read->request.memory}));
     // A deletion has a version too.
     core::Record tombstone{"k", core::RecordKind::Tombstone, {6, 2}, 0, {}, {}, {}};
     m_api->table.apply(tombstone);
