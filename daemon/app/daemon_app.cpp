@@ -311,7 +311,9 @@ std::optional<StartFailure> DaemonApp::startApi()
 {
     rest::RestServerConfig config;
     config.listen = m_listen;
-    config.door.bodyBytesInFlightMax = config.door.unsentBytesMax = m_bufferBytesMax;
+    // One token gets half of the budget, and the largest batch must fit into that with its answer.
+    config.door.memory = std::make_shared<base::MemoryBudget>(
+        std::clamp(3 * m_bufferBytesMax, qsizetype{96} << 20, base::MemoryBudget::kBytesMax));
     config.door.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
     config.door.hosts.names = m_options.allowedHosts;
     config.door.hosts.origins = m_options.allowedOrigins;
@@ -363,7 +365,7 @@ void DaemonApp::addRedisDoor(rest::RestServerConfig &config)
     m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
     m_redis->valueBytesMax = m_options.valueBytesMax;
     m_redis->programVersion = DYNAKV_VERSION;
-    m_redis->memory = config.memory;
+    m_redis->memory = config.door.memory;
     config.door.secondPort = redis::makeDoor(m_options.redisPort, *m_redis);
     config.api.process.redisStats = [this] {
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,

@@ -20,9 +20,9 @@
 
 namespace dynakv::app {
 
-/// Returns the limit of each buffer: uploads, waiting requests, unread answers, messages for other
-/// nodes, and changes for watches. The largest batch and the largest value always fit.
-/// \a machineBytes is 0 if it is unknown.
+/// Returns the limit of each buffer: one for messages to other nodes, one for changes for watches,
+/// and three that form the base::MemoryBudget of the clients. The largest batch and the largest
+/// value always fit. \a machineBytes is 0 if it is unknown.
 qsizetype bufferBytesMax(qint64 machineBytes, qint64 dataBytesMax, qsizetype valueBytesMax);
 
 /// Creates the parts of the daemon, connects them, and stops them in the opposite order.

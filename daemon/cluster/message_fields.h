@@ -257,6 +257,8 @@ void describe(Of<core::WriteRequest> auto &write, auto &&visit)
     visit(18, AtMost{write.expiresAtMs, std::numeric_limits<qint64>::max()});
     visit(19, write.author.token);
     visit(20, Bytes{write.author.name, base::limits::kTokenNameBytesMax, textFault});
+    visit(21, AtMost{write.effort, core::Effort::Long});
+    visit(22, write.client);
 }
 
 void describe(Of<core::ForwardedGroup> auto &group, auto &&visit)
@@ -273,7 +275,7 @@ void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
 
 void describe(Of<core::WriteOutcome> auto &outcome, auto &&visit)
 {
-    visit(1, AtMost{outcome.status, core::WriteOutcome::Status::Rejected});
+    visit(1, AtMost{outcome.status, core::WriteOutcome::Status::Overloaded});
     visit(2, outcome.version.clock);
     visit(3, outcome.version.writer);
     visit(4, outcome.existed);

@@ -222,6 +222,22 @@ void NodeDriver::apply(core::Resume &resume)
     });
 }
 
+/// Core limits the number of these effects.
+void NodeDriver::apply(core::Compute &compute)
+{
+    ++m_pendingCompletions;
+    const auto task = [this, compute] {
+        constexpr qint64 kSliceUs = 2000; // Then the updates of the next key get their turn.
+        compute.work([endUs = monotonicUs() + kSliceUs] { return monotonicUs() < endUs; });
+        m_inbox.post([this, ticket = compute.ticket] {
+            --m_pendingCompletions;
+            enqueue(core::Computed{ticket});
+        });
+    };
+    if (!(compute.effort == core::Effort::Long ? m_longUpdates : m_shortUpdates).post(task))
+        task(); // The system gives this process no more threads.
+}
+
 template <typename Request>
 void NodeDriver::apply(core::Answered<Request> &answer)
 {

@@ -76,6 +76,7 @@ private:
     void apply(core::Append &append);
     void apply(core::SaveState &save);
     void apply(core::Resume &resume);
+    void apply(core::Compute &compute);
     template <typename Request>
     void apply(core::Answered<Request> &answer);
     void apply(core::AnswerListing &asked);
@@ -128,6 +129,8 @@ private:
     Phase m_phase = Phase::Running;
     qint64 m_phaseEndMs = 0; ///< Deadline of the current phase of a stop.
     std::function<void()> m_stopped = {};
+    base::TaskThread m_shortUpdates; ///< See core::Effort.
+    base::TaskThread m_longUpdates;
     ListingWorker m_listingWorker;
     ChangeSource m_source;
     QTimer m_sourceTimer; ///< Runs only while other members follow.

@@ -13,12 +13,10 @@
 #include <algorithm>
 #include <future>
 #include <numeric>
+#include <span>
 
 namespace dynakv::cluster {
 namespace {
-
-constexpr int kWaitingRequestsMax = 10'000;
-constexpr qsizetype kWaitingBytesMax = qsizetype{64} << 20;
 
 template <typename Request>
 qsizetype bytesIn(const Request &request)
@@ -37,6 +35,18 @@ qsizetype bytesIn(const Request &request)
         return request.key.size();
     else
         return 0;
+}
+
+/// Returns the writes of \a request. Most kinds have none.
+template <typename Request>
+std::span<core::WriteRequest> writesIn(Request &request)
+{
+    if constexpr (std::is_same_v<Request, core::WriteGroup>)
+        return request.writes;
+    else if constexpr (std::is_same_v<Request, core::WriteRequest>)
+        return {&request, 1};
+    else
+        return {};
 }
 
 /// Returns the write that has the concern and the time-out of a request.
@@ -169,7 +179,7 @@ void NodeService::stop()
     {
         // Another thread may have called reserve() just before the stop and not posted yet.
         std::unique_lock lock(m_mutex);
-        m_allAnswered.wait(lock, [this] { return m_waitingRequests == 0; });
+        m_allAnswered.wait(lock, [this] { return m_limit.isEmpty(); });
     }
     endThread();
 }
@@ -181,36 +191,51 @@ void NodeService::publish(core::ClusterView view)
     m_view.swap(next); // The old view is destroyed after the mutex is unlocked.
 }
 
-const char *NodeService::reserve(qsizetype bytes)
+/// Counts \a call as waiting until it is answered. Answers it and returns false if it is refused.
+template <typename Request>
+bool NodeService::reserve(Call<Request> &call, qsizetype weight)
 {
-    const std::lock_guard lock(m_mutex);
-    if (m_phase != Phase::Running)
-        return m_phase == Phase::New ? "the node is starting" : kStopping;
-    if (m_waitingRequests >= kWaitingRequestsMax || m_waitingBytes + bytes > kWaitingBytesMax)
-        return "overloaded";
-    ++m_waitingRequests;
-    m_waitingBytes += bytes;
-    return nullptr;
+    const auto writes = writesIn(call.request);
+    std::unique_lock lock(m_mutex);
+    const Phase phase = m_phase;
+    const quint64 client =
+        writes.empty() || writes.front().client == 0 ? ++m_lastClient : writes.front().client;
+    const bool isAdmitted = phase == Phase::Running && m_limit.admit(client, weight);
+    lock.unlock();
+    if (!isAdmitted) {
+        call.done(phase == Phase::Running
+                      ? core::overloadOf(call.request, core::RequestLimit::kRefusal)
+                      : core::refusalOf(call.request,
+                                        phase == Phase::New ? "the node is starting" : kStopping));
+        return false;
+    }
+    for (core::WriteRequest &write : writes)
+        write.client = client;
+    call.done = [this, client, weight,
+                 done = std::move(call.done)](typename Request::Outcome outcome) {
+        release(client, weight);
+        done(std::move(outcome));
+    };
+    return true;
 }
 
-void NodeService::release(qsizetype bytes)
+void NodeService::release(quint64 client, qsizetype weight)
 {
     const std::lock_guard lock(m_mutex);
-    if (--m_waitingRequests == 0)
+    m_limit.release(client, weight);
+    if (m_limit.isEmpty())
         m_allAnswered.notify_all();
-    m_waitingBytes -= bytes;
 }
 
 template <typename Request>
 void NodeService::admit(Call<Request> call)
 {
     const qsizetype bytes = bytesIn(call.request);
-    if (const char *const why = reserve(bytes))
-        return call.done(core::refusalOf(call.request, why));
-    call.done = [this, bytes, done = std::move(call.done)](typename Request::Outcome outcome) {
-        release(bytes);
-        done(std::move(outcome));
-    };
+    qsizetype weight = bytes + core::RequestLimit::kRequestWeight;
+    if constexpr (std::is_same_v<Request, core::WriteGroup>)
+        weight = core::RequestLimit::weightOf(call.request.writes);
+    if (!reserve(call, weight))
+        return;
     if constexpr (requires { firstOf(call.request); }) {
         // The answer to a write with `w=1` tells nothing about the network. A deletion by prefix
         // sends one group at a time, and would end at a refusal.
@@ -236,10 +261,10 @@ void NodeService::postToWindow(Call<Request> call, qsizetype bytes)
         post(std::move(*held));
     };
     write.refuse = [held] {
-        held->done(core::refusalOf(held->request,
-                                   "overloaded: the network to the other members is too slow for "
-                                   "so many large writes; nothing was changed, try again or give "
-                                   "a longer timeout"));
+        held->done(core::overloadOf(held->request,
+                                    "the network to the other members is too slow for "
+                                    "so many large writes; nothing was changed, try again or give "
+                                    "a longer timeout"));
     };
     m_inbox.post([this, write] { m_window.add(write, monotonicMs()); });
 }

@@ -4,6 +4,7 @@
 #include "daemon/cluster/backlog.h"
 #include "daemon/cluster/write_window.h"
 #include "daemon/core/coordinator.h"
+#include "daemon/core/data/request_limit.h"
 #include "daemon/core/node.h"
 #include "shared/base/mailbox.h"
 #include "shared/base/result.h"
@@ -43,7 +44,7 @@ struct NodeServiceConfig
 /// Runs core::Node on its own thread ("node"), with TCP links, a timer and the storage worker. The
 /// REST layer sends its requests to this class.
 ///
-/// Refuses requests while it is not running, or while 10,000 requests or 64 MiB are waiting. Large
+/// Refuses requests while it is not running, or beyond its core::RequestLimit. Large
 /// writes pass a WriteWindow.
 ///
 /// Thread: start() and stop() on the owner's thread; the Coordinator functions on any thread.
@@ -76,10 +77,9 @@ private:
     void admit(Call<Request> call);
     template <typename Request>
     void postToWindow(Call<Request> call, qsizetype bytes);
-    /// Counts a request as waiting and returns null. If the request must be refused, returns why.
-    const char *reserve(qsizetype bytes);
-    /// Counts a request as answered, after reserve() returned null for it.
-    void release(qsizetype bytes);
+    template <typename Request>
+    bool reserve(Call<Request> &call, qsizetype weight);
+    void release(quint64 client, qsizetype weight);
     template <typename Request>
     void post(Call<Request> call);
     void post(Call<core::WriteRequest> call);
@@ -98,9 +98,9 @@ private:
 
     mutable std::mutex m_mutex; ///< Guards everything below.
     Phase m_phase = Phase::New;
-    int m_waitingRequests = 0;
+    core::RequestLimit m_limit;
+    quint64 m_lastClient = randomId(); ///< See core::WriteRequest::client.
     std::condition_variable m_allAnswered;
-    qsizetype m_waitingBytes = 0;
     std::vector<Call<core::WriteRequest>> m_writes; ///< They wait for submitWrites().
     std::shared_ptr<const core::ClusterView> m_view = std::make_shared<core::ClusterView>();
 };

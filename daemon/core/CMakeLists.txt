@@ -1,6 +1,7 @@
 find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 
 # Sans-IO: Qt Core for its value types only.
+find_package(absl REQUIRED)
 dynakv_library(dynakv_core
     SOURCES
         data/cluster_counts.h
@@ -20,7 +21,7 @@ dynakv_library(dynakv_core
         data/random.h
         data/record.h data/record.cpp
         data/record_source.h
-        data/request_memory.h
+        data/request_limit.h
         data/requests.h data/requests.cpp
         data/time.h
         data/turn.h
@@ -68,7 +69,9 @@ dynakv_library(dynakv_core
         replication/quorum_reader.h replication/quorum_reader.cpp
         replication/replica_inquiry.h replication/replica_inquiry.cpp
         replication/replicator.h replication/replicator.cpp
+        replication/turn_line.h
         replication/update_judge.h replication/update_judge.cpp
+        replication/update_lanes.cpp
         replication/update_round.h replication/update_round.cpp
         replication/write_waits.h replication/write_waits.cpp
 
@@ -99,5 +102,5 @@ dynakv_library(dynakv_core
         node_operator.cpp
         node_readiness.cpp
         node_sync.cpp
-    LINK dynakv_base Qt6::Core)
+    LINK dynakv_base Qt6::Core absl::btree)
 target_include_directories(dynakv_core SYSTEM PRIVATE "${XXHASH_INCLUDE_DIR}")

@@ -84,6 +84,7 @@ private:
     void on(const Received &received);
     void on(const Committed &committed);
     void on(const Resumed &resumed);
+    void on(const Computed &computed) { m_requests.computed(computed, turn()); }
     void on(const StateSaved &saved);
     void on(const Stopping &stopping);
     template <typename Request>

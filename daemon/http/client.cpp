@@ -17,6 +17,8 @@ Client::Client(qintptr descriptor, FrontDoor &door, QByteArrayView plainRefusal)
     : m_door(door)
     , m_client(descriptor, door.poller(), door.config().tls.get(), plainRefusal)
     , m_strangerSinceMs(door.nowMs())
+    , m_inputMemory(door.config().memory)
+    , m_answerMemory(door.config().memory)
 {
     if (!m_client.isOpen())
         return;
@@ -46,6 +48,7 @@ bool Client::countFor(quint64 token)
 {
     if (token == m_token)
         return true;
+    m_answerMemory.setToken(token);
     const int count = m_door.changeToken(std::exchange(m_token, token), token);
     const int all = m_door.config().connectionsMax;
     m_isSurplus = count > std::max(all / 2, 1);
@@ -57,15 +60,21 @@ bool Client::countFor(quint64 token)
     return false;
 }
 
-bool Client::holdInput(qsizetype bytes)
+bool Client::holdInput(qsizetype bytes, quint64 token)
 {
-    if (bytes < m_accountedInput)
-        m_door.returnBodyBytes(m_accountedInput - bytes);
-    else if (bytes > m_accountedInput &&
-             !m_door.takeBodyBytes(bytes - m_accountedInput, m_accountedInput))
+    const qsizetype before = m_inputMemory.bytes();
+    if (bytes == before)
+        return true;
+    m_inputMemory.setToken(token);
+    if (!(bytes < before ? m_inputMemory.count(bytes) : m_inputMemory.reserve(bytes)))
         return false;
-    m_accountedInput = bytes;
+    m_door.metrics().bodyBytes.add(bytes - before);
     return true;
+}
+
+qsizetype Client::backlogBytesMax() const
+{
+    return m_isKnown && !m_isShortOfRoom ? m_door.config().backlogBytesMax : 0;
 }
 
 void Client::sendAnswers(qsizetype heldBytes)
@@ -84,21 +93,15 @@ void Client::noteWritten()
     accountUnsent();
 }
 
-/// Tells the door how much is unsent. Closes the connection if all connections have too many unsent
-/// bytes and this one has more than its share. Otherwise many clients that ask for large values and
-/// do not read them could fill the memory.
+/// A large answer has reserved its room before. Small ones can exceed the budget, and then the
+/// client has to read all of them before it gets more.
 void Client::accountUnsent()
 {
-    const qsizetype unsent = hasSocket() ? m_client.bytesToWrite() + m_heldBytes : 0;
-    const qsizetype change = unsent - std::exchange(m_accountedUnsent, unsent);
-    if (change == 0 || !m_door.holdsTooMuch(change, unsent) || change < 0)
-        return;
-    m_door.metrics().addCut(Cut::Unsent);
-    m_client.cut();
-    accountUnsent();
-    // Queued, because the caller still uses the connection.
-    QMetaObject::invokeMethod(
-        &m_client, [this] { leave(); }, Qt::QueuedConnection);
+    const qsizetype unsent = hasSocket() ? m_client.bytesToWrite() : 0;
+    if (unsent != m_accountedUnsent)
+        m_door.metrics().unsentBytes.add(unsent - std::exchange(m_accountedUnsent, unsent));
+    const bool fits = m_answerMemory.count(hasSocket() ? unsent + m_heldBytes : 0);
+    m_isShortOfRoom = unsent > 0 && (m_isShortOfRoom || !fits);
 }
 
 bool Client::sweepWrites(qint64 nowMs)
@@ -119,7 +122,7 @@ void Client::checkOut()
 {
     m_client.close();
     accountUnsent();
-    (void)holdInput(0);
+    holdInput(0, 0);
     m_door.changeToken(std::exchange(m_token, 0), 0);
     m_door.forget(this);
 }

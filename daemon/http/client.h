@@ -2,13 +2,14 @@
 #pragma once
 
 #include "daemon/http/client_socket.h"
+#include "shared/base/memory_budget.h"
 
 namespace dynakv::http {
 
 class FrontDoor;
 
 /// One client of a front door, whatever its protocol. It owns the socket, and counts against the
-/// limits of all clients: connections, connections of one token, input and unsent answers.
+/// limits of all clients: connections, connections of one token, and the memory budget.
 ///
 /// Thread: the front door's.
 class Client
@@ -49,10 +50,18 @@ protected:
     /// half of the limit, the connection closes after its answer. Above three quarters, this
     /// function returns false.
     [[nodiscard]] bool countFor(quint64 token);
-    /// Counts \a bytes of input in place of those before. Returns false if there is no room.
-    [[nodiscard]] bool holdInput(qsizetype bytes);
-    /// Sends the send buffer. \a heldBytes are answers that cannot be put into it yet.
+    /// Counts \a bytes of input in place of those before. Returns false if there is no room, and
+    /// then the caller must not read more.
+    bool holdInput(qsizetype bytes, quint64 token);
+    /// Reserves room for the send buffer and \a bytes more, until the next sendAnswers().
+    [[nodiscard]] bool reserveAnswers(qsizetype bytes)
+    {
+        return m_answerMemory.reserve(m_client.bytesToWrite() + bytes);
+    }
+    /// Sends the send buffer. \a heldBytes are for answers that cannot be put into it yet.
     void sendAnswers(qsizetype heldBytes = 0);
+    /// Returns the size of the unsent answers above which no further request is read.
+    [[nodiscard]] qsizetype backlogBytesMax() const;
     void noteWritten();
     /// Cuts the connection if the client has read nothing for too long. Returns false if the write
     /// deadline has not passed.
@@ -62,19 +71,21 @@ protected:
 
     FrontDoor &m_door;
     ClientSocket m_client;
-    quint64 m_token = 0;      ///< Id of the client's token. 0: it has none that can be revoked.
-    bool m_isSurplus = false; ///< Half of all connections had that token already.
+    quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
+    bool m_isSurplus = false;     ///< Half of all connections had that token already.
+    bool m_isShortOfRoom = false; ///< The unsent answers exceed the memory budget.
 
 private:
     void accountUnsent();
 
     bool m_isKnown = false;
-    qint64 m_strangerSinceMs = 0;    ///< Since when it could have become known, but is not.
-    int m_firstTurns = 0;            ///< How often this node has read from it, up to kFirstTurns.
-    qint64 m_writeDeadlineMs = 0;    ///< 0 while nothing waits to be sent.
-    qsizetype m_heldBytes = 0;       ///< See sendAnswers().
-    qsizetype m_accountedInput = 0;  ///< Bytes of input that the door has counted.
-    qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.
+    qint64 m_strangerSinceMs = 0; ///< Since when it could have become known, but is not.
+    int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.
+    qint64 m_writeDeadlineMs = 0; ///< 0 while nothing waits to be sent.
+    qsizetype m_heldBytes = 0;    ///< See sendAnswers().
+    base::Reservation m_inputMemory;
+    base::Reservation m_answerMemory;
+    qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the metrics have counted.
 };
 
 } // namespace dynakv::http

@@ -18,10 +18,6 @@ Q_LOGGING_CATEGORY(lcConnection, "dynakv.http.connection", QtInfoMsg)
 
 /// Limit for input that is read while a request is being answered.
 constexpr qsizetype kAheadBytesMax = 64 * 1024;
-/// Number of pipelined requests that are handled before other clients get their turn.
-constexpr int kRequestsPerTurn = 16;
-/// A larger answer needs room among the unsent bytes of all connections.
-constexpr qsizetype kLargeBytes = 64 * 1024;
 
 constexpr Refusal kHeadTimedOut{408, "timeout", "The request head did not arrive in time."};
 constexpr Refusal kBodyTimedOut{408, "timeout", "The body did not arrive in time."};
@@ -103,11 +99,13 @@ void Connection::onReadable()
 void Connection::pump()
 {
     countTurn();
+    const qint64 endUs = m_door.nowUs() + m_door.config().turnUs;
     for (int requests = 0; m_phase == Phase::Reading && !isBackedUp();) {
         // A client without a token gets one answer in each turn, and only if it reads them.
-        if (requests > 0 && !isKnown() && (m_reader.unreadBytes() > 0 || m_hasInput))
+        const bool wantsMore = requests > 0 && (m_reader.unreadBytes() > 0 || m_hasInput);
+        if (wantsMore && !isKnown())
             return m_client.awaitTurn();
-        if (std::exchange(m_hasSentLarge, false) || requests == kRequestsPerTurn) {
+        if (wantsMore && m_door.nowUs() >= endUs) {
             QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
             break;
         }
@@ -135,11 +133,6 @@ void Connection::sendAnswersSoon()
         m_lateSend.request();
     else
         sendAnswers();
-}
-
-qsizetype Connection::backlogBytesMax() const
-{
-    return isKnown() ? m_door.config().backlogBytesMax : 0;
 }
 
 /// Returns whether the client must read its answers before its next request is handled. Then
@@ -170,7 +163,7 @@ RequestReader::Result Connection::readRequest()
         m_door.metrics().heads.add();
     if (std::holds_alternative<Refusal>(result))
         return result;
-    if (!holdInput(m_reader.bodyBytes()))
+    if (!holdInput(m_reader.bodyBytes(), m_reader.token()))
         return kOverloaded;
     if (std::holds_alternative<NeedMore>(result)) {
         if (!hadHead) {
@@ -278,8 +271,8 @@ int Connection::answer(HttpReply reply)
     if (m_phase != Phase::Answering)
         return reply.status;
     // Better no value than half of one: some clients take that for a whole one.
-    if (reply.body.size() > kLargeBytes && !m_reader.exchange().isHead &&
-        !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite())) {
+    if (reply.body.size() > base::Reservation::kStepBytes && !m_reader.exchange().isHead &&
+        !reserveAnswers(reply.body.size())) {
         m_door.metrics().addRefusal(kTooMuchUnsent.code);
         reply = replyFor(kTooMuchUnsent);
     }
@@ -309,7 +302,6 @@ void Connection::goOnAfterAnswer()
 void Connection::sendReply(const HttpReply &reply)
 {
     const Exchange &exchange = m_reader.exchange();
-    m_hasSentLarge = reply.body.size() > kLargeBytes;
     const bool isStream = m_stream && !exchange.isHead;
     const bool closes = !staysOpen() || isStream;
     queueReply(reply, exchange.requestId, closes);
@@ -364,7 +356,7 @@ void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bo
 void Connection::expectRequest()
 {
     m_phase = Phase::Reading;
-    (void)holdInput(0);
+    holdInput(0, 0);
     m_reader.startNext();
     m_isPipelined = !m_reader.isIdle();
     m_deadlineMs = m_door.nowMs() + (m_reader.isIdle() ? m_door.config().idleTimeoutMs
@@ -375,7 +367,7 @@ void Connection::linger()
 {
     m_phase = Phase::Lingering;
     m_reader.clear(); // It may hold a large body that was refused.
-    (void)holdInput(0);
+    holdInput(0, 0);
     m_deadlineMs = m_door.nowMs() + m_door.config().lingerMs;
     sendAnswers();
     m_client.closeWriting();

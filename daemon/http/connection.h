@@ -86,8 +86,6 @@ private:
 
     void onReadable();
     void pump();
-    /// Unsent answers above which no further request is read.
-    [[nodiscard]] qsizetype backlogBytesMax() const;
     [[nodiscard]] bool isBackedUp();
     [[nodiscard]] RequestReader::Result readRequest();
     [[nodiscard]] bool takeInput();
@@ -110,7 +108,6 @@ private:
 
     RequestReader m_reader;
     Phase m_phase = Phase::Reading;
-    bool m_hasSentLarge = false;  ///< A large answer takes time to make, so it ends the turn.
     bool m_isRead = false;        ///< The current request is a GET or HEAD.
     bool m_hasInput = false;      ///< The socket may have unread input.
     bool m_isPipelined = false;   ///< The current request began before the last one was answered.

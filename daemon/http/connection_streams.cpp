@@ -47,6 +47,14 @@ void Connection::sendPart(const QByteArray &part)
     if (m_phase != Phase::Streaming)
         return;
     sendNow(isChunked() ? QByteArray::number(part.size(), 16) + "\r\n" + part + "\r\n" : part);
+    if (!m_isShortOfRoom || !hasSocket())
+        return;
+    // A stream has no request that could be refused.
+    m_door.metrics().addCut(Cut::Unsent);
+    m_client.cut();
+    sendAnswers();
+    // Queued, because the caller still uses the connection.
+    QMetaObject::invokeMethod(this, &Connection::leave, Qt::QueuedConnection);
 }
 
 void Connection::endStream()

@@ -18,7 +18,7 @@ enum class Cut : quint8 {
     WriteTimeout,  ///< The client did not read its answer.
     Idle,          ///< No further request; the usual end of a connection.
     Linger,        ///< The client kept sending after the last answer.
-    Unsent,        ///< Too many unsent answers in all, and more than its share on this connection.
+    Unsent,        ///< The unsent part of a stream had no room in the memory budget.
     Stranger,      ///< The client had no valid token, and all connections were in use.
 };
 inline constexpr std::array kCutNames{"head", "body",   "answer", "write",

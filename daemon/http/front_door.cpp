@@ -287,36 +287,4 @@ QByteArray FrontDoor::nextRequestId()
     return QByteArray::number(hash, 16).rightJustified(16, '0');
 }
 
-bool FrontDoor::takeBodyBytes(qsizetype bytes, qsizetype held)
-{
-    // Add first and check then, so that two threads cannot take the same room.
-    const qsizetype all = m_commons.bodyBytes.fetch_add(bytes) + bytes;
-    if (isOverShare(all, m_config.bodyBytesInFlightMax, held + bytes)) {
-        m_commons.bodyBytes -= bytes;
-        return false;
-    }
-    m_metrics.bodyBytes.add(bytes);
-    return true;
-}
-
-void FrontDoor::returnBodyBytes(qsizetype bytes)
-{
-    m_commons.bodyBytes -= bytes;
-    m_metrics.bodyBytes.add(-bytes);
-}
-
-bool FrontDoor::holdsTooMuch(qsizetype change, qsizetype held)
-{
-    m_metrics.unsentBytes.add(change);
-    const qsizetype all = m_commons.unsentBytes.fetch_add(change) + change;
-    return isOverShare(all, m_config.unsentBytesMax, held);
-}
-
-/// Whether \a all bytes are too many, and this connection has more than its share of them. So a few
-/// clients cannot take the room of all others.
-bool FrontDoor::isOverShare(qsizetype all, qsizetype allMax, qsizetype held) const
-{
-    return all > allMax && held > allMax / std::max(m_commons.connections.load(), 1);
-}
-
 } // namespace dynakv::http

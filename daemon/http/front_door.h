@@ -40,8 +40,6 @@ struct DoorCommons
 
     std::atomic<int> connections = 0; ///< Accepted and not closed yet.
     std::atomic<int> known = 0;       ///< Those whose client has sent a valid token, if needed.
-    std::atomic<qsizetype> bodyBytes = 0;
-    std::atomic<qsizetype> unsentBytes = 0;
     /// Passes a client to the adopt() of the next door.
     std::function<void(qintptr descriptor, Port port)> handOver = {};
     /// Makes the listening door accept again.
@@ -118,18 +116,6 @@ public:
     [[nodiscard]] std::vector<char> &readBuffer() { return m_readBuffer; }
     [[nodiscard]] QByteArrayView httpDate();
     QByteArray nextRequestId();
-    /// Counts \a bytes more of a request body, for a connection that already has \a held. Returns
-    /// false if all connections have too many and this one would have more than its share.
-    [[nodiscard]] bool takeBodyBytes(qsizetype bytes, qsizetype held);
-    void returnBodyBytes(qsizetype bytes);
-    /// Whether a connection with \a held bytes of unsent answers may get \a bytes more.
-    [[nodiscard]] bool hasRoomFor(qsizetype bytes, qsizetype held) const
-    {
-        return !isOverShare(m_commons.unsentBytes + bytes, m_config.unsentBytesMax, held + bytes);
-    }
-    /// Counts \a change more bytes of unsent answers, for a connection that now has \a held.
-    /// Returns true if all connections have too many and this one has more than its share.
-    [[nodiscard]] bool holdsTooMuch(qsizetype change, qsizetype held);
     /// See DoorCommons::changeToken().
     int changeToken(quint64 from, quint64 to) { return m_commons.changeToken(from, to); }
     void forget(Client *client);
@@ -151,7 +137,6 @@ private:
     {
         return {m_connections.begin(), m_connections.end()};
     }
-    [[nodiscard]] bool isOverShare(qsizetype all, qsizetype allMax, qsizetype held) const;
     /// Also counts those that wait for their handshake, which are no strangers yet.
     [[nodiscard]] bool hasManyUnknown() const
     {

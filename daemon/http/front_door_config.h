@@ -4,6 +4,7 @@
 #include "daemon/http/head_parser.h"
 #include "daemon/http/host_rule.h"
 #include "daemon/http/tls_identity.h"
+#include "shared/base/memory_budget.h"
 #include "shared/base/return_path.h"
 #include "shared/security/access_token.h"
 
@@ -59,12 +60,13 @@ struct FrontDoorConfig
     std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
     BodyLimit body = {};
     std::vector<std::pair<QByteArray, BodyLimit>> bodyOf = {}; ///< Paths with another limit.
-    qsizetype bodyBytesInFlightMax = qsizetype{256} << 20;     ///< Of all connections together.
+    /// The budget for the bodies and the unsent answers of all connections.
+    std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     /// Unsent answers of one connection. Above it, no further request is read. A client without a
     /// valid token must read each answer before the next one.
     qsizetype backlogBytesMax = qsizetype{4} << 20;
-    /// Unsent answers of all connections. Above it, those with more than their share are cut.
-    qsizetype unsentBytesMax = qsizetype{256} << 20;
+    /// After this time with one connection, a thread serves the others.
+    int turnUs = 1000;
     /// When the node stops, a connection that was used lately may bring one more request in this
     /// time. The client cannot tell whether a write that meets a closed connection has arrived.
     int lastRequestMs = 300;

@@ -52,6 +52,8 @@ public:
     [[nodiscard]] bool isIdle() const { return !m_hasHead && m_input.isEmpty(); }
     [[nodiscard]] qsizetype unreadBytes() const { return m_input.size(); }
     [[nodiscard]] qsizetype bodyBytes() const { return m_request.body.size(); }
+    /// Returns the id of the token of the current request, or 0.
+    [[nodiscard]] quint64 token() const { return m_request.rights ? m_request.rights->id : 0; }
     /// Returns how many bytes have arrived after the head, including the framing of chunks.
     [[nodiscard]] qint64 bodyWireBytes() const { return m_bodyWireBytes; }
     [[nodiscard]] const Exchange &exchange() const { return m_exchange; }

@@ -14,6 +14,7 @@ dynakv_library(dynakv_redis
         handlers.h
         key_space.h
         lua_sandbox.h lua_sandbox.cpp
+        new_scripts.h
         pipeline.h pipeline.cpp
         program.h program.cpp
         resp.h resp.cpp
@@ -24,7 +25,6 @@ dynakv_library(dynakv_redis
         split_commands.cpp
         store.h store.cpp
         transaction_commands.cpp
-        turnstile.h
         value_commands.cpp
     LINK dynakv_http dynakv_table dynakv_text)
 target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA_INCLUDE_DIR}")

@@ -16,7 +16,7 @@ using enum Command::Flag;
 
 // Name, number of words, flags, first key, distance of the keys, on a key, on the session.
 constexpr Command kCommands[] = {
-    {"append", 3, Writes | Heavy, 1, 0, h::append},
+    {"append", 3, Writes, 1, 0, h::append},
     {"auth", -2, Alone | NeedsNoToken, 0, 0, nullptr, h::auth},
     {"client", -2, 0, 0, 0, nullptr, h::client},
     {"command", -1, 0, 0, 0, nullptr, h::command},

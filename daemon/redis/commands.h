@@ -22,8 +22,8 @@ struct Command
 {
     enum Flag : quint8 {
         Writes = 1,
-        /// Can take long at the home of its key, or have a large reply. It runs in an update of its
-        /// own, see Turnstile.
+        /// Can take long, or have a large reply. It runs in an update of its own, and not on the
+        /// node thread.
         Heavy = 2,
         Alone = 4, ///< Begins when all earlier commands of its connection have ended.
         NeedsNoToken = 8,

@@ -8,9 +8,8 @@
 namespace dynakv::redis {
 namespace {
 
-/// Limits for one turn. Then the other clients of the thread are served.
-constexpr int kCommandsPerTurn = 128;
-constexpr qsizetype kBytesPerTurn = 256 * 1024;
+/// Reading the clock would be a tenth of a GET, so a turn ends only after each such group.
+constexpr int kCommandsPerCheck = 4;
 
 constexpr char kNeedsTls[] = "-ERR this cluster is protected: use TLS (rediss://), and a token as "
                              "the password\r\n";
@@ -62,12 +61,12 @@ void Connection::pump()
     if (!hasSocket() || hasLostToken())
         return leave();
     const bool hasMore = isBackedUp() || takeCommands();
-    if (!holdInput(m_reader.heldBytes() + m_session->commandBytes())) {
+    m_hasInputRoom = holdInput(m_reader.heldBytes(), m_token);
+    // Without room, the input waits until the earlier commands have ended. If one command alone
+    // does not fit, its end cannot be found, and so the connection has to close.
+    if (!m_hasInputRoom && m_needsInput && m_session->isIdle() && !m_session->hasEnded()) {
         m_door.metrics().addRefusal("overload");
-        // An error now would be taken for the reply of a command that is under way.
-        if (!m_session->isIdle())
-            return leave();
-        m_session->end("TRYAGAIN too many large commands are arriving at once");
+        m_session->end(kNoRoom);
     }
     sendAnswers(m_session->replyBytes());
     if (m_session->isIdle() && (m_session->hasEnded() || hasTakenLastCommand()))
@@ -92,6 +91,8 @@ bool Connection::hasTakenLastCommand() const
 /// Many clients send a whole pipeline before they read. So input is still read when replies wait.
 qsizetype Connection::aheadBytesMax() const
 {
+    if (!m_hasInputRoom)
+        return 0;
     if (m_needsInput && !isBackedUp() && m_session->canTake())
         return std::numeric_limits<qsizetype>::max(); // The reader limits each command.
     return isKnown() && isBackedUp() ? base::limits::kBatchBytesMax
@@ -132,12 +133,16 @@ bool Connection::takeCommands()
     session.proceed();
     if (m_awaitsNode)
         return false;
-    const qsizetype begin = m_client.bytesToWrite() - m_reader.heldBytes();
+    qint64 endUs = 0;
+    const auto isTurnOver = [&] {
+        const qint64 nowUs = m_door.nowUs();
+        endUs = endUs == 0 ? nowUs + m_door.config().turnUs : endUs;
+        return nowUs >= endUs || !reserveAnswers(session.replyBytes());
+    };
     bool hasMore = false;
     for (int count = 0; !m_needsInput && session.canTake(); ++count) {
         // A client without a token gets one reply in each turn.
-        hasMore = count == (isKnown() ? kCommandsPerTurn : 1) ||
-                  m_client.bytesToWrite() - m_reader.heldBytes() - begin > kBytesPerTurn;
+        hasMore = count > 0 && (!isKnown() || (count % kCommandsPerCheck == 1 && isTurnOver()));
         if (hasMore)
             break;
         auto args = m_rights ? m_reader.next() : m_reader.next(CommandReader::kStrangerBytesMax);
@@ -168,15 +173,15 @@ bool Connection::isAbandoned(const Args &args)
 
 bool Connection::isBackedUp() const
 {
-    return m_client.bytesToWrite() > (isKnown() ? m_door.config().backlogBytesMax : 0);
+    return m_client.bytesToWrite() > backlogBytesMax();
 }
 
 /// Several commands often end in one turn of the thread. Their replies share one system call.
 void Connection::progressed()
 {
     if (m_session->isIdle() && m_needsInput && !m_hasInputEnded && !m_session->hasEnded() &&
-        !m_door.isDraining()) {
-        (void)holdInput(m_reader.heldBytes() + m_session->commandBytes());
+        !m_door.isDraining() && m_hasInputRoom) {
+        m_session->releaseMemory();
         sendAnswers();
         m_client.setReading(true);
         if (!m_hasInput)
@@ -210,6 +215,7 @@ void Connection::finish()
 {
     if (!std::exchange(m_isLingering, true)) {
         m_reader = CommandReader();
+        m_hasInputRoom = holdInput(0, 0);
         m_session->end();
         m_activeMs = m_door.nowMs();
         m_client.closeWriting();
@@ -242,7 +248,8 @@ void Connection::sweep(qint64 nowMs)
         return;
     if (hasLostToken())
         return leave();
-    if (m_awaitsNode)
+    m_session->sweep(nowMs, m_door.config().bodyPauseMsMax);
+    if (m_awaitsNode || !m_hasInputRoom)
         return pump();
     const http::FrontDoorConfig &config = m_door.config();
     const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;

@@ -3,7 +3,7 @@
 
 #include "daemon/core/coordinator.h"
 #include "daemon/redis/commands.h"
-#include "daemon/redis/turnstile.h"
+#include "daemon/redis/new_scripts.h"
 #include "shared/base/limits.h"
 
 #include <atomic>
@@ -29,8 +29,8 @@ struct Context
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
     QByteArray programVersion = {};
-    std::shared_ptr<core::MemoryPool> memory = std::make_shared<core::MemoryPool>();
-    Turnstile turnstile = {};
+    std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
+    NewScripts newScripts = {};
 
     std::atomic<qint64> lastClientId = 0;
     std::atomic<int> clients = 0; ///< Connections that may send commands now.

@@ -3,6 +3,7 @@
 
 #include "daemon/redis/glob.h"
 #include "daemon/redis/handlers.h"
+#include "shared/base/monotonic_clock.h"
 
 #include <algorithm>
 
@@ -18,8 +19,8 @@ struct Search
 {
     enum class Kind : quint8 { Scan, Keys, Count };
 
-    explicit Search(std::shared_ptr<core::MemoryPool> pool)
-        : memory(std::move(pool))
+    explicit Search(const Session &session)
+        : memory(session.context.memory, session.store.author.token)
     {
     }
 
@@ -30,7 +31,9 @@ struct Search
     int end = core::kPartitionCount;
     qint64 count = 0;
     QByteArray found = {}; ///< The names, as replies.
-    core::RequestMemory memory;
+    core::Listing page = {};
+    std::size_t matched = 0; ///< The keys of the page that have been compared with the pattern.
+    base::Reservation memory;
 };
 
 void answerSearch(const Search &search, Session &session)
@@ -46,20 +49,43 @@ void answerSearch(const Search &search, Session &session)
     reply.encoded(search.found);
 }
 
-/// Returns false if the names need too much memory.
-bool addMatches(Search &search, const core::Listing &page)
+void searchNextPage(const std::shared_ptr<Search> &search, Session &session);
+
+/// Compares the keys of a page with the pattern. One key can take a quarter of a millisecond, so
+/// the other connections get their turn in between.
+void matchPage(const std::shared_ptr<Search> &search, Session &session)
 {
-    const qsizetype before = search.found.size();
-    for (const core::ListedKey &row : page.keys) {
-        if (!matchesGlob(search.pattern,
-                         QByteArrayView(row.key).sliced(search.query.prefix.size())))
-            continue;
-        ++search.count;
-        if (search.kind != Search::Kind::Count)
-            Reply(search.found, false).bulk(nameOf(row.key));
+    constexpr qint64 kSliceUs = 1000;
+    const qint64 endUs = base::monotonicUs() + kSliceUs;
+    const core::Listing &page = search->page;
+    while (search->matched < page.keys.size()) {
+        const QByteArray &key = page.keys[search->matched++].key;
+        if (matchesGlob(search->pattern, QByteArrayView(key).sliced(search->query.prefix.size()))) {
+            ++search->count;
+            if (search->kind != Search::Kind::Count)
+                Reply(search->found, false).bulk(nameOf(key));
+        }
+        if (search->matched % 4 == 0 && base::monotonicUs() >= endUs)
+            return session.store.later([search, &session] { matchPage(search, session); });
     }
-    return search.found.size() <= kFoundBytesMax &&
-           search.memory.take(search.found.size() - before);
+    if (search->found.size() > kFoundBytesMax) {
+        session.reply().error("ERR the reply would be too large; use SCAN");
+    } else if (page.hasMore && !page.keys.empty()) {
+        search->query.after = page.keys.back().key;
+        return searchNextPage(search, session);
+    } else {
+        answerSearch(*search, session);
+    }
+    session.resume();
+}
+
+/// Reserves memory for the names so far, and for those of \a page twice: as keys and as replies.
+bool reserveFor(Search &search, const core::Listing &page)
+{
+    qsizetype bytes = search.found.size();
+    for (const core::ListedKey &row : page.keys)
+        bytes += 2 * row.key.size();
+    return search.memory.reserve(bytes);
 }
 
 void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
@@ -76,13 +102,12 @@ void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
             // A SCAN returns whole partitions: as many as fit into one page, and at least one.
             search->end = search->first + std::max(partitions / 6, 1);
             return searchNextPage(search, session);
-        } else if (!addMatches(*search, page)) {
-            session.reply().error("ERR the reply would be too large; use SCAN");
-        } else if (page.hasMore && !page.keys.empty()) {
-            search->query.after = page.keys.back().key;
-            return searchNextPage(search, session);
+        } else if (!reserveFor(*search, page)) {
+            session.reply().error(kNoRoom);
         } else {
-            answerSearch(*search, session);
+            search->page = page;
+            search->matched = 0;
+            return matchPage(search, session);
         }
         session.resume();
     });
@@ -90,7 +115,7 @@ void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
 
 void beginSearch(Search::Kind kind, QByteArray pattern, int first, Session &session)
 {
-    const auto search = std::make_shared<Search>(session.context.memory);
+    const auto search = std::make_shared<Search>(session);
     search->kind = kind;
     search->first = first;
     search->query.prefix = session.state.prefix + takeLiteralStart(pattern);
@@ -147,8 +172,7 @@ void flushNextPage(Flush job, Session &session)
         for (const core::ListedKey &row : page.keys) {
             deletes.push_back({.key = row.key,
                                .kind = core::RecordKind::Tombstone,
-                               .concern = {core::WriteConcern::Kind::Quorum},
-                               .author = session.author()});
+                               .concern = {core::WriteConcern::Kind::Quorum}});
         }
         session.store.write(std::move(deletes), [job, &session](const auto &errors) {
             const auto failed = std::ranges::find_if_not(errors, &QByteArray::isEmpty);

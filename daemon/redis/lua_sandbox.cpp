@@ -18,10 +18,9 @@
 namespace dynakv::redis {
 namespace {
 
-constexpr int kCallDepthMax = 100;
+constexpr int kCallDepthMax = 100; ///< A thread of macOS has only 512 KiB of stack.
 constexpr std::size_t kArgumentBytesMax = std::size_t{1} << 20;
 constexpr lua_Unsigned kTableItemsMax = 50'000;
-constexpr double kPatternStepsMax = 8e6;
 constexpr const char *kTooMuchMemory = "it uses too much memory";
 
 /// Returns the bytes of all strings that a function gets, except the longest.
@@ -79,6 +78,7 @@ int search(lua_State *lua, bool isPlain, bool mayBeAnchored, std::size_t replace
     std::size_t patternBytes = 0;
     luaL_checklstring(lua, 1, &textBytes);
     const char *const pattern = luaL_checklstring(lua, 2, &patternBytes);
+    const double stepsMax = LuaSandbox::of(lua).budget().patternStepsMax;
     double ways = 1; // In which the search can reach the current part of the pattern.
     double repetitions = 0;
     const auto addRepetition = [&] {
@@ -89,8 +89,7 @@ int search(lua_State *lua, bool isPlain, bool mayBeAnchored, std::size_t replace
         addRepetition();
     double steps = ways * static_cast<double>(replacementBytes + (isPlain ? patternBytes : 0));
     const std::size_t last = std::string_view(pattern, patternBytes).find_last_not_of(')');
-    for (std::size_t i = 0, previous = 0; !isPlain && i < patternBytes && steps <= kPatternStepsMax;
-         ++i) {
+    for (std::size_t i = 0, previous = 0; !isPlain && i < patternBytes && steps <= stepsMax; ++i) {
         const std::size_t begin = i;
         if (pattern[i] == '%') {
             const char letter = pattern[++i]; // A Lua string ends with a zero.
@@ -111,7 +110,7 @@ int search(lua_State *lua, bool isPlain, bool mayBeAnchored, std::size_t replace
         steps += ways * static_cast<double>(i - begin + 1);
         previous = begin;
     }
-    if (steps > kPatternStepsMax)
+    if (steps > stepsMax)
         return LuaSandbox::of(lua).stop("a pattern could take too long for its text");
     return callOriginal(lua);
 }
@@ -139,7 +138,7 @@ int guardedGsub(lua_State *lua)
 /// Repeating an empty string needs no memory, but time.
 int guardedRep(lua_State *lua)
 {
-    if (luaL_checkinteger(lua, 2) > lua_Integer{1} << 20)
+    if (luaL_checkinteger(lua, 2) > LuaSandbox::of(lua).budget().blockBytesMax)
         return LuaSandbox::of(lua).stop(kTooMuchMemory);
     return callOriginal(lua);
 }
@@ -282,10 +281,8 @@ void LuaSandbox::step()
 {
     const qint64 nowUs = base::monotonicUs();
     const qint64 stepUs = nowUs - std::exchange(m_lastStepUs, nowUs);
-    m_budget.timeUs += stepUs;
-    m_budget.longestStepUs = std::max(m_budget.longestStepUs, stepUs);
-    if (m_fault != nullptr || ++m_budget.steps > ScriptBudget::kStepsMax ||
-        m_budget.timeUs - m_budget.longestStepUs > ScriptBudget::kTimeUsMax)
+    m_budget.timeUsLeft -= std::min(stepUs, m_budget.stepUsMax);
+    if (m_fault != nullptr || m_budget.timeUsLeft <= 0)
         stop("it runs too long");
 }
 

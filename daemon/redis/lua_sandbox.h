@@ -7,26 +7,27 @@ struct lua_State;
 
 namespace dynakv::redis {
 
-/// What scripts may still use. They run on the node thread, which also sends the heartbeats.
+/// What scripts may still use. A script first runs with the short budget, which is enough for a
+/// lock or a rate limiter. If that ends it, it runs again on another thread, with the long one.
 struct ScriptBudget
 {
-    static constexpr qint64 kStepsMax = 50'000;
-    static constexpr qint64 kTimeUsMax = 10'000;
-
-    /// \a valueBytesMax: the largest value of a key, which a script must be able to handle.
-    explicit ScriptBudget(qsizetype valueBytesMax)
-        : blockBytesMax(qMax<qsizetype>(valueBytesMax, 1 << 20) + 64 * 1024)
-        , bytesLeft(6 * blockBytesMax)
+    static ScriptBudget forShortRun()
     {
+        return {1000, 250, 4e3, qsizetype{128} << 10, qsizetype{512} << 10};
+    }
+    /// \a valueBytesMax: the largest value of a key, which a script must be able to handle.
+    static ScriptBudget forLongRun(qsizetype valueBytesMax)
+    {
+        const qsizetype blockBytes = qMax<qsizetype>(valueBytesMax, 1 << 20) + 64 * 1024;
+        return {100'000, 50'000, 8e6, blockBytes, 6 * blockBytes};
     }
 
-    qsizetype blockBytesMax; ///< For one string or table.
-    qsizetype bytesLeft;     ///< For all allocations together, so it also limits copying.
-    qint64 steps = 0;        ///< Instructions and calls.
-    /// A few steps can be slow, such as comparisons of long strings, so time counts too. The
-    /// longest step does not count, because the system may have paused the thread in it.
-    qint64 timeUs = 0;
-    qint64 longestStepUs = 0;
+    qint64 timeUsLeft = 0;
+    /// One step counts for at most so long, because the system may have paused the thread in it.
+    qint64 stepUsMax = 0;
+    double patternStepsMax = 0;  ///< For the worst case of one search, which nothing can interrupt.
+    qsizetype blockBytesMax = 0; ///< For one string or table.
+    qsizetype bytesLeft = 0;     ///< For all allocations together, so it also limits copying.
 };
 
 /// A new Lua 5.4 state for a hostile script. The script can compute, and call what the owner adds.
@@ -45,6 +46,7 @@ public:
     Q_DISABLE_COPY_MOVE(LuaSandbox)
 
     static LuaSandbox &of(lua_State *lua);
+    [[nodiscard]] const ScriptBudget &budget() const { return m_budget; }
     [[nodiscard]] void *owner() const { return m_owner; }
 
     /// Sets the libraries up, and calls \a main. Returns false after an error. The error value is

@@ -10,20 +10,21 @@ constexpr qsizetype kPipelineBytesMax = qsizetype{1} << 20;
 /// Limit for the values that one start() copies from the table.
 constexpr qsizetype kReadBytesMax = 256 * 1024;
 /// Limit for the commands that share one update.
-constexpr qsizetype kSharedBytesMax = 16 * 1024;
+constexpr qsizetype kSharedBytesMax = core::kLightBytesMax / 2;
+/// The room for the reply of a command, besides a value that it may return.
+constexpr qsizetype kReplyBytes = 128;
 
 qsizetype bytesOf(const Pipeline::Task &task)
 {
-    constexpr qsizetype kOverheadBytes = 400;
-    return task.program.key.size() + task.program.commands.size() + kOverheadBytes;
+    return task.program.key.size() + task.program.commands.size() + Pipeline::kTaskBytes;
 }
 
 } // namespace
 
-Pipeline::Pipeline(Store &store, QByteArray &output, std::function<void()> progressed)
+Pipeline::Pipeline(Store &store, QByteArray &output, PipelineHost &host)
     : m_store(store)
     , m_output(output)
-    , m_progressed(std::move(progressed))
+    , m_host(host)
 {
 }
 
@@ -54,32 +55,40 @@ void Pipeline::add(std::span<Task> tasks, Join join)
     }
 }
 
-void Pipeline::start(const core::Author &author)
+void Pipeline::start()
 {
     std::vector<core::WriteRequest> writes;
     std::vector<QByteArray> replies;
     qsizetype readBytes = 0;
     for (; m_running < kRunningMax && readBytes < kReadBytesMax && !m_ready.empty();
          m_ready.pop_front()) {
-        ++m_running;
         const Lane &lane = m_lanes[m_ready.front()];
-        if (m_isStopping && lane.front().answer->parts.size() == 1) {
-            finish(m_ready.front(), 1, {}, kStopping);
-            continue;
-        }
-        core::Change change = lane.size() == 1 && lane.front().isPlain
-                                  ? runProgram(lane.front().program, nullptr, m_store.wallMs())
+        const Waiting &first = lane.front();
+        const bool isRefused = m_isStopping && first.answer->parts.size() == 1;
+        core::Change change = lane.size() == 1 && first.isPlain && !isRefused
+                                  ? runProgram(first.program, nullptr, m_store.wallMs())
                                   : core::Change{};
         if (change.kind != core::Change::Kind::Value) {
-            readBytes += run(lane, author);
+            const Run run = nextRun(lane);
+            const bool mayRun = !isRefused && m_host.reserveReplies(m_replyBytes + run.roomBytes);
+            if (!mayRun && !isRefused && (m_running > 0 || m_host.hasUnsentReplies()))
+                break;
+            ++m_running;
+            if (!mayRun) {
+                finish({run.key}, {}, isRefused ? kStopping : kNoRoom);
+                continue;
+            }
+            if (!first.isWrite)
+                readBytes += first.isHeavy() ? kReadBytesMax : run.roomBytes;
+            begin(lane, run);
             continue;
         }
+        ++m_running;
         writes.push_back({.key = m_ready.front(),
                           .value = std::move(change.value),
                           .contentType = std::move(change.contentType),
                           .concern = {core::WriteConcern::Kind::Quorum},
-                          .expiresAtMs = change.expiresAtMs,
-                          .author = author});
+                          .expiresAtMs = change.expiresAtMs});
         replies.push_back(std::move(change.reply));
     }
     if (!writes.empty())
@@ -96,60 +105,97 @@ void Pipeline::put(std::vector<core::WriteRequest> writes, std::vector<QByteArra
     m_store.write(std::move(writes), [this, keys = std::move(keys), replies = std::move(replies)](
                                          const std::vector<QByteArray> &errors) {
         for (std::size_t i = 0; i < keys.size(); ++i)
-            finish(keys[i], 1, replies[i], errors[i]);
+            finish({keys[i]}, replies[i], errors[i]);
     });
 }
 
-/// Runs the first tasks of \a lane as one program. The protocol is the same for all of them,
-/// because HELLO waits until the pipeline is idle. Returns the bytes that it has read at once.
-qsizetype Pipeline::run(const Lane &lane, const core::Author &author)
+Pipeline::Run Pipeline::nextRun(const Lane &lane) const
 {
     const Waiting &first = lane.front();
-    Program program = first.program;
-    std::size_t count = 1;
-    for (; count < lane.size(); ++count) {
-        const Waiting &next = lane[count];
-        if (first.isHeavy || next.isHeavy || next.isWrite != first.isWrite ||
-            program.commands.size() + next.program.commands.size() > kSharedBytesMax)
+    Run run{first.program.key};
+    for (qsizetype bytes = first.program.commands.size(); run.tasks < lane.size(); ++run.tasks) {
+        const Waiting &next = lane[run.tasks];
+        bytes += next.program.commands.size();
+        if (first.isHeavy() || next.isHeavy() || next.isWrite != first.isWrite ||
+            bytes > kSharedBytesMax)
             break;
-        program.commands += next.program.commands;
     }
-    if (first.isWrite) {
-        m_store.update(program, first.isHeavy, author,
-                       [this, key = program.key, count](auto &replies, auto &error) {
-                           finish(key, count, replies, error);
-                       });
-        return 0;
-    }
-    return m_store.read(
-        program.key, [this, program, count](const Store::Found &found, auto &error) {
-            finish(program.key, count,
-                   error.isEmpty() ? runAsRead(program, found.live(), found.wallMs) : QByteArray(),
-                   error);
-        });
+    const bool mayReturnValue = first.isHeavy() || !first.isWrite;
+    run.roomBytes =
+        std::max(first.neededBytes, static_cast<qsizetype>(run.tasks) * kReplyBytes +
+                                        (mayReturnValue ? m_store.valueBytesHere(run.key) : 0));
+    return run;
 }
 
-void Pipeline::finish(const QByteArray &key, std::size_t tasks, QByteArrayView replies,
-                      const QByteArray &error)
+/// The protocol is the same for all tasks, because HELLO waits until the pipeline is idle.
+void Pipeline::begin(const Lane &lane, const Run &run)
 {
+    Program program = lane.front().program;
+    for (const Waiting &next : std::span(lane).first(run.tasks).subspan(1))
+        program.commands += next.program.commands;
+    program.replyBytesMax = run.roomBytes;
+    m_replyBytes += run.roomBytes;
+    if (lane.front().isWrite) {
+        return m_store.update(program, [this, run](const Store::Replies &got, auto &error) {
+            if (got.neededBytes > 0)
+                return repeat(run, got.neededBytes);
+            finish(run, got.replies, error);
+        });
+    }
+    m_store.read(run.key, [this, program, run](const Store::Found &found, auto &error) {
+        if (!error.isEmpty())
+            return finish(run, {}, error);
+        finishRead(run, runAsRead(program, found.live(), found.wallMs));
+    });
+}
+
+void Pipeline::finishRead(const Run &run, const std::optional<QByteArray> &replies)
+{
+    if (!replies) {
+        // The home has a thread for long programs, and it takes only updates.
+        Waiting &transaction = m_lanes[run.key].front();
+        transaction.isWrite = true;
+        transaction.program.effort = core::Effort::Long;
+        repeat(run, 0);
+    } else if (m_host.reserveReplies(m_replyBytes - run.roomBytes + replies->size())) {
+        finish(run, *replies, {});
+    } else {
+        repeat(run, replies->size());
+    }
+}
+
+/// Lets the tasks of a run wait again. It has changed nothing.
+void Pipeline::repeat(const Run &run, qsizetype neededBytes)
+{
+    // The next run can need more than this one, so leave some room. Then the repetitions end soon.
+    m_lanes[run.key].front().neededBytes = neededBytes + neededBytes / 2;
+    m_ready.push_front(run.key);
+    m_replyBytes -= run.roomBytes;
+    --m_running;
+    m_host.progressed();
+}
+
+void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &error)
+{
+    m_replyBytes -= run.roomBytes;
     std::vector<QByteArrayView> parts = splitReplies(replies);
     QByteArray failure;
-    if (!error.isEmpty() || parts.empty() || parts.size() > tasks) {
+    if (!error.isEmpty() || parts.empty() || parts.size() > run.tasks) {
         failure = errorReply(error.isEmpty() ? "ERR outcome unknown: a member's reply is invalid"
                                              : error);
-        parts.assign(tasks, failure);
+        parts.assign(run.tasks, failure);
     }
-    Lane &lane = m_lanes[key];
+    Lane &lane = m_lanes[run.key];
     for (std::size_t i = 0; i < parts.size(); ++i)
         fill(lane[i], parts[i]);
     lane.erase(lane.begin(), lane.begin() + std::ssize(parts));
     if (lane.empty())
-        m_lanes.remove(key);
+        m_lanes.remove(run.key);
     else
-        m_ready.push_back(key);
+        m_ready.push_back(run.key);
     --m_running;
     sendFinished();
-    m_progressed();
+    m_host.progressed();
 }
 
 void Pipeline::fill(const Waiting &task, QByteArrayView reply)

@@ -5,13 +5,34 @@
 
 #include <QHash>
 
+#include <deque>
+
 namespace dynakv::redis {
 
 inline constexpr char kStopping[] = "TRYAGAIN this node is stopping; nothing was changed";
+inline constexpr char kNoRoom[] =
+    "TRYAGAIN too many large commands and replies are under way; nothing was changed";
+
+/// What a pipeline needs from its connection.
+class PipelineHost
+{
+public:
+    /// Reserves memory for the unsent replies and \a bytes more. Returns false if there is none.
+    [[nodiscard]] virtual bool reserveReplies(qsizetype bytes) = 0;
+    [[nodiscard]] virtual bool hasUnsentReplies() const = 0;
+    /// Called when a command has got further. The host has to call Session::proceed() soon.
+    virtual void progressed() = 0;
+
+protected:
+    ~PipelineHost() = default;
+};
 
 /// The commands of one connection that are under way. Different keys run at once. The commands of
 /// one key keep their order, and those that wait share one update. Replies leave in order.
 /// A plain write that is the only command of its key needs no update, which saves a round of Paxos.
+///
+/// A task begins when there is room for its reply. Until then it waits for the earlier replies to
+/// leave. If there are none, it is refused.
 ///
 /// Thread: the connection's.
 class Pipeline
@@ -22,22 +43,25 @@ public:
     {
         Program program = {};
         bool isWrite = false;
-        bool isHeavy = false; ///< See Command::Heavy.
         bool isPlain = false; ///< See Command::isPlainWrite().
+
+        /// See Command::Heavy.
+        [[nodiscard]] bool isHeavy() const { return program.effort != core::Effort::Light; }
     };
+    /// The memory that a task takes besides its key and its commands.
+    static constexpr qsizetype kTaskBytes = 400;
     /// How the replies of several tasks become one.
     enum class Join : quint8 { Same, Array, Sum };
 
-    /// Appends replies to \a output. Calls \a progressed after a task has ended. The references
-    /// must outlive the pipeline.
-    Pipeline(Store &store, QByteArray &output, std::function<void()> progressed);
+    /// Appends replies to \a output. The references must outlive the pipeline.
+    Pipeline(Store &store, QByteArray &output, PipelineHost &host);
 
     /// Adds a reply that is known already.
     void answer(QByteArrayView reply);
     /// Adds a reply that waits for \a tasks. There must be at least one.
     void add(std::span<Task> tasks, Join join);
-    /// Begins the tasks that can run now. Their writes are signed by \a author.
-    void start(const core::Author &author);
+    /// Begins the tasks that can run now.
+    void start();
     /// Makes start() refuse the commands that have not begun, because the node stops. A command
     /// with several keys still runs, since some of them may have been changed.
     void stop() { m_isStopping = true; }
@@ -48,7 +72,7 @@ public:
     /// Whether a task for \a key has not ended yet.
     [[nodiscard]] bool has(const QByteArray &key) const { return m_lanes.contains(key); }
     [[nodiscard]] qsizetype commandBytes() const { return m_commandBytes; }
-    /// Returns the size of the replies that wait for earlier ones.
+    /// Returns the size of the replies that wait for earlier ones, and of those that are expected.
     [[nodiscard]] qsizetype replyBytes() const { return m_replyBytes; }
 
 private:
@@ -64,19 +88,29 @@ private:
     {
         Answer *answer = nullptr;
         std::size_t part = 0;
+        qsizetype neededBytes = 0; ///< For the replies, as an earlier run has found.
     };
     using Lane = std::vector<Waiting>;
+    /// The first tasks of a lane, which run as one program.
+    struct Run
+    {
+        QByteArray key = {};
+        std::size_t tasks = 1;
+        qsizetype roomBytes = 0; ///< Reserved for the replies.
+    };
 
+    [[nodiscard]] Run nextRun(const Lane &lane) const;
     void put(std::vector<core::WriteRequest> writes, std::vector<QByteArray> replies);
-    qsizetype run(const Lane &lane, const core::Author &author);
-    void finish(const QByteArray &key, std::size_t tasks, QByteArrayView replies,
-                const QByteArray &error);
+    void begin(const Lane &lane, const Run &run);
+    void finishRead(const Run &run, const std::optional<QByteArray> &replies);
+    void repeat(const Run &run, qsizetype neededBytes);
+    void finish(const Run &run, QByteArrayView replies, const QByteArray &error);
     void fill(const Waiting &task, QByteArrayView reply);
     void sendFinished();
 
     Store &m_store;
     QByteArray &m_output;
-    std::function<void()> m_progressed;
+    PipelineHost &m_host;
     std::deque<Answer> m_answers = {};
     QHash<QByteArray, Lane> m_lanes = {}; ///< The tasks of each key. The first ones may be running.
     std::deque<QByteArray> m_ready = {};  ///< Keys with tasks of which none is running.

@@ -14,6 +14,9 @@ namespace {
 
 /// Each reply follows its size, in little-endian order.
 constexpr qsizetype kSizeBytes = sizeof(quint32);
+/// A transaction that handles more needs core::Effort::Long.
+constexpr qsizetype kShortRunBytesMax = 2 * core::kShortBytesMax;
+constexpr char kTooLong[] = "ERR the transaction handles more than 16 MiB; nothing was changed";
 
 void appendSized(QByteArray &replies, auto writeReply)
 {
@@ -35,6 +38,9 @@ void runTransaction(const Program &program, Slot &slot, Reply &reply)
 {
     if (!program.watched.isEmpty() && program.watched != slot.firstState())
         return reply.nullArray();
+    const qsizetype bytesMax = slot.isLongRun ? base::limits::kBatchBytesMax : kShortRunBytesMax;
+    if (program.commands.size() > bytesMax)
+        return slot.reachLimit(kTooLong);
     std::vector<Args> queued;
     for (CommandReader reader(program.commands); auto args = reader.next();)
         queued.push_back(*std::move(args));
@@ -44,8 +50,8 @@ void runTransaction(const Program &program, Slot &slot, Reply &reply)
         const qsizetype before = slot.value().size();
         runCommand(args, slot, reply);
         grownBytes += std::max<qsizetype>(slot.value().size() - before, 0);
-        if (grownBytes + reply.bytes() > base::limits::kBatchBytesMax)
-            slot.fault = "ERR the transaction handles more than 16 MiB; nothing was changed";
+        if (grownBytes + reply.bytes() > bytesMax && slot.fault.isEmpty())
+            slot.reachLimit(kTooLong);
         if (!slot.fault.isEmpty())
             return;
     }
@@ -93,37 +99,46 @@ core::WriteRequest toUpdate(const Program &program)
             .contentType = program.watched,
             .concern = core::kDefaultWriteConcern,
             .function = QByteArray::fromRawData(kUpdateFunction, sizeof(kUpdateFunction) - 1),
-            .arguments = {program.isResp3, program.valueBytesMax, program.isTransaction}};
+            .arguments = {program.isResp3, program.valueBytesMax, program.isTransaction,
+                          program.replyBytesMax},
+            .effort = program.effort};
 }
 
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs)
 {
-    if (write.arguments.size() != 3)
+    if (write.arguments.size() != 4)
         return {.reply = onlyError("ERR the update has the wrong number of arguments")};
     const Program program{write.key,
                           write.value,
                           write.arguments[0] != 0,
                           std::clamp<qint64>(write.arguments[1], 0, base::limits::kValueBytesMax),
                           write.arguments[2] != 0,
-                          write.contentType};
+                          write.contentType,
+                          write.effort,
+                          std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax)};
     return runProgram(program, live, wallMs);
 }
 
 core::Change runProgram(const Program &program, const core::Record *live, qint64 wallMs)
 {
-    Slot slot(program.key, live, wallMs, program.valueBytesMax);
+    Slot slot(program.key, live, wallMs, program.valueBytesMax, program.effort);
     QByteArray replies = runOnSlot(program, slot);
+    if (slot.needsMoreEffort)
+        return {core::Change::Kind::TooLong};
     if (replies.size() > base::limits::kValueBytesMax)
         return {.reply = onlyError(kReplyTooLarge)};
+    if (replies.size() > program.replyBytesMax)
+        return {.kind = core::Change::Kind::Rejected, .reply = QByteArray::number(replies.size())};
     core::Change change = slot.fault.isEmpty() ? slot.change() : core::Change{};
     change.reply = std::move(replies);
     return change;
 }
 
-QByteArray runAsRead(const Program &program, const core::Record *live, qint64 wallMs)
+std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live, qint64 wallMs)
 {
     Slot slot(program.key, live, wallMs, program.valueBytesMax);
-    return runOnSlot(program, slot);
+    QByteArray replies = runOnSlot(program, slot);
+    return slot.needsMoreEffort ? std::nullopt : std::optional(std::move(replies));
 }
 
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies)

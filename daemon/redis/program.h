@@ -3,6 +3,7 @@
 
 #include "daemon/core/data/update.h"
 #include "daemon/redis/resp.h"
+#include "shared/base/limits.h"
 
 namespace dynakv::redis {
 
@@ -21,6 +22,10 @@ struct Program
     qsizetype valueBytesMax = 0;
     bool isTransaction = false;
     QByteArray watched = {}; ///< A transaction runs only in this Slot::stateOf(). Empty: in any.
+    core::Effort effort = core::Effort::Light;
+    /// The memory that is reserved for the replies. If they need more, the update is rejected, and
+    /// its reply is that size in decimal digits.
+    qsizetype replyBytesMax = base::limits::kValueBytesMax;
 };
 
 /// The name of runAsUpdate() among the core::UpdateFunctions.
@@ -32,7 +37,9 @@ core::Change runProgram(const Program &program, const core::Record *live, qint64
 /// Runs what toUpdate() has made. See core::UpdateFunction.
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs);
 /// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.
-QByteArray runAsRead(const Program &program, const core::Record *live, qint64 wallMs);
+/// Returns nothing if the program is too long for the thread of a connection.
+std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live,
+                                    qint64 wallMs);
 /// Returns the single replies. Empty if \a replies has another form.
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies);
 

@@ -336,9 +336,10 @@ QByteArray shaOf(QByteArrayView source)
 QByteArray compileFault(const QByteArray &source)
 {
     ScriptRun run{source};
-    ScriptBudget budget(0);
+    ScriptBudget budget = ScriptBudget::forShortRun();
     LuaSandbox sandbox(budget, &run);
-    return sandbox.run(scriptMain) ? QByteArray() : errorOf(sandbox, run);
+    return sandbox.run(scriptMain) || sandbox.fault() != nullptr ? QByteArray()
+                                                                 : errorOf(sandbox, run);
 }
 
 void runScript(const QByteArray &source, std::span<const QByteArray> keys,
@@ -353,7 +354,7 @@ void runScript(const QByteArray &source, std::span<const QByteArray> keys,
     else if (sandbox.fault() == nullptr)
         reply.error(errorOf(sandbox, run));
     else if (slot.fault.isEmpty())
-        slot.fault = errorOf(sandbox, run);
+        slot.reachLimit(errorOf(sandbox, run));
 }
 
 } // namespace dynakv::redis

@@ -13,7 +13,8 @@ inline constexpr qsizetype kScriptBytesMax = 64 * 1024;
 
 /// Returns the SHA-1 of \a source in lower-case hex digits.
 QByteArray shaOf(QByteArrayView source);
-/// Returns the error for a script that cannot be compiled, or nothing.
+/// Returns the error for a script that cannot be compiled. Returns nothing if it can be compiled,
+/// or if that takes more than a short run.
 QByteArray compileFault(const QByteArray &source);
 /// Runs a Lua script with Redis's functions and conversions. As in Redis, changes before an error
 /// of the script stay. If it reaches a limit or another key, Slot::fault is set.

@@ -12,6 +12,10 @@ namespace {
 
 constexpr char kNoScript[] = "NOSCRIPT No matching script. Please use EVAL.";
 constexpr qsizetype kShaBytes = 40;
+/// The first digit of its SHA-1 puts a script into one of 16 groups. Each group has this limit, so
+/// a new script needs only one page of a listing.
+constexpr qsizetype kScriptGroupBytesMax = qsizetype{1} << 20;
+constexpr qsizetype kScriptBytesMin = 1024; ///< A shorter script counts as so long.
 
 /// Returns the error for the number of keys of EVAL, or null.
 const char *keyCountFault(const Args &args)
@@ -45,9 +49,22 @@ void loadScript(const QByteArray &sha, Session &session,
     });
 }
 
+/// Returns whether the stored \a scripts leave room for \a bytes, or have the script \a sha.
+bool hasRoomIn(const core::Listing &scripts, const QByteArray &sha, qsizetype bytes,
+               qsizetype bytesMax)
+{
+    for (const core::ListedKey &row : scripts.keys) {
+        if (row.key.endsWith(sha))
+            return true;
+        bytes += std::max<qsizetype>(row.valueBytes, kScriptBytesMin);
+    }
+    return !scripts.hasMore && bytes <= bytesMax;
+}
+
 /// A script that only EVAL has brought expires after a day: some programs make a new one each time.
+/// It gets only half of the room, so that such a program does not make SCRIPT LOAD fail.
 void storeScript(const QByteArray &source, bool isForever, Session &session,
-                 Store::Then<QByteArray> then)
+                 const std::function<void(const QByteArray &error)> &then)
 {
     const QByteArray sha = shaOf(source);
     Args set{"set", sha, source};
@@ -55,7 +72,19 @@ void storeScript(const QByteArray &source, bool isForever, Session &session,
         set.insert(set.end(), {"nx", "ex", "86400"});
     Program program{kScriptsPrefix + sha, {}, false, kScriptBytesMax};
     appendCommand(program.commands, set);
-    session.store.update(program, false, session.author(), std::move(then));
+    const auto entry =
+        session.context.newScripts.add(sha, std::max(source.size(), kScriptBytesMin));
+    const core::ListQuery group{.prefix = kScriptsPrefix + sha.first(1),
+                                .limit = base::limits::kPageKeysMax};
+    session.store.list(group, [=, &session](const core::Listing &scripts, const QByteArray &error) {
+        if (!error.isEmpty())
+            return then(error);
+        if (!hasRoomIn(scripts, sha, *entry.bytes + entry.otherBytes,
+                       isForever ? kScriptGroupBytesMax : kScriptGroupBytesMax / 2))
+            return then(
+                "OOM stored scripts may take at most 16 MiB; remove them with SCRIPT FLUSH");
+        session.store.update(program, [entry, then](auto &, auto &failure) { then(failure); });
+    });
 }
 
 void runEval(const Args &args, Session &session)
@@ -74,7 +103,7 @@ void loadNew(const QByteArray &source, Session &session)
     if (const QByteArray fault = compileFault(source); !fault.isEmpty())
         return session.reject(fault);
     session.pause();
-    storeScript(source, true, session, [sha = shaOf(source), &session](auto &, auto &error) {
+    storeScript(source, true, session, [sha = shaOf(source), &session](auto &error) {
         error.isEmpty() ? session.reply().bulk(sha) : session.reply().error(error);
         session.resume();
     });

@@ -16,7 +16,8 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     , host(connection)
     , store(shared, std::move(post))
     , id(++shared.lastClientId)
-    , m_pipeline(store, output, [this] { host.progressed(); })
+    , m_pipeline(store, output, connection)
+    , m_memory(shared.memory)
 {
     // A read can see a write that is under way, and the next one can miss it. Then the client
     // computes its transaction from a value that EXEC does not check.
@@ -31,11 +32,16 @@ void Session::proceed()
 {
     if (!m_held.empty() && m_pipeline.isIdle()) {
         Args args = std::exchange(m_held, {});
-        dispatch(*findCommand(args[0]), args);
+        const Command &command = *findCommand(args[0]);
+        if (reserveFor(command, args))
+            dispatch(command, args);
+        else
+            reject(kNoRoom);
         sendReply();
     }
     if (!m_pipeline.isIdle())
-        m_pipeline.start(author());
+        m_pipeline.start();
+    releaseMemory();
 }
 
 bool Session::canTake() const
@@ -49,10 +55,38 @@ qsizetype Session::commandBytes() const
            (state.transaction ? state.transaction->task.program.commands.size() : 0);
 }
 
-core::Author Session::author() const
+/// Reserves the memory that a command can take until it ends.
+bool Session::reserveFor(const Command &command, const Args &args)
+{
+    m_lastBytes = bytesOf(args);
+    const qsizetype tasks = command.keyStep > 0 ? std::ssize(args) / command.keyStep : 1;
+    // EXEC and DISCARD give memory back, so they must not wait for any.
+    return (command.has(Command::NotQueued) && args.size() == 1) ||
+           m_memory.reserve(commandBytes() + m_lastBytes + tasks * Pipeline::kTaskBytes);
+}
+
+void Session::sweep(qint64 nowMs, qint64 msMax)
+{
+    if (!state.transaction)
+        return;
+    Transaction &open = *state.transaction;
+    if (open.task.program.commands.size() < base::Reservation::kStepBytes)
+        return;
+    open.largeSinceMs = open.largeSinceMs.value_or(nowMs);
+    if (nowMs - *open.largeSinceMs < msMax)
+        return;
+    open = {.fault = "EXECABORT Transaction discarded because it has held memory for too long."};
+    releaseMemory();
+}
+
+/// The token changes only while the pipeline is idle.
+void Session::followToken()
 {
     const security::Rights *const rights = host.rights();
-    return rights ? core::Author{rights->id, rights->name} : core::Author{};
+    if (rights && (rights->id != store.author.token || rights->name != store.author.name)) {
+        store.author = {rights->id, rights->name};
+        m_memory.setToken(rights->id);
+    }
 }
 
 void Session::take(Args args)
@@ -71,10 +105,14 @@ void Session::take(Args args)
     } else if (command == nullptr) {
         reject(unknownCommand(args));
     } else if (admits(*command, args)) {
-        if (command->has(Command::Alone) && !m_pipeline.isIdle())
+        followToken();
+        const bool hasRoom = reserveFor(*command, args);
+        if ((command->has(Command::Alone) || !hasRoom) && !m_pipeline.isIdle())
             m_held = std::move(args);
-        else
+        else if (hasRoom)
             dispatch(*command, args);
+        else
+            reject(kNoRoom);
     }
     sendReply();
 }
@@ -132,7 +170,6 @@ bool Session::allows(const QByteArray &prefix, bool isWrite)
 
 void Session::dispatch(const Command &command, Args &args)
 {
-    m_lastBytes = bytesOf(args);
     // A script is looked up before it is queued.
     const bool isQueued = state.transaction && command.onKey && !command.has(Command::Script);
     if (command.onSession == nullptr || isQueued)
@@ -157,11 +194,15 @@ void Session::runOnKey(const Command &command, const Args &args)
         if (const auto found = hasKey ? store.readAlone(key) : Store::Found{{}, store.wallMs()}) {
             Slot slot(key, found->live(), found->wallMs, context.valueBytesMax);
             Reply writer = reply();
-            return command.onKey(args, slot, writer);
+            command.onKey(args, slot, writer);
+            if (host.reserveReplies(replyBytes() + m_reply.size()))
+                return;
+            m_reply.clear(); // The command waits in the pipeline for room.
         }
     }
     Pipeline::Task task = taskFor(key, command.has(Command::Writes));
-    task.isHeavy = command.isHeavy(args);
+    if (command.isHeavy(args))
+        task.program.effort = core::Effort::Short;
     task.isPlain = command.isPlainWrite(args);
     task.program.commands.reserve(bytesOf(args));
     appendCommand(task.program.commands, args);
@@ -183,14 +224,15 @@ void Session::queue(const Command &command, const Args &args)
             program.key = state.prefix + name;
         return program.key == state.prefix + name;
     });
-    appendCommand(program.commands, args);
+    if (transaction.fault == nullptr)
+        appendCommand(program.commands, args);
     reply().status("QUEUED");
 }
 
 void Session::reject(const QByteArray &error)
 {
-    if (state.transaction)
-        state.transaction->hasError = true;
+    if (state.transaction && state.transaction->fault == nullptr)
+        state.transaction->fault = "EXECABORT Transaction discarded because of previous errors.";
     reply().error(error);
 }
 

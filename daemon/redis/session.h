@@ -8,7 +8,7 @@
 namespace dynakv::redis {
 
 /// What a session needs from its connection.
-class SessionHost
+class SessionHost : public PipelineHost
 {
 public:
     /// Whether clients need a token.
@@ -21,8 +21,6 @@ public:
     /// Write to the audit log.
     virtual void logRefusal(const QByteArray &code) = 0;
     virtual void logOperation(const QByteArray &command, const QByteArray &result) = 0;
-    /// Called when a command has got further. The host has to call Session::proceed() soon.
-    virtual void progressed() = 0;
 
 protected:
     ~SessionHost() = default;
@@ -40,8 +38,9 @@ public:
     {
         Pipeline::Task task = {}; ///< Its key is empty until a command has named one.
         int size = 0;
-        qsizetype bytes = 0; ///< By bytesOf().
-        bool hasError = false;
+        qsizetype bytes = 0;                     ///< By bytesOf().
+        std::optional<qint64> largeSinceMs = {}; ///< See sweep().
+        const char *fault = nullptr;             ///< If set, EXEC answers with this error.
         bool hasSeveralKeys = false;
     };
     struct Watch
@@ -83,8 +82,10 @@ public:
     {
         return !m_isPaused && m_held.empty() && m_pipeline.isIdle();
     }
-    /// Returns the memory of the commands that have not ended.
-    [[nodiscard]] qsizetype commandBytes() const;
+    /// Discards a transaction that has held memory of the budget for \a msMax. Call it regularly.
+    void sweep(qint64 nowMs, qint64 msMax);
+    /// Gives back the memory of the commands that have ended.
+    void releaseMemory() { m_memory.count(commandBytes()); }
     [[nodiscard]] qsizetype replyBytes() const { return m_pipeline.replyBytes(); }
 
     // For handlers.
@@ -102,7 +103,6 @@ public:
     /// Takes no further command until resume(). The handler answers between the two.
     void pause() { m_isPaused = true; }
     void resume();
-    [[nodiscard]] core::Author author() const;
 
     Context &context;
     SessionHost &host;
@@ -111,12 +111,17 @@ public:
     State state = {};
 
 private:
+    /// Returns the memory of the commands that have not ended.
+    [[nodiscard]] qsizetype commandBytes() const;
+    [[nodiscard]] bool reserveFor(const Command &command, const Args &args);
+    void followToken();
     void dispatch(const Command &command, Args &args);
     bool admits(const Command &command, const Args &args);
     void queue(const Command &command, const Args &args);
     void sendReply();
 
     Pipeline m_pipeline;
+    base::Reservation m_memory; ///< For commandBytes().
     QByteArray m_reply = {};
     Args m_held = {};          ///< A command that waits until the pipeline is idle.
     qsizetype m_lastBytes = 0; ///< Of the last command. Its handler keeps it during a pause.

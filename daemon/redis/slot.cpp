@@ -16,8 +16,10 @@ bool isStoredAsJson(const QByteArray &value)
 
 } // namespace
 
-Slot::Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax)
-    : budget(valueBytesMax)
+Slot::Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax,
+           core::Effort effort)
+    : isLongRun(effort == core::Effort::Long)
+    , budget(isLongRun ? ScriptBudget::forLongRun(valueBytesMax) : ScriptBudget::forShortRun())
     , m_key(key)
     , m_live(live)
     , m_wallMs(wallMs)

@@ -14,7 +14,8 @@ class Slot
 {
 public:
     /// \a key and \a live must outlive the slot. \a live is null if the key has no value.
-    Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax);
+    Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax,
+         core::Effort effort = core::Effort::Short);
 
     /// Returns a text that is different after each change of a key.
     static QByteArray stateOf(const core::Record *live);
@@ -41,6 +42,15 @@ public:
     /// Returns what the commands have done, without a reply.
     [[nodiscard]] core::Change change() const;
 
+    /// Sets the fault \a error. With less than the highest effort, the commands have to run again.
+    void reachLimit(const QByteArray &error)
+    {
+        fault = error;
+        needsMoreEffort = !isLongRun;
+    }
+
+    const bool isLongRun;
+    bool needsMoreEffort = false;
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
     ScriptBudget budget; ///< For all scripts that run on this slot.

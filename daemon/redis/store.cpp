@@ -4,6 +4,8 @@
 #include "daemon/table/table.h"
 #include "shared/base/monotonic_clock.h"
 
+#include <QRandomGenerator>
+
 namespace dynakv::redis {
 namespace {
 
@@ -13,6 +15,7 @@ constexpr const char *kStale = "this node reaches no majority, and may lack rece
 
 Store::Store(Context &context, Post post)
     : m_line(std::make_shared<Line>(Line{context, std::move(post), this}))
+    , m_client(QRandomGenerator::global()->generate64())
 {
     refresh();
 }
@@ -32,16 +35,12 @@ void Store::later(std::function<void()> task)
     });
 }
 
-/// \a hasPlace: the request has a place at the turnstile.
 template <typename Request>
-void Store::submit(Request request, bool hasPlace, auto then)
+void Store::submit(Request request, auto then)
 {
-    auto done = [line = m_line, hasPlace, beganUs = base::monotonicUs(),
+    auto done = [line = m_line, beganUs = base::monotonicUs(),
                  then = std::move(then)](typename Request::Outcome outcome) mutable {
-        line->post([line, hasPlace, beganUs, then = std::move(then),
-                    outcome = std::move(outcome)]() mutable {
-            if (hasPlace)
-                line->context.turnstile.leave();
+        line->post([line, beganUs, then = std::move(then), outcome = std::move(outcome)]() mutable {
             line->context.waitedUs += base::monotonicUs() - beganUs;
             if (line->store != nullptr)
                 then(outcome);
@@ -67,6 +66,7 @@ QByteArray Store::errorOf(const core::WriteOutcome &outcome) const
         ++m_line->context.refusals;
         return "OOM command not allowed: " + outcome.detail;
     case Status::NotReady:
+    case Status::Overloaded:
     case Status::ClockOff:
     case Status::ConditionFailed:
     case Status::Rejected:
@@ -90,15 +90,17 @@ std::optional<Store::Found> Store::readAlone(const QByteArray &key) const
     return found;
 }
 
-qsizetype Store::read(const QByteArray &key, Then<Found> then)
+qsizetype Store::valueBytesHere(const QByteArray &key) const
 {
-    if (auto found = readAlone(key)) {
-        const qsizetype bytes = found->record ? found->record->value.size() : 0;
-        later([found = *std::move(found), then = std::move(then)] { then(found, {}); });
-        return bytes;
-    }
-    const auto memory = std::make_shared<core::RequestMemory>(m_line->context.memory);
-    submit(core::ReadRequest{.key = key, .memory = memory}, false,
+    return m_line->context.table.valueBytesOf(key);
+}
+
+void Store::read(const QByteArray &key, Then<Found> then)
+{
+    if (auto found = readAlone(key))
+        return later([found = *std::move(found), then = std::move(then)] { then(found, {}); });
+    const auto memory = std::make_shared<base::Reservation>(m_line->context.memory, author.token);
+    submit(core::ReadRequest{.key = key, .memory = memory},
            [this, key, memory, then = std::move(then)](core::ReadOutcome &outcome) {
                if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
                    return then({}, refusal(outcome.isStale ? kStale : outcome.detail));
@@ -108,47 +110,21 @@ qsizetype Store::read(const QByteArray &key, Then<Found> then)
                onRead(key, found);
                then(found, {});
            });
-    return 0;
 }
 
-void Store::update(const Program &program, bool isHeavy, core::Author author, Then<QByteArray> then)
+void Store::update(const Program &program, Then<Replies> then)
 {
     if (program.commands.size() > base::limits::kValueBytesMax)
         return later([then] { then({}, "ERR the command has more than 16 MiB"); });
-    Update update{toUpdate(program), std::move(then)};
-    update.write.author = std::move(author);
-    if (!isHeavy)
-        return submitUpdate(std::move(update), false);
-    m_heavy.push_back(std::move(update));
-    if (m_heavy.size() == 1)
-        awaitPlace();
-}
-
-void Store::submitUpdate(Update update, bool hasPlace)
-{
-    submit(std::move(update.write), hasPlace,
-           [this, then = std::move(update.then)](const core::WriteOutcome &outcome) {
-               then(outcome.reply, errorOf(outcome));
-           });
-}
-
-void Store::awaitPlace()
-{
-    const auto onTurn = [line = m_line] {
-        line->post([line] {
-            line->store != nullptr ? line->store->submitHeavy() : line->context.turnstile.leave();
-        });
-    };
-    if (m_line->context.turnstile.enter(onTurn))
-        submitHeavy();
-}
-
-void Store::submitHeavy()
-{
-    submitUpdate(std::move(m_heavy.front()), true);
-    m_heavy.pop_front();
-    if (!m_heavy.empty())
-        awaitPlace();
+    core::WriteRequest write = toUpdate(program);
+    write.author = author;
+    write.client = m_client;
+    submit(std::move(write), [this, then = std::move(then)](const core::WriteOutcome &outcome) {
+        const bool isRejected = outcome.status == core::WriteOutcome::Status::Rejected;
+        if (const qint64 bytes = isRejected ? toInteger(outcome.reply).value_or(0) : 0; bytes > 0)
+            return then({.neededBytes = std::min<qint64>(bytes, base::limits::kValueBytesMax)}, {});
+        then({outcome.reply}, errorOf(outcome));
+    });
 }
 
 void Store::list(core::ListQuery query, Then<core::Listing> then)
@@ -159,7 +135,7 @@ void Store::list(core::ListQuery query, Then<core::Listing> then)
         return later(
             [page = m_line->context.table.list(query), then = std::move(then)] { then(page, {}); });
     }
-    submit(core::ListingRequest{std::move(query)}, false,
+    submit(core::ListingRequest{std::move(query)},
            [this, then = std::move(then)](const core::ListingOutcome &outcome) {
                if (outcome.page && !outcome.isStale)
                    then(outcome.page->listing, {});
@@ -171,13 +147,17 @@ void Store::list(core::ListQuery query, Then<core::Listing> then)
 void Store::write(std::vector<core::WriteRequest> writes,
                   std::function<void(const std::vector<QByteArray> &errors)> then)
 {
+    for (core::WriteRequest &write : writes) {
+        write.author = author;
+        write.client = m_client;
+    }
     // Only a single write follows the updates of its key, and is tried at a second member.
     if (writes.size() == 1) {
         return submit(
-            std::move(writes.front()), false,
+            std::move(writes.front()),
             [this, then = std::move(then)](const auto &outcome) { then({errorOf(outcome)}); });
     }
-    submit(core::WriteGroup{std::move(writes)}, false,
+    submit(core::WriteGroup{std::move(writes)},
            [this, then = std::move(then)](const auto &outcomes) {
                std::vector<QByteArray> errors;
                errors.reserve(outcomes.size());

@@ -4,8 +4,6 @@
 #include "daemon/redis/context.h"
 #include "daemon/redis/program.h"
 
-#include <deque>
-
 namespace dynakv::redis {
 
 /// The keys of the cluster, as one connection sees them. It turns failures into errors of Redis:
@@ -32,6 +30,15 @@ public:
         [[nodiscard]] const core::Record *live() const { return record ? &*record : nullptr; }
     };
 
+    /// The result of an update.
+    struct Replies
+    {
+        QByteArray replies = {};   ///< See splitReplies().
+        qsizetype neededBytes = 0; ///< If not 0, nothing has run. See Program::replyBytesMax.
+    };
+
+    /// The client's token. It signs the writes, and pays for the memory.
+    core::Author author = {};
     /// Gets the result of each read, before its caller does.
     std::function<void(const QByteArray &key, const Found &found)> onRead = [](auto &, auto &) {};
 
@@ -48,14 +55,17 @@ public:
 
     /// Reads \a key from this node's table. Returns nothing without a lease.
     [[nodiscard]] std::optional<Found> readAlone(const QByteArray &key) const;
-    /// Returns the size of the value if it was read at once, from this node's table.
-    qsizetype read(const QByteArray &key, Then<Found> then);
-    /// Runs \a program at the home of its key. Gives the replies, see splitReplies().
-    void update(const Program &program, bool isHeavy, core::Author author, Then<QByteArray> then);
+    /// Returns the size of the value of \a key in this node's table.
+    [[nodiscard]] qsizetype valueBytesHere(const QByteArray &key) const;
+    void read(const QByteArray &key, Then<Found> then);
+    /// Runs \a program at the home of its key.
+    void update(const Program &program, Then<Replies> then);
     void list(core::ListQuery query, Then<core::Listing> then);
     /// Stores plain writes together. There must be at least one. Gives the error of each.
     void write(std::vector<core::WriteRequest> writes,
                std::function<void(const std::vector<QByteArray> &errors)> then);
+    /// Runs \a task after the other connections have had their turn.
+    void later(std::function<void()> task);
 
 private:
     /// What requests under way share with the store.
@@ -65,18 +75,9 @@ private:
         const Post post;
         Store *store = nullptr; ///< Null after its end. Only the connection's thread uses it.
     };
-    struct Update
-    {
-        core::WriteRequest write;
-        Then<QByteArray> then;
-    };
 
     template <typename Request>
-    void submit(Request request, bool hasPlace, auto then);
-    void submitUpdate(Update update, bool hasPlace);
-    void awaitPlace();
-    void submitHeavy();
-    void later(std::function<void()> task);
+    void submit(Request request, auto then);
     [[nodiscard]] QByteArray refusal(const QByteArray &why) const;
     [[nodiscard]] QByteArray errorOf(const core::WriteOutcome &outcome) const;
 
@@ -84,8 +85,7 @@ private:
     std::shared_ptr<const core::ClusterView> m_view;
     qint64 m_monoMs = 0;
     qint64 m_wallMs = 0;
-    /// Only the first of them waits at the turnstile, so connections take turns.
-    std::deque<Update> m_heavy;
+    const quint64 m_client; ///< See core::WriteRequest::client.
 };
 
 } // namespace dynakv::redis

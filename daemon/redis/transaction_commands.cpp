@@ -19,8 +19,8 @@ void handlers::exec(Args &, Session &session)
     if (!transaction)
         return session.reply().error("ERR EXEC without MULTI");
     const auto watched = std::exchange(session.state.watch, {}).value_or(Session::Watch{});
-    if (transaction->hasError)
-        return session.reply().error("EXECABORT Transaction discarded because of previous errors.");
+    if (transaction->fault != nullptr)
+        return session.reply().error(transaction->fault);
     Program &program = transaction->task.program;
     if (transaction->hasSeveralKeys || watched.hasSeveralKeys ||
         (!watched.key.isEmpty() && !program.key.isEmpty() && watched.key != program.key))
@@ -32,7 +32,7 @@ void handlers::exec(Args &, Session &session)
         return;
     program.isTransaction = true;
     program.watched = watched.state;
-    transaction->task.isHeavy = true;
+    program.effort = core::Effort::Short;
     session.run({&transaction->task, 1}, Pipeline::Join::Same);
 }
 

@@ -53,8 +53,7 @@ struct ApiContext
     ApiSettings settings = {};
     std::shared_ptr<HttpMetrics> metrics = std::make_shared<HttpMetrics>(); ///< Of this thread.
     AllMetrics allMetrics = {{metrics}};
-    std::shared_ptr<core::MemoryPool> memory =
-        std::make_shared<core::MemoryPool>(); ///< Of all threads.
+    std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
 };
 
 /// A request for the node thread, and a function that converts its outcome to an answer.

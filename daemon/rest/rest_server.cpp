@@ -96,7 +96,6 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
 {
     for (int i = 0; i < std::max(config.threads, 1); ++i)
         m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
-    config.memory->bytesMax = config.door.unsentBytesMax;
     for (const auto &metrics : m_metrics.threads) {
         const ApiContext context{table,
                                  coordinator,
@@ -106,7 +105,7 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
                                  settingsOf(config),
                                  metrics,
                                  m_metrics,
-                                 config.memory};
+                                 config.door.memory};
         m_server.addThread(metrics->door, [context](http::FrontDoor &door, auto path) {
             return std::make_shared<ApiService>(context, door, std::move(path));
         });

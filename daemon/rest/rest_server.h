@@ -31,8 +31,6 @@ struct RestServerConfig
     std::function<std::vector<QByteArray>()> certificateNames = {};
     std::shared_ptr<http::CertificateFiles> certificate =
         {}; ///< See http::TlsIdentity. Needs `secrets`.
-    /// For the values of requests under way. RestServer sets its size.
-    std::shared_ptr<core::MemoryPool> memory = std::make_shared<core::MemoryPool>();
 };
 
 /// Returns the clock that decides what has expired. Members must agree on that, also if the clock

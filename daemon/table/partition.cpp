@@ -177,6 +177,13 @@ core::KeyState Partition::stateOf(QByteArrayView key, qint64 wallMs) const
     return {at->record->version(), at->record->isLive(wallMs)};
 }
 
+qsizetype Partition::valueBytesOf(QByteArrayView key) const
+{
+    const std::shared_lock lock(m_mutex);
+    const auto at = m_slots.find(probeOf(key));
+    return at == m_slots.end() ? 0 : at->record->view().value.size();
+}
+
 quint64 Partition::root() const
 {
     const std::shared_lock lock(m_mutex);

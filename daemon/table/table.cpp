@@ -188,6 +188,11 @@ core::KeyState Table::stateOf(QByteArrayView key, qint64 wallMs) const
     return m_impl->partitions[core::slotOf(key).partition].stateOf(key, wallMs);
 }
 
+qsizetype Table::valueBytesOf(QByteArrayView key) const
+{
+    return m_impl->partitions[core::slotOf(key).partition].valueBytesOf(key);
+}
+
 core::TreeRoots Table::treeRoots() const
 {
     core::TreeRoots roots = {};

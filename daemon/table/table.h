@@ -64,6 +64,7 @@ public:
     [[nodiscard]] std::optional<core::Record> find(QByteArrayView key) const override;
     [[nodiscard]] std::optional<core::Stamp> stampOf(QByteArrayView key) const override;
     [[nodiscard]] core::KeyState stateOf(QByteArrayView key, qint64 wallMs) const override;
+    [[nodiscard]] qsizetype valueBytesOf(QByteArrayView key) const override;
     [[nodiscard]] core::TreeRoots treeRoots() const override;
     [[nodiscard]] core::TreeLeaves treeLeaves(quint8 partition) const override;
     [[nodiscard]] core::RecordSlice records(quint8 partition, const core::LeafSet &leaves,

@@ -10,6 +10,7 @@ dynakv_library(dynakv_base
     SOURCES
         result.h limits.h
         mailbox.h mailbox.cpp
+        memory_budget.h memory_budget.cpp
         return_path.h
         endpoint.h endpoint.cpp
         counter.h

@@ -10,6 +10,7 @@ from collections import Counter, defaultdict
 from http.client import HTTPException
 from typing import NamedTuple
 
+import greedy
 from load import Failure, Load, RestClient
 from hosts import PORT, start_cluster, wait_until
 from servers import DynaKVHost
@@ -25,6 +26,9 @@ ALL_UP_S = 70
 DEAD_S = 140
 LAG_MAX_S = 5  # Clients that are further behind their schedule write too few keys.
 DELETED_KEYS = [f"/key/deleted/{number}" for number in range(30)]
+
+SPIKE_FACTOR = 3  # The offered load against the peak rate.
+SPIKE_SHARE_MIN = 0.7  # The successes against the peak rate.
 
 
 class Budget(NamedTuple):
@@ -223,6 +227,31 @@ def stay_dead(cluster):
     yield cluster.finish("the dead node returns", LONG_FAULT, cluster.survivors)
 
 
+def spike(cluster):
+    """The row counts the steady clients, which must get their turn. The note counts the additions of the spike."""
+    cluster.start()
+    additions = greedy.Additions(cluster.hosts)
+    peak = additions.peak_rate(SETTLE_S)
+    cluster.load.take_results([])
+    counts, seconds = additions.offer(SPIKE_FACTOR * peak, FAULT_S)
+    share = counts["done"] / seconds / peak
+    if share < SPIKE_SHARE_MIN or counts["unknown"]:
+        cluster.problems.append(f"the budget is {SPIKE_SHARE_MIN} of the peak rate, and no unknown outcome")
+    yield cluster.finish("a spike of additions", LONG_FAULT, cluster.hosts,
+                         f"the peak rate is {peak:,.0f} a second. Of {counts['sent']:,} additions in {seconds:.1f} s, "
+                         f"{counts['done']:,} succeeded, which is {share:.2f} of the peak rate. "
+                         f"{counts['unknown']:,} had an unknown outcome")
+
+
+def beside(event, work):
+    """Returns an event in which greedy clients do this work."""
+    def run(cluster):
+        cluster.start()
+        work(cluster.hosts, FAULT_S)
+        yield cluster.finish(event, PLANNED, cluster.hosts)
+    return run
+
+
 EVENTS = {
     "restart": restart,
     "grow": grow,
@@ -231,4 +260,9 @@ EVENTS = {
     "freeze": short_fault("one node frozen", DynaKVHost.pause),
     "cut": short_fault("one node cut off", DynaKVHost.cut),
     "dead": stay_dead,
+    "spike": spike,
+    "scripts": beside("slow scripts", greedy.slow_scripts),
+    "merges": beside("large merges", greedy.large_merges),
+    "patterns": beside("slow KEYS", greedy.slow_patterns),
+    "replies": beside("unread replies", greedy.unread_replies),
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Counts the failed requests of a steady load while real nodes restart, join, leave and fail.
+"""Counts the failed requests of a steady load while real nodes restart, join, leave, fail, and serve greedy clients.
 
 Prints a Markdown table, and then the errors. Exits with 1 if a budget is missed, and keeps the logs of the nodes then.
 Needs Linux, iproute2 and the right to make namespaces. The waits mean something only on an idle machine.

@@ -7,6 +7,7 @@ etcd     three nodes each, 64 requests in flight for one key, h2load for both. e
 nginx    GET at one node against a fixed answer. The server has one core, and wrk another, with 32 connections
 redis    synced PUT at one node against SET with `appendfsync always`, in the same way
 memory   resident memory right after a million keys of 16 bytes were loaded
+latency  one client of three nodes each, against a put of etcd at its leader (not run by default)
 before   `w=quorum` on three nodes against the program given with --before (not run by default)
 
 With --publish, the results replace the first table of docs/benchmarks.md and its picture.
@@ -47,17 +48,17 @@ def h2load(directory, url, body, *options):
     return float(re.search(r"([\d.]+) req/s", text)[1]), statistics.quantiles(times, n=100)[-1] / 1000
 
 
-def rest(cluster, query, body=""):
-    method = ["-H", ":method: PUT"] if body else []
+def rest(cluster, query, body="", in_flight=IN_FLIGHT):
+    method = ["-H", ":method: PUT"] if body else ["-H", ":method: POST"] if "add=" in query else []
     url = f"http://{HOST}:{cluster.nodes[0].port}/key/bench{query}"
-    return lambda: h2load(cluster.directory, url, body.encode(), "--h1", "-c", str(IN_FLIGHT), *method)
+    return lambda: h2load(cluster.directory, url, body.encode(), "--h1", "-c", str(in_flight), *method)
 
 
-def grpc(directory, url, method, *fields):
+def grpc(directory, url, method, *fields, in_flight=IN_FLIGHT):
     """Sends a protobuf message whose fields 1, 2, ... are short strings."""
     message = b"".join(bytes([number << 3 | 2, len(field)]) + field.encode() for number, field in enumerate(fields, 1))
     return h2load(directory, f"{url}/etcdserverpb.KV/{method}", len(message).to_bytes(5, "big") + message,
-                  "-c", "1", "-m", str(IN_FLIGHT), "-H", "content-type: application/grpc", "-H", "te: trailers")
+                  "-c", "1", "-m", str(in_flight), "-H", "content-type: application/grpc", "-H", "te: trailers")
 
 
 def row(what, peer, pairs, ours, theirs):
@@ -115,6 +116,23 @@ def etcd(stack, options):
     yield row("`w=quorum`, three nodes", "etcd", options.pairs, rest(cluster, "?w=quorum", BODY), put)
     yield row("`r=quorum`, three nodes", "etcd", options.pairs, rest(cluster, "?r=quorum"), get)
     yield row("GET, three nodes", "etcd", options.pairs, rest(cluster, ""), get)
+
+
+def latency(stack, options):
+    """Takes the mean of all three nodes, because an update is faster at the home of its key."""
+    leader = start_etcd(stack, (puts := stack.enter_context(Cluster(options.dynakvd, 3))).directory)
+    counters = stack.enter_context(Cluster(options.dynakvd, 3))
+    for what, cluster, query, body in ("PUT", puts, "", BODY), ("An addition", counters, "?add=1", ""):
+        times = []
+        for _ in range(options.pairs):
+            ours = []
+            for _ in cluster.nodes:
+                cluster.nodes.append(cluster.nodes.pop(0))
+                ours.append(1000 / rest(cluster, query, body, 1)()[0])
+            times.append((statistics.mean(ours),
+                          1000 / grpc(cluster.directory, leader(), "Put", "bench", VALUE, in_flight=1)[0]))
+        ours, theirs = map(statistics.median, zip(*times))
+        yield f"\n{what} takes {ours:.2f} ms, and a put of etcd {theirs:.2f} ms: {spread([a / b for a, b in times])}."
 
 
 def before(stack, options):
@@ -180,10 +198,10 @@ def publish(lines, pairs):
 
 
 def main():
-    parts = {part.__name__: part for part in (etcd, nginx, redis, memory, before)}
+    parts = {part.__name__: part for part in (etcd, nginx, redis, memory, latency, before)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=lambda text: Path(text).resolve())
-    parser.add_argument("parts", nargs="*", default=list(parts)[:-1])
+    parser.add_argument("parts", nargs="*", default=list(parts)[:-2])
     parser.add_argument("--before", type=lambda text: Path(text).resolve())
     parser.add_argument("--pairs", type=int, default=7)
     parser.add_argument("--publish", action="store_true")

@@ -7,6 +7,7 @@ incr         one node, one key
 get16, set16, incr16
              the same with pipelines of 16
 replicated   SET on three nodes, against a Redis with two replicas and `WAIT 1` after each write
+updates      INCR of 100,000 random keys against SET of DynaKV itself. Three nodes, and 64 connections to the first
 
 On one node, the server has one core and redis-benchmark has another. redis-benchmark cannot send two different
 commands, so `replicated` uses a loop in this program for both sides, and all processes share the machine. Each
@@ -43,6 +44,7 @@ GET, SET, INCR = ["GET", "key:__rand_int__"], ["SET", "key:__rand_int__", VALUE]
 ONE_NODE = {"get": (GET, 1, 1.0), "set": (SET, 1, 0.7), "incr": (INCR, 1, 0.7),
             "get16": (GET, 16, 0.6), "set16": (SET, 16, 0.4), "incr16": (INCR, 16, 0.5)}
 REPLICATED_GOAL = 0.7
+UPDATES_GOAL = 0.7
 
 
 class RedisCluster(Cluster):
@@ -76,9 +78,9 @@ def load_keys(port):
                 raise RuntimeError(f"cannot load the keys: {set(replies)}")
 
 
-def benchmark(port, command, pipeline, requests):
+def benchmark(port, command, pipeline, requests, connections=CONNECTIONS):
     """Returns the requests per second and their p99 in ms. redis-benchmark fails if a reply is an error."""
-    run = subprocess.run(["redis-benchmark", "-h", HOST, "-p", str(port), "-c", str(CONNECTIONS), "-r", str(KEYS),
+    run = subprocess.run(["redis-benchmark", "-h", HOST, "-p", str(port), "-c", str(connections), "-r", str(KEYS),
                           "-n", str(requests), "-P", str(pipeline), "--csv", *command], capture_output=True, text=True)
     if run.returncode:
         raise RuntimeError(run.stderr)
@@ -153,8 +155,15 @@ def replicated(options):
                 functools.partial(write_loop, [master], encode(["WAIT", 1, 0]), [b"+OK\r\n:1\r\n", b"+OK\r\n:2\r\n"]))
 
 
+def updates(options):
+    with RedisCluster(options.dynakvd.resolve(), 3) as cluster:
+        compare("updates, against SET", UPDATES_GOAL, options,
+                *(functools.partial(benchmark, cluster.ports[0], command, 1, connections=64)
+                  for command in (["INCR", "counter:__rand_int__"], SET)))
+
+
 def main():
-    rows = [*ONE_NODE, "replicated"]
+    rows = [*ONE_NODE, "replicated", "updates"]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
     parser.add_argument("--rows", nargs="+", choices=rows, default=rows, metavar="ROW", help="only these rows")
@@ -168,6 +177,8 @@ def main():
         one_node(single, options)
     if "replicated" in options.rows:
         replicated(options)
+    if "updates" in options.rows:
+        updates(options)
 
 
 if __name__ == "__main__":

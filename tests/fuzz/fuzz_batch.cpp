@@ -45,7 +45,7 @@ void checkLine(const BatchLine &line)
 /// Returns an outcome for a write. It depends on \a seed.
 core::WriteOutcome outcomeOf(const core::WriteRequest &write, std::size_t seed)
 {
-    constexpr int kinds = static_cast<int>(core::WriteOutcome::Status::Rejected) + 1;
+    constexpr int kinds = static_cast<int>(core::WriteOutcome::Status::Overloaded) + 1;
     core::WriteOutcome outcome;
     outcome.status = static_cast<core::WriteOutcome::Status>(
         (static_cast<std::size_t>(write.key[0]) + seed) % kinds);

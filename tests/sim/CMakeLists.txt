@@ -12,7 +12,7 @@ dynakv_tests(sim_tests
         tst_false_downs tst_fenced_reads tst_forget tst_founding tst_full_members tst_history tst_homes
         tst_joining_node
         tst_large_cluster tst_later_writes tst_leases tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
-        tst_move_steps tst_moves tst_names tst_new_addresses tst_partitions tst_plain_reads tst_room
+        tst_move_steps tst_moves tst_names tst_new_addresses tst_overload tst_partitions tst_plain_reads tst_room
         tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_renewed_keys tst_repair
         tst_replaced_nodes tst_retiring tst_retiring_faults
         tst_returns tst_revocations tst_single_nodes tst_slow_clusters tst_slow_members tst_stand_ins

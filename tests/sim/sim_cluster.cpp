@@ -446,6 +446,12 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
             schedule(0, [this, node = machine.index, boot = machine.boot, ticket = resume->ticket] {
                 deliver(node, boot, core::Resumed{ticket});
             });
+        } else if (const auto *compute = std::get_if<core::Compute>(&effect)) {
+            compute->work([this] { return m_random.below(8) != 0; });
+            schedule(m_computeMs(compute->effort),
+                     [this, node = machine.index, boot = machine.boot, ticket = compute->ticket] {
+                         deliver(node, boot, core::Computed{ticket});
+                     });
         } else if (auto *saved = std::get_if<core::SaveState>(&effect)) {
             save(machine, std::move(*saved));
         } else if (auto *reply = std::get_if<core::Answered<core::WriteRequest>>(&effect)) {

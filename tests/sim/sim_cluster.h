@@ -128,6 +128,8 @@ public:
     /// lost.
     using Delay = std::function<std::optional<int>(int from, int to, const core::Message &)>;
     void setDelay(Delay delay) { m_delay = std::move(delay); }
+    /// Sets how long update functions take that do not run on the node thread.
+    void setComputeMs(std::function<qint64(core::Effort)> msOf) { m_computeMs = std::move(msOf); }
     /// How often a send queue overflowed.
     [[nodiscard]] int overflows() const { return m_overflows; }
     /// Resets every link between two nodes. Messages in flight are lost, and both nodes notice.
@@ -430,6 +432,7 @@ private:
     qint64 m_promiseMs = core::NodeConfig().promiseMs;
     int m_copies = 7;
     int m_overflows = 0;
+    std::function<qint64(core::Effort)> m_computeMs = [](core::Effort) { return 1; };
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;
     int m_gatherMs = 0;

@@ -114,6 +114,10 @@ public:
         m_cluster.setGatherMs(seed % 2 == 0 ? 10 : 0);
         if (seed % 8 == 0)
             useRealWire(m_cluster);
+        // Some functions finish after their round has lost its promise, its home or its layout.
+        m_cluster.setComputeMs([this](Effort) {
+            return m_hasFaults && random(8) == 0 ? random(oneOf({100, 1500})) : random(3);
+        });
     }
 
     /// Returns the error. Empty if there was none.
@@ -233,6 +237,7 @@ private:
             return;
         }
         WriteRequest write{.key = key.name, .timeoutMs = 1000};
+        write.effort = static_cast<Effort>(oneOf({0, 0, 0, 1, 2}));
         if (client.operation % 2 == 0)
             write.concern = kDefaultWriteConcern;
         if (isComputed)

@@ -273,7 +273,7 @@ private:
     /// One file loses its end. That can include the fence.
     void damage()
     {
-        const int node = randomNode();
+        const int node = m_away && m_cluster.randomBelow(3) == 0 ? *m_away : randomNode();
         if (m_cluster.isRunning(node))
             m_cluster.crash(node);
         const std::size_t writes = m_cluster.diskWrites(node);

@@ -162,11 +162,13 @@ void TestUpdates::lateUpdateWaitsForNextRound()
 void TestUpdates::eachUpdateHasItsOwnTimeout()
 {
     SimCluster &cluster = *m_cluster;
-    delay<PushAck>(cluster, 600);
+    delay<PushAck>(cluster, 300);
     WriteRequest hasty = additionOf("k");
     hasty.timeoutMs = 900;
     const auto writes = beginRound(cluster, {hasty, additionOf("k")});
-    cluster.run(1100);
+    cluster.run(200);
+    delay<PushAck>(cluster, 900);
+    cluster.run(900);
     QCOMPARE(cluster.result(writes[0]).outcome.status, WriteStatus::TooFewReplicas);
     QVERIFY(!cluster.result(writes[1]).isAnswered);
     QCOMPARE(outcomeOf(cluster, writes[1]).reply, "2");
@@ -190,8 +192,9 @@ void TestUpdates::updateForAllMembersGetsItsOwnRound()
     });
     WriteRequest all = additionOf("k");
     all.concern = kAll;
-    all.timeoutMs = 1500;
-    const auto writes = beginRound(cluster, {additionOf("k"), all, additionOf("k")});
+    WriteRequest patient = additionOf("k"); // It has to wait for the time-out of the one before.
+    patient.timeoutMs = 10'000;
+    const auto writes = beginRound(cluster, {additionOf("k"), all, patient});
     QCOMPARE(statusOf(cluster, writes[0]), WriteStatus::Done);
     QCOMPARE(statusOf(cluster, writes[1]), WriteStatus::TooFewReplicas);
     QCOMPARE(statusOf(cluster, writes[2]), WriteStatus::Done);

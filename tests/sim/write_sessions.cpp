@@ -28,6 +28,7 @@ WriteSessions::Outcome WriteSessions::outcomeOf(const Write &write) const
     case Status::Failed:
         return Outcome::Unknown;
     case Status::NotReady:
+    case Status::Overloaded:
     case Status::ClockOff:
     case Status::NoSpace:
     case Status::ConditionFailed:

@@ -9,7 +9,7 @@
 namespace dynakv::core {
 
 /// How many values WriteOutcome::Status has.
-inline constexpr std::size_t kWriteStatuses = 8;
+inline constexpr std::size_t kWriteStatuses = 9;
 
 /// Anti-entropy led by this node.
 struct SyncCounts

@@ -5,6 +5,7 @@
 #include "daemon/core/data/purge_bound.h"
 #include "daemon/core/data/time.h"
 
+#include <functional>
 #include <variant>
 #include <vector>
 
@@ -55,6 +56,16 @@ struct Append
 struct Resume
 {
     Ticket ticket = 0;
+};
+
+/// Runs update functions on the thread for `effort`, which is not Effort::Light. Answered by
+/// Computed. `work` uses nothing of the node but its NodeConfig. It calls `hasTime` between two
+/// functions, and ends if that returns false.
+struct Compute
+{
+    Ticket ticket = 0;
+    Effort effort = Effort::Short;
+    std::function<void(const std::function<bool()> &hasTime)> work = {};
 };
 
 struct SaveState
@@ -109,8 +120,9 @@ struct Log
     QByteArray text = {};
 };
 
-using AnyEffect = ForEachRequest<Answered, Dial, CloseLink, Send, Append, SaveState, AnswerListing,
-                                 ViewChanged, LeaseChanged, ClusterIdChanged, Purge, Log, Resume>;
+using AnyEffect =
+    ForEachRequest<Answered, Dial, CloseLink, Send, Append, SaveState, AnswerListing, ViewChanged,
+                   LeaseChanged, ClusterIdChanged, Purge, Log, Resume, Compute>;
 /// One effect. Copying and moving are compiled in effect.cpp alone, as those of Message are.
 struct Effect : AnyEffect
 {

@@ -133,6 +133,12 @@ struct Resumed
     Ticket ticket = 0;
 };
 
+/// Answers a Compute effect.
+struct Computed
+{
+    Ticket ticket = 0;
+};
+
 /// Answers a SaveState effect.
 struct StateSaved
 {
@@ -149,6 +155,6 @@ struct Stopping
 
 using Event =
     ForEachRequest<Asked, Tick, LinkOpened, LinkClosed, DialFailed, Received, LinkOverflowed,
-                   Committed, StateSaved, Resumed, Stopping, AskedTogether>;
+                   Committed, StateSaved, Resumed, Computed, Stopping, AskedTogether>;
 
 } // namespace dynakv::core

@@ -71,6 +71,8 @@ public:
     [[nodiscard]] virtual std::optional<Stamp> stampOf(QByteArrayView key) const = 0;
     /// Cheap, whatever the size of the value.
     [[nodiscard]] virtual KeyState stateOf(QByteArrayView key, qint64 wallMs) const = 0;
+    /// Returns 0 if there is no record. Cheap, too.
+    [[nodiscard]] virtual qsizetype valueBytesOf(QByteArrayView key) const = 0;
     /// Returns whether the record of \a key is a value, expired or not.
     [[nodiscard]] bool hasValue(QByteArrayView key) const { return stateOf(key, 0).isLive; }
     /// Returns for each partition the XOR of treeElement() of its records.

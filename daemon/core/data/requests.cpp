@@ -102,6 +102,8 @@ QByteArray toText(WriteOutcome::Status status)
         return "condition_failed";
     case WriteOutcome::Status::Rejected:
         return "rejected";
+    case WriteOutcome::Status::Overloaded:
+        return "overload";
     }
     return {};
 }

@@ -4,11 +4,12 @@
 #include "daemon/core/data/cluster_view.h"
 #include "daemon/core/data/listing.h"
 #include "daemon/core/data/record.h"
-#include "daemon/core/data/request_memory.h"
+#include "shared/base/memory_budget.h"
 #include "daemon/core/data/write_condition.h"
 
 #include <map>
 #include <optional>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -53,6 +54,15 @@ using ReadConcern = WriteConcern;
 /// Read `quorum`, `all` or a number from 1. A write also accepts `reachable`.
 std::optional<WriteConcern> parseWriteConcern(QByteArrayView text);
 std::optional<ReadConcern> parseReadConcern(QByteArrayView text);
+
+/// How much work an update may be at the home of its key. Each effort has its own line there, so
+/// that cheap updates never wait behind expensive ones. Sorted.
+enum class Effort : quint8 {
+    Light, ///< Microseconds, on the node thread.
+    Short, ///< About a millisecond, on a second thread.
+    Long,  ///< On a third thread.
+};
+inline constexpr std::size_t kEfforts = 3;
 
 /// @name The purposes of a WriteRequest
 /// @{
@@ -119,6 +129,11 @@ struct WriteRequest
     std::vector<qint64> arguments = {}; ///< For that function. At most kArgumentsMax.
     qint64 expiresAtMs = 0;             ///< For a put without `ttlMs`: Unix ms. 0: never.
     Author author = {};                 ///< For the history of the key.
+    /// The least effort that its function needs. The home raises it for large values.
+    Effort effort = Effort::Light;
+    /// Updates with the same number wait in one line, and the lines take turns. 0: NodeService
+    /// gives the request a number of its own.
+    quint64 client = 0;
 
     /// Returns when the value expires if it is written at \a wallMs. 0: never.
     [[nodiscard]] qint64 expiryAt(qint64 wallMs) const
@@ -180,6 +195,7 @@ struct WriteOutcome
         ConditionFailed, ///< `version` and `existed` describe the current value. Nothing was
                          ///< changed.
         Rejected,        ///< By its UpdateFunction. Nothing was changed.
+        Overloaded,      ///< A node has more work than it can do in time. Nothing was changed.
     };
     Status status = Status::Done;
     Version version = {};
@@ -202,7 +218,8 @@ QByteArray toText(WriteOutcome::Status status);
 inline bool isRefusal(WriteOutcome::Status status)
 {
     using Status = WriteOutcome::Status;
-    return status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
+    return status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff ||
+           status == Status::Overloaded;
 }
 
 /// The record that one node holds for a key.
@@ -247,7 +264,7 @@ struct ReadRequest
     ReadConcern concern = {};
     std::optional<Version> atLeast = {}; ///< An older record is no answer.
     int timeoutMs = 3000;
-    std::shared_ptr<RequestMemory> memory = {}; ///< Counts the value. Null: there is no limit.
+    std::shared_ptr<base::Reservation> memory = {}; ///< Counts the value. Null: there is no limit.
     /// The version that this node has told its watches. An older record is the answer only if no
     /// member with that version answers.
     std::optional<Version> announced = {};
@@ -283,9 +300,9 @@ struct ReadGroup
     std::vector<QByteArray> keys = {};
     ReadConcern concern = {};
     int timeoutMs = 3000;
-    std::shared_ptr<RequestMemory> memory = {};    ///< See ReadRequest.
-    std::map<std::size_t, Version> atLeast = {};   ///< By the index of the key. See ReadRequest.
-    std::map<std::size_t, Version> announced = {}; ///< The same.
+    std::shared_ptr<base::Reservation> memory = {}; ///< See ReadRequest.
+    std::map<std::size_t, Version> atLeast = {};    ///< By the index of the key. See ReadRequest.
+    std::map<std::size_t, Version> announced = {};  ///< The same.
 };
 
 /// A page of keys that other members have to list, because this node is not caught up or has only
@@ -375,5 +392,18 @@ ListingOutcome refusalOf(const ListingRequest &request, const QByteArray &why);
 bool refusalOf(const WaitForWrites &request, const QByteArray &why);
 std::vector<ReplicaView> refusalOf(const ReplicaQuestion &question, const QByteArray &why);
 OperatorOutcome refusalOf(const OperatorRequest &request, const QByteArray &why);
+/// The same for a node that has too much to do.
+template <typename Request>
+typename Request::Outcome overloadOf(const Request &request, const QByteArray &why)
+{
+    auto outcome = refusalOf(request, why);
+    if constexpr (std::is_same_v<Request, WriteRequest>) {
+        outcome.status = WriteOutcome::Status::Overloaded;
+    } else if constexpr (std::is_same_v<Request, WriteGroup>) {
+        for (WriteOutcome &each : outcome)
+            each.status = WriteOutcome::Status::Overloaded;
+    }
+    return outcome;
+}
 
 } // namespace dynakv::core

@@ -3,10 +3,25 @@
 
 #include "daemon/core/data/requests.h"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 
 namespace dynakv::core {
+
+/// The size of an update and its value, up to which each effort is enough.
+inline constexpr qsizetype kLightBytesMax = qsizetype{16} << 10;
+inline constexpr qsizetype kShortBytesMax = qsizetype{128} << 10;
+
+/// Returns the effort that \a write needs on a value of \a valueBytes.
+inline Effort effortOf(const WriteRequest &write, qsizetype valueBytes)
+{
+    const qsizetype bytes = write.value.size() + valueBytes;
+    const Effort bySize = bytes <= kLightBytesMax   ? Effort::Light
+                          : bytes <= kShortBytesMax ? Effort::Short
+                                                    : Effort::Long;
+    return std::max(write.effort, bySize);
+}
 
 /// What an update function does with its key.
 struct Change
@@ -17,6 +32,7 @@ struct Change
         Value,    ///< Stores a value with a new version.
         Expiry,   ///< Keeps the live value and its tag, and sets `expiresAtMs`.
         Delete,
+        TooLong, ///< Nothing yet. The function needs more than WriteRequest::effort.
     };
     Kind kind = Kind::None;
     QByteArray value = {};       ///< At most limits::kValueBytesMax.
@@ -29,9 +45,10 @@ struct Change
 /// Computes the change that \a write makes. \a live is the current value, or null if there is none.
 /// \a wallMs is the Unix time of the round.
 ///
-/// It runs on the node thread at the home of the key, after the condition of \a write was checked.
-/// It must have no side effects, because the home may discard its result and call it again. \a
-/// write can come from another node, so the function has to check its arguments.
+/// It runs at the home of the key, after the condition of \a write was checked. The effort of
+/// \a write chooses the thread. It must have no side effects, because the home may discard its
+/// result and call it again. \a write can come from another node, so the function has to check its
+/// arguments.
 using UpdateFunction =
     std::function<Change(const WriteRequest &write, const Record *live, qint64 wallMs)>;
 /// By WriteRequest::function. All members must have the same functions.

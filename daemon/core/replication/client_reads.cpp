@@ -133,7 +133,7 @@ void ClientRequests::settleAtHome(Job<ReadRequest>::Answer answer, Found found, 
             outcome.record = verdict.records.front();
             const qsizetype moreBytes = outcome.record->value.size() - countedBytes;
             if (moreBytes > 0 && found.read.memory && !found.read.memory->take(moreBytes))
-                outcome = core::refusalOf(found.read, RequestMemory::kRefusal);
+                outcome = core::refusalOf(found.read, base::Reservation::kRefusal);
         }
         answer(outcome, later);
     };

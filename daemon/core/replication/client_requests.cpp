@@ -20,7 +20,7 @@ ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Link
     , m_acceptor(node, clock, links, ownMemory, promises)
     , m_homes(node, links, leases)
     , m_forwarder(node, clock, links, m_homes)
-    , m_judge(node, m_replicator, [this](auto &write, bool keepsValue, auto &turn) {
+    , m_judge(node, m_replicator, m_homes, [this](auto &write, bool keepsValue, auto &turn) {
         return refusalToPropose(write, keepsValue, turn);
     })
 {
@@ -105,7 +105,7 @@ void ClientRequests::proceed(const Turn &turn)
         routeAgain(turn);
         for (Replicator::Outbid &outbid : m_replicator.takeOutbid())
             settleOutbid(std::move(outbid), turn);
-        for (Question &question : m_judge.takeQuestions())
+        for (Question &question : m_judge.takeQuestions(turn))
             ask(std::move(question), turn);
         const bool hasEndedRounds = proceedClockRounds(turn);
         const std::vector<Acceptor::OwnReply> replies = m_acceptor.takeOwnReplies();
@@ -115,6 +115,7 @@ void ClientRequests::proceed(const Turn &turn)
             m_reader.deliver(turn) || hasEndedRounds || !replies.empty() || !m_refused.empty();
     }
     m_waits.proceed(turn);
+    m_replicator.appendProposals(turn);
     m_acceptor.sendPromises(turn);
     m_reader.sendPrepares(turn);
     m_forwarder.sendWrites(turn);

@@ -66,6 +66,11 @@ public:
 
     /// Returns false if \a committed does not answer an Append of a write.
     bool committed(const Committed &committed, const Turn &turn);
+    void computed(const Computed &computed, const Turn &turn)
+    {
+        m_judge.computed(computed, turn);
+        m_replicator.appendProposals(turn);
+    }
     void exclusionsChanged(const Turn &turn) { m_replicator.exclusionsChanged(turn); }
     void stateSaved(const Turn &turn) { m_acceptor.reviewPromises(turn); }
     /// Passes questions and answers between its parts. To be called at the end of each turn.

@@ -28,17 +28,24 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
         parts[partOf(writes[place], place)].push_back(place);
     if (parts.size() == 1)
         return handle(parts.begin()->first, group);
-    const auto all =
-        std::make_shared<std::pair<std::size_t, WriteGroup::Outcome>>(parts.size(), count);
+    // The answer can hold the whole group, so a copy for each part would cost the square of its
+    // size.
+    struct Whole
+    {
+        std::size_t missing = 0;
+        WriteGroup::Outcome outcomes = {};
+        Job<WriteGroup>::Answer answer = {};
+    };
+    const auto all = std::make_shared<Whole>(
+        Whole{parts.size(), WriteGroup::Outcome(count), std::move(group.answer)});
     const int timeoutMs = writes.front().timeoutMs;
     for (const auto &[name, indexes] : parts) {
         Job<WriteGroup> part;
         for (const std::size_t place : indexes)
             part.what.writes.push_back(std::move(writes[place]));
         part.what.writes.front().timeoutMs = timeoutMs;
-        part.answer = [all, places = indexes, answer = group.answer](WriteGroup::Outcome some,
-                                                                     const Turn &later) {
-            auto &[missing, outcomes] = *all;
+        part.answer = [all, places = indexes](WriteGroup::Outcome some, const Turn &later) {
+            auto &[missing, outcomes, answer] = *all;
             for (std::size_t i = 0; i < places.size(); ++i)
                 outcomes[places[i]] = std::move(some[i]);
             if (--missing == 0)

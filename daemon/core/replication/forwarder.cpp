@@ -10,9 +10,6 @@ namespace {
 
 using Status = WriteOutcome::Status;
 
-/// Limit for the writes of peers. Each counts with kOverheadBytes more, which limits their number.
-constexpr qsizetype kIncomingBytesMax = qsizetype{64} << 20;
-constexpr qsizetype kOverheadBytes = 1024;
 /// Time for the coordinator's answer to arrive, beyond the time-out of the write.
 constexpr qint64 kReturnMs = 250;
 constexpr const char *kPeerStops =
@@ -56,8 +53,8 @@ void Forwarder::receive(LinkId link, const GroupOutcome &told, const Turn &turn)
     m_outgoing.extract(it).mapped().answer(told.outcomes, turn);
 }
 
-/// Returns why this node takes no writes of \a bytes on \a link, or null.
-const char *Forwarder::obstacleTo(const Link &link, qsizetype bytes) const
+/// Returns why this node takes no writes on \a link, or null.
+const char *Forwarder::obstacleTo(const Link &link) const
 {
     if (m_node.isStopping)
         return kPeerStops;
@@ -65,8 +62,6 @@ const char *Forwarder::obstacleTo(const Link &link, qsizetype bytes) const
     if (link.reportedTicks > 0)
         return "the node that should store this write was cut off; nothing was changed, "
                "try again";
-    if (m_incomingBytes + bytes > kIncomingBytesMax)
-        return "the node that should store this write has too much to do; try again";
     return nullptr;
 }
 
@@ -75,13 +70,17 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedGro
     if (sent.writes.empty())
         return std::nullopt;
     WriteGroup group{sent.writes};
-    const qsizetype bytes = bytesOf(group.writes) + std::ssize(group.writes) * kOverheadBytes;
     Link &from = m_links.at(link);
-    if (const char *const why = obstacleTo(from, bytes)) {
+    if (const char *const why = obstacleTo(from)) {
         m_outcomes.add(link, {sent.id, refusalOf(group, why)});
         return std::nullopt;
     }
-    m_incomingBytes += bytes;
+    const quint64 client = group.writes.front().client;
+    const qsizetype weight = RequestLimit::weightOf(group.writes);
+    if (!m_incoming.admit(client, weight)) {
+        m_outcomes.add(link, {sent.id, overloadOf(group, RequestLimit::kRefusal)});
+        return std::nullopt;
+    }
     from.lastForwarded = sent.id;
     // The home may not reach a voter that uses this node as a relay. So it gets the records here.
     std::set<QByteArray> relayed;
@@ -91,9 +90,9 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedGro
             m_node.placement.isVoter(partition, from.theirs->node))
             relayed.insert(write.key);
     }
-    const auto answer = [this, link, bytes, relayed, id = sent.id](WriteGroup::Outcome outcomes,
-                                                                   const Turn &later) {
-        m_incomingBytes -= bytes;
+    const auto answer = [this, link, client, weight, relayed,
+                         id = sent.id](WriteGroup::Outcome outcomes, const Turn &later) {
+        m_incoming.release(client, weight);
         if (!m_node.links.all().contains(link))
             return;
         for (const QByteArray &key : relayed) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/request_limit.h"
 #include "daemon/core/replication/homes.h"
 #include "daemon/core/replication/outbox.h"
 
@@ -39,7 +40,7 @@ public:
     void sendOutcomes(const Turn &turn);
 
     [[nodiscard]] bool hasWrites() const { return !m_outgoing.empty(); }
-    [[nodiscard]] bool hasIncoming() const { return m_incomingBytes > 0; }
+    [[nodiscard]] bool hasIncoming() const { return !m_incoming.isEmpty(); }
     /// Returns the links on which this node waits for outcomes.
     [[nodiscard]] std::set<LinkId> awaitedLinks() const;
     /// Refuses the writes that the stopping member on \a link has not taken.
@@ -59,7 +60,7 @@ private:
 
     void end(const std::function<bool(quint64 id, const Outgoing &)> &isEnded,
              const WriteOutcome &outcome, const Turn &turn);
-    [[nodiscard]] const char *obstacleTo(const Link &link, qsizetype bytes) const;
+    [[nodiscard]] const char *obstacleTo(const Link &link) const;
 
     HybridClock &m_clock;
     Links &m_links;
@@ -67,7 +68,7 @@ private:
     std::map<quint64, Outgoing> m_outgoing;
     Outbox<ForwardedGroup> m_writes;
     Outbox<GroupOutcome> m_outcomes;
-    qsizetype m_incomingBytes = 0;
+    RequestLimit m_incoming;
 };
 
 } // namespace dynakv::core

@@ -344,7 +344,7 @@ void QuorumReader::choose(Reads::iterator at, std::optional<Record> newest, cons
 {
     const auto &memory = at->second.read.memory;
     if (newest && memory && !memory->take(newest->value.size()))
-        return fail(at, ReadOutcome::Status::NotReady, RequestMemory::kRefusal);
+        return fail(at, ReadOutcome::Status::NotReady, base::Reservation::kRefusal);
     at->second.chosen = stampOrZero(newest);
     at->second.outcome.record = std::move(newest);
     settle(at, turn);

@@ -2,11 +2,15 @@
 #include "daemon/core/replication/replicator.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <limits>
 #include <utility>
 
 namespace dynakv::core {
 namespace {
+
+/// A proposal up to this size can join others, and may use the disk reserve if its value stays.
+constexpr qsizetype kSmallBytes = 4096;
 
 /// Splits \a records into pushes. Returns the end of each.
 std::vector<std::size_t> pushEnds(const std::vector<Record> &records)
@@ -64,7 +68,7 @@ void Replicator::write(Job<WriteGroup> group, bool hasClocks, const Refusal &ref
         else
             stamp(pending, std::move(write), writes.size() == 1, turn);
     }
-    append(std::move(pending), false, turn);
+    append(std::move(pending), turn);
 }
 
 Version Replicator::newVersion(const QByteArray &key, Time now)
@@ -73,7 +77,7 @@ Version Replicator::newVersion(const QByteArray &key, Time now)
     return newBallot(now);
 }
 
-bool Replicator::propose(const Job<WriteGroup> &write, Record record,
+bool Replicator::propose(Job<WriteRequest> write, Record record,
                          const std::optional<Record> &judged, bool keepsValue,
                          std::span<const Revision> revisions, const Turn &turn)
 {
@@ -81,18 +85,41 @@ bool Replicator::propose(const Job<WriteGroup> &write, Record record,
         return false;
     if (!m_acceptor.accepts(record.key, record.version) || record.version.clock <= m_purgePromise)
         return false;
-    Pending pending = begin(write.answer, write.what.writes.front(), turn);
-    pending.isStrong = pending.isProposal = true;
-    updateReplicas(pending);
-    pending.outcomes.push_back({.version = record.version});
-    // A small value that is stored again may use the disk reserve, so that locks stay held.
-    constexpr qsizetype kSmallBytes = 4096;
-    const bool mayUseReserve = keepsValue && record.value.size() <= kSmallBytes;
+    Pending next = begin({}, write.what, turn);
+    next.isStrong = true;
+    updateReplicas(next);
+    next.mayUseReserve = keepsValue && record.value.size() <= kSmallBytes; // So locks stay held.
+    const auto group = std::ranges::find_if(
+        m_proposals, [&](const Pending &each) { return mayJoin(each, next, record); });
+    const qint64 deadlineMs = next.deadlineMs;
+    Pending &pending =
+        group != m_proposals.end() ? *group : m_proposals.emplace_back(std::move(next));
+    pending.deadlineMs = std::max(pending.deadlineMs, deadlineMs);
+    pending.proposers.push_back(std::move(write.answer));
     m_acceptor.enter(pending.records.emplace_back(std::move(record)));
     if (!revisions.empty())
         m_history.add(revisions, judged ? &*judged : nullptr, pending.history, turn);
-    append(std::move(pending), mayUseReserve, turn);
     return true;
+}
+
+/// A group has one deadline, and a member that is full refuses values but no deletes or renewals.
+bool Replicator::mayJoin(const Pending &group, const Pending &next, const Record &record) const
+{
+    constexpr qint64 kDeadlineGapMsMax = 1000;
+    const Record &first = group.records.front();
+    return group.records.size() < kSharedMax && first.kind == record.kind &&
+           std::max(first.value.size(), record.value.size()) <= kSmallBytes &&
+           group.mayUseReserve == next.mayUseReserve && group.concern == next.concern &&
+           group.durability == next.durability &&
+           std::abs(group.deadlineMs - next.deadlineMs) <= kDeadlineGapMsMax &&
+           m_node.placement.groupOf(group.partition) == m_node.placement.groupOf(next.partition);
+}
+
+void Replicator::appendProposals(const Turn &turn)
+{
+    for (Pending &pending : m_proposals)
+        append(std::move(pending), turn);
+    m_proposals.clear();
 }
 
 Replicator::Pending Replicator::begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
@@ -174,7 +201,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
     m_history.add({&revision, 1}, replaced ? &*replaced : nullptr, pending.history, turn);
 }
 
-void Replicator::append(Pending pending, bool mayUseReserve, const Turn &turn)
+void Replicator::append(Pending pending, const Turn &turn)
 {
     if (pending.records.empty())
         return answer(pending, WriteOutcome::Status::Done, {}, turn);
@@ -182,7 +209,7 @@ void Replicator::append(Pending pending, bool mayUseReserve, const Turn &turn)
     for (Record &record : std::exchange(pending.history, {}))
         pending.records.push_back(std::move(record));
     const Ticket ticket = ++m_node.ids;
-    turn.out.push_back(Append{ticket, pending.records, mayUseReserve, pending.durability});
+    turn.out.push_back(Append{ticket, pending.records, pending.mayUseReserve, pending.durability});
     if (pending.durability)
         m_acceptor.appended(ticket, *pending.durability);
     m_pending.emplace(ticket, std::move(pending));
@@ -318,6 +345,27 @@ int Replicator::acceptedBy(const Pending &pending, const std::set<NodeId> &outbi
     }));
 }
 
+/// Answers the proposals that a majority has accepted, if their group \a hasCopies enough. Returns
+/// how many voters accept the best of the others, or nothing if there are none.
+std::optional<int> Replicator::answerAccepted(Pending &pending, bool hasCopies,
+                                              const Turn &turn) const
+{
+    const int held = acceptedBy(pending, {});
+    std::optional<int> best;
+    for (std::size_t i = 0; i < pending.proposers.size(); ++i) {
+        if (!pending.proposers[i])
+            continue;
+        const auto outbid = pending.outbidAt.find(i);
+        const int accepted =
+            outbid == pending.outbidAt.end() ? held : acceptedBy(pending, outbid->second);
+        if (hasCopies && accepted >= majorityOf(pending.shared.replicas))
+            std::exchange(pending.proposers[i], {})(pending.shared, turn);
+        else
+            best = std::max(best.value_or(0), accepted);
+    }
+    return best;
+}
+
 /// Answers a write that waits for other members, if its outcome is clear or its time is up.
 void Replicator::proceed(Writes::iterator write, const Turn &turn)
 {
@@ -348,15 +396,15 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
     pending.shared.acked =
         majorityCounts && pending.hasClocks ? held : std::min(held, majority - 1);
 
-    const int missing = pending.isProposal ? majority - accepted
-                        : pending.isStrong ? majority - held
-                                           : 0;
     const int required = pending.shared.required;
-    if (missing <= 0 && held >= required && (majorityCounts || required < majority)) {
+    const bool hasCopies = held >= required && (majorityCounts || required < majority);
+    const auto unaccepted = answerAccepted(pending, hasCopies, turn);
+    const int missing = pending.isStrong ? majority - unaccepted.value_or(held) : 0;
+    if (missing <= 0 && hasCopies) {
         if (!majorityCounts && !isDue && pending.concern.kind == WriteConcern::Kind::Reachable &&
             hasHope(pending, nowMs))
             return;
-        if (isOutbid)
+        if (isOutbid && pending.proposers.empty())
             handOver(pending);
         else
             answer(pending, WriteOutcome::Status::Done, {}, turn);
@@ -413,7 +461,15 @@ WriteGroup::Outcome Replicator::takeOutcomes(Pending &pending, WriteOutcome::Sta
 void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
                         const Turn &turn)
 {
-    pending.answer(takeOutcomes(pending, status, detail), turn);
+    if (pending.proposers.empty())
+        return pending.answer(takeOutcomes(pending, status, detail), turn);
+    WriteOutcome outcome = pending.shared;
+    outcome.status = status;
+    outcome.detail = detail;
+    for (auto &proposer : pending.proposers) {
+        if (proposer)
+            std::exchange(proposer, {})(outcome, turn);
+    }
 }
 
 void Replicator::exclusionsChanged(const Turn &turn)

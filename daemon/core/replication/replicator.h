@@ -80,9 +80,12 @@ public:
     /// Writes \a record, whose version a majority has promised, in place of the record \a judged.
     /// \a write has the options. Returns false and stores nothing if this node has seen a newer
     /// record or promise since. \a keepsValue: the judged record has the same value.
-    /// \a revisions are for the history of the key.
-    bool propose(const Job<WriteGroup> &write, Record record, const std::optional<Record> &judged,
+    /// \a revisions are for the history of the key. Call appendProposals() in the same turn.
+    bool propose(Job<WriteRequest> write, Record record, const std::optional<Record> &judged,
                  bool keepsValue, std::span<const Revision> revisions, const Turn &turn);
+    /// Appends the proposals of this turn. Small ones with the same options share a commit and a
+    /// push, but each has its own outcome.
+    void appendProposals(const Turn &turn);
     /// Pushes what is now stored here to \a recipients. Returns the pushes, or nothing if \a event
     /// does not answer an Append of this replicator.
     std::optional<std::vector<SentPush>>
@@ -142,8 +145,10 @@ private:
         WriteConcern concern = {};
         std::optional<Durability> durability = {};
         std::optional<quint64> deletionClock = {};
-        bool isStrong = false;   ///< A majority has to store it.
-        bool isProposal = false; ///< A majority has to accept it.
+        bool isStrong = false; ///< A majority has to store it.
+        /// Instead of `answer`, for each record that a majority has to accept. Empty once called.
+        std::vector<Job<WriteRequest>::Answer> proposers = {};
+        bool mayUseReserve = false;
         bool hasClocks = true;
         State state = State::Storing;
         qint64 sinceMs = 0;                    ///< When it began to wait for the disk.
@@ -179,13 +184,16 @@ private:
     [[nodiscard]] Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
                                 const Turn &turn) const;
     void stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn);
-    void append(Pending pending, bool mayUseReserve, const Turn &turn);
+    void append(Pending pending, const Turn &turn);
+    [[nodiscard]] bool mayJoin(const Pending &group, const Pending &next,
+                               const Record &record) const;
     std::vector<SentPush> push(Writes::iterator write, const std::vector<Recipient> &recipients,
                                const Turn &turn);
     void updateReplicas(Pending &pending) const;
     [[nodiscard]] Members lackingVoters(const Pending &pending) const;
     [[nodiscard]] bool hasHope(const Pending &pending, qint64 nowMs) const;
     [[nodiscard]] int acceptedBy(const Pending &pending, const std::set<NodeId> &outbidAt) const;
+    std::optional<int> answerAccepted(Pending &pending, bool hasCopies, const Turn &turn) const;
     void proceed(Writes::iterator write, const Turn &turn);
     void handOver(Pending &pending);
     static WriteGroup::Outcome takeOutcomes(Pending &pending, WriteOutcome::Status status,
@@ -197,6 +205,7 @@ private:
     Acceptor &m_acceptor;
     Leases &m_leases;
     HistoryWriter m_history{m_node, m_clock, m_acceptor};
+    std::vector<Pending> m_proposals; ///< Of this turn.
     Writes m_pending;
     std::vector<Outbid> m_outbid;
     std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.

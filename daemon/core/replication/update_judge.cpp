@@ -10,8 +10,6 @@ namespace {
 
 using Status = WriteOutcome::Status;
 
-constexpr const char *kUndecided = "they did not agree on this key in time";
-
 /// Returns \a outcome with the members that have stored its round.
 WriteOutcome withCopies(WriteOutcome outcome, const WriteOutcome &stored)
 {
@@ -24,82 +22,71 @@ WriteOutcome withCopies(WriteOutcome outcome, const WriteOutcome &stored)
 
 } // namespace
 
-void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
+WriteOutcome UpdateJudge::undecided(const QByteArray &key) const
 {
-    // A purged record no longer tells whether this write has taken effect.
-    if (const auto stamped = update.what.stampedVersion();
-        stamped && stamped->clock <= m_node.state.watermark)
-        return update.answer(noMajority(kUndecided, m_node.placement.replicasOf(update.what.key)),
-                             turn);
-    const auto [at, isNew] = m_queues.try_emplace(update.what.key);
-    const qint64 deadlineMs = turn.now.monoMs + update.what.timeoutMs;
-    at->second.waiting.push_back({std::move(update), deadlineMs, m_lastId});
-    if (!isNew)
-        return;
-    const quint8 partition = at->second.partition = slotOf(at->first).partition;
-    ++m_queueCounts[partition];
-    m_busy.set(partition);
-    ask(at, turn);
+    return noMajority("they did not agree on this key in time", m_node.placement.replicasOf(key));
 }
 
+/// Asks a majority for the record, on behalf of the updates up to Queue::begunUpTo.
 void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
 {
     Queue &queue = at->second;
-    if (queue.waiting.empty()) {
-        m_busy[queue.partition] = --m_queueCounts[queue.partition] > 0;
-        m_queues.erase(at);
-        return;
-    }
-    // A backoff lasts until tick() calls this function again.
-    queue.isInBackoff = !queue.isInBackoff && queue.rounds >= kQuickRoundsMax;
-    if (queue.isInBackoff)
-        return;
     const auto timeoutMs = static_cast<int>(queue.waiting.front().deadlineMs - turn.now.monoMs);
+    const auto end = std::ranges::find_if(
+        queue.waiting, [&queue](const Update &each) { return each.arrived > queue.begunUpTo; });
     // A promise disturbs other writers, and a condition that fails usually needs none. A write
     // that will be refused must not wait for the promise of a failing disk.
     const auto needsBallot = [&, own = m_node.records.find(at->first)](const Update &each) {
-        return (each.what.stampedVersion() ||
-                UpdateRound::mayChange(each.what, own, turn.wallMs())) &&
-               !m_refusal(each.what, !each.what.function.isEmpty(), turn);
+        const WriteRequest &write = each.what;
+        return (write.stampedVersion() || UpdateRound::mayChange(write, own, turn.wallMs())) &&
+               !m_refusal(write, !write.function.isEmpty(), turn);
     };
-    const auto then = [this, at, question = ++m_lastId](const Found &found, const Turn &later) {
-        decide(at, question, found, later);
+    const auto then = [this, at](const Found &found, const Turn &later) {
+        decide(at, found, later);
     };
-    if (++queue.rounds == 1 && std::ranges::none_of(queue.waiting, std::cref(needsBallot))) {
+    if (++queue.rounds == 1 && std::none_of(queue.waiting.begin(), end, std::cref(needsBallot))) {
         m_questions.emplace_back(
             ReadJob{{at->first, {ReadConcern::Kind::Quorum}, {}, timeoutMs}, then});
         return;
     }
-    const bool isForUpdate =
-        std::ranges::any_of(queue.waiting, [](const Update &each) { return each.what.isUpdate(); });
+    const bool isForUpdate = std::any_of(queue.waiting.begin(), end,
+                                         [](const Update &each) { return each.what.isUpdate(); });
     m_questions.emplace_back(
         PromiseJob{{at->first, m_replicator.newBallot(turn.now), isForUpdate, timeoutMs}, then});
 }
 
-void UpdateJudge::decide(Queues::iterator at, RequestId question, const Found &found,
-                         const Turn &turn)
+void UpdateJudge::decide(Queues::iterator at, const Found &found, const Turn &turn)
 {
     Queue &queue = at->second;
-    if (found.outcome.status == ReadOutcome::Status::Done) {
-        if (!runRound(at, roundSizeOf(queue, question, found), found, turn))
-            ask(at, turn);
-        return;
+    if (found.outcome.status != ReadOutcome::Status::Done) {
+        while (!queue.waiting.empty() && queue.waiting.front().arrived <= queue.begunUpTo) {
+            if (turn.now.monoMs >= found.deadlineMs &&
+                queue.waiting.front().deadlineMs > found.deadlineMs)
+                break; // It has more time than the update for which the question was asked.
+            answerFirst(queue, queue.waiting,
+                        noMajority(found.outcome.detail, found.outcome.replicas), turn);
+        }
+        return goOn(at, turn);
     }
-    while (!queue.waiting.empty() && queue.waiting.front().arrived < question) {
-        if (turn.now.monoMs >= found.deadlineMs &&
-            queue.waiting.front().deadlineMs > found.deadlineMs)
-            break; // It has more time than the update for which the question was asked.
-        answerFirst(queue, queue.waiting, noMajority(found.outcome.detail, found.outcome.replicas),
-                    turn);
-    }
-    ask(at, turn);
+    std::size_t size = roundSizeOf(queue, found);
+    if (queue.effort != Effort::Light && size > 0)
+        return compute(at, size, found, turn);
+    UpdateRound round(found.outcome.record, found.promised.value_or(Version{}), size,
+                      turn.wallMs());
+    const auto runNext = [&](const Update &first) -> std::optional<UpdateRound::Step> {
+        if (size == 0 || round.isFull())
+            return std::nullopt;
+        --size;
+        return round.run(first.what, m_node.config.functions);
+    };
+    if (!runRound(at, round, std::cref(runNext), found, turn))
+        goOn(at, turn);
 }
 
 /// A round takes the updates that waited when its question was sent. For a later one, the answers
 /// may lack a write that had ended. An update that wants more than a majority would delay the
 /// others, so it shares a round only with updates of its own concern.
-std::size_t UpdateJudge::roundSizeOf(const Queue &queue, RequestId question,
-                                     const Found &found) const
+std::size_t UpdateJudge::roundSizeOf(const Queue &queue, const Found &found) const
 {
     const int replicas = found.outcome.replicas;
     const auto needsMore = [replicas](const Update &each) {
@@ -107,37 +94,98 @@ std::size_t UpdateJudge::roundSizeOf(const Queue &queue, RequestId question,
     };
     const auto endsRound = [&](const Update &each) {
         const Update &first = queue.waiting.front();
-        return each.arrived >= question ||
+        return each.arrived > queue.begunUpTo ||
                (each.what.concern != first.what.concern && (needsMore(each) || needsMore(first)));
     };
-    const auto size = std::ranges::find_if(queue.waiting, endsRound) - queue.waiting.begin();
-    return std::min(static_cast<std::size_t>(size), kGroupWritesMax);
+    const auto end = std::ranges::find_if(queue.waiting, endsRound);
+    return static_cast<std::size_t>(std::distance(queue.waiting.begin(), end));
 }
 
-/// Applies the first \a size updates. Returns whether their proposal is under way.
-bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &found,
-                           const Turn &turn)
+/// Has the first \a size updates run on another thread. That thread assumes that none of them is
+/// refused.
+void UpdateJudge::compute(Queues::iterator at, std::size_t size, const Found &found,
+                          const Turn &turn)
+{
+    const Queue &queue = at->second;
+    Computation computation{
+        at, found, m_node.placement.hash(),
+        UpdateRound(found.outcome.record, found.promised.value_or(Version{}), size, turn.wallMs())};
+    computation.steps = std::make_shared<std::deque<UpdateRound::Step>>();
+    std::vector<WriteRequest> writes;
+    for (auto update = queue.waiting.begin(); writes.size() < size; ++update) {
+        writes.emplace_back(update->what).effort = queue.effort;
+        computation.updates.push_back(update->arrived);
+    }
+    auto work = [first = computation.round, writes = std::move(writes), steps = computation.steps,
+                 &functions = m_node.config.functions](const std::function<bool()> &hasTime) {
+        UpdateRound round = first;
+        for (const WriteRequest &write : writes) {
+            const UpdateRound::Step &step = steps->emplace_back(round.run(write, functions));
+            if (step.next)
+                round.apply(*step.next);
+            if (step.needs || round.isFull() || !hasTime())
+                return;
+        }
+    };
+    turn.out.push_back(Compute{++m_node.ids, queue.effort, std::move(work)});
+    m_computations.emplace(m_node.ids, std::move(computation));
+}
+
+void UpdateJudge::computed(const Computed &computed, const Turn &turn)
+{
+    Computation done = std::move(m_computations.extract(computed.ticket).mapped());
+    Queue &queue = done.at->second;
+    std::size_t next = 0;
+    std::size_t changes = done.round.changes();
+    const auto takeNext = [&](const Update &first) -> std::optional<UpdateRound::Step> {
+        // Each result builds on the changes before it, so all of those must be in the proposal.
+        if (next == done.steps->size() || first.arrived != done.updates[next] ||
+            changes != done.round.changes())
+            return std::nullopt;
+        // Under overload each round begins at about half of the time. So this limit has to be
+        // lower.
+        if (first.shareOfTimeLeft(turn.now.monoMs) < 0.25) {
+            answerFirst(queue, queue.waiting, tooLate(first), turn);
+            return std::nullopt;
+        }
+        UpdateRound::Step &step = (*done.steps)[next++];
+        changes += step.next ? 1U : 0U;
+        return std::move(step);
+    };
+    // What the members have promised under an older layout does not count.
+    if (done.layout != m_node.placement.hash() ||
+        !runRound(done.at, done.round, std::cref(takeNext), done.found, turn))
+        goOn(done.at, turn);
+}
+
+/// Applies the results of the first updates. Returns whether their proposal is under way.
+bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextStep &nextStep,
+                           const Found &found, const Turn &turn)
 {
     Queue &queue = at->second;
     const auto &old = found.outcome.record;
     const Version oldVersion = old ? old->version : Version{};
-    const Version ballot = found.promised.value_or(Version{});
-    const bool mayPropose = found.promised && oldVersion.clock < ballot.clock;
+    const bool mayPropose = found.promised && oldVersion.clock < found.promised->clock;
     const WriteOutcome settled{.durability = m_node.config.durability,
                                .acked = found.outcome.required,
                                .required = found.outcome.required,
                                .replicas = found.outcome.replicas};
-    UpdateRound round(old, ballot, size, turn.wallMs());
     bool keepsValue = !round.hasChanged();
     const bool hasHistory = keepOf(m_node.placement.layout().history, at->first) > 0;
     std::vector<Revision> revisions;
-    for (; size > 0 && !round.isFull() && (mayPropose || queue.proposed.empty()); --size) {
+    while (!queue.waiting.empty() && (mayPropose || queue.proposed.empty())) {
         Update &update = queue.waiting.front();
-        UpdateRound::Step step = round.run(update.what, m_node.config.functions);
+        auto step = nextStep(update);
+        if (step && step->needs) {
+            update.what.effort = *step->needs;
+            queue.rounds = 0;
+        }
+        if (!step || step->needs)
+            break;
         // A plain write is answered only when the members with a lease have it or its successor.
         const bool mustSpread = update.what.stampedVersion() && old;
-        if (!step.next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {
-            answerFirst(queue, queue.waiting, withCopies(std::move(step.outcome), settled), turn);
+        if (!step->next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {
+            answerFirst(queue, queue.waiting, withCopies(std::move(step->outcome), settled), turn);
         } else if (oldVersion.clock >= HybridClock::kFollowedMax) {
             answerFirst(
                 queue, queue.waiting,
@@ -145,29 +193,28 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
                  .detail = "this key was written by a broken clock; write it without a condition"},
                 turn);
         } else if (turn.now.monoMs >= update.deadlineMs) {
-            answerFirst(queue, queue.waiting, noMajority(kUndecided, found.outcome.replicas), turn);
+            answerFirst(queue, queue.waiting, undecided(at->first), turn);
         } else if (auto refused =
-                       step.next ? refusalToStore(update.what, *step.next, step.keepsValue, turn)
-                                 : std::nullopt) {
+                       step->next ? refusalToStore(update.what, *step->next, step->keepsValue, turn)
+                                  : std::nullopt) {
             answerFirst(queue, queue.waiting, *std::move(refused), turn);
         } else {
-            update.outcome = std::move(step.outcome);
-            update.isChange = step.next.has_value();
-            keepsValue &= !step.next || step.keepsValue;
-            if (hasHistory && step.next && !step.keepsValue &&
-                (update.outcome.existed || step.next->kind == RecordKind::Value))
-                revisions.push_back({*step.next, update.what.author});
-            if (step.next)
-                round.apply(*std::move(step.next));
-            queue.proposed.push_back(std::move(update));
-            queue.waiting.pop_front();
+            update.outcome = std::move(step->outcome);
+            update.isChange = step->next.has_value();
+            keepsValue &= !step->next || step->keepsValue;
+            if (hasHistory && step->next && !step->keepsValue &&
+                (update.outcome.existed || step->next->kind == RecordKind::Value))
+                revisions.push_back({*step->next, update.what.author});
+            if (step->next)
+                round.apply(*std::move(step->next));
+            queue.proposed.splice(queue.proposed.end(), queue.waiting, queue.waiting.begin());
         }
     }
     if (queue.proposed.empty())
         return false;
 
     Record record = round.proposal();
-    const WriteRequest options = optionsOf(queue.proposed, turn);
+    WriteRequest options = optionsOf(queue.proposed, turn);
     if (std::ranges::none_of(queue.proposed, &Update::isChange)) {
         const auto refused = refusalToStore(options, record, keepsValue, turn);
         while (refused && !queue.proposed.empty())
@@ -177,8 +224,8 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
         finishRound(at, stored, later);
     };
     if (mayPropose && !queue.proposed.empty() &&
-        m_replicator.propose(groupOf(options, then), std::move(record), old, keepsValue, revisions,
-                             turn))
+        m_replicator.propose({std::move(options), then}, std::move(record), old, keepsValue,
+                             revisions, turn))
         return true;
     putBack(queue);
     return false;
@@ -241,7 +288,7 @@ void UpdateJudge::finishRound(Queues::iterator at, const WriteOutcome &stored, c
                                       : noMajority(stored.detail, stored.replicas),
                     turn);
     }
-    ask(at, turn);
+    goOn(at, turn);
 }
 
 void UpdateJudge::answerFirst(Queue &queue, Updates &updates, WriteOutcome outcome,
@@ -251,40 +298,6 @@ void UpdateJudge::answerFirst(Queue &queue, Updates &updates, WriteOutcome outco
     updates.pop_front();
     queue.rounds = 0;
     answer(std::move(outcome), turn);
-}
-
-/// Lets the updates of a round wait for the next one. No proposal may contain their changes.
-void UpdateJudge::putBack(Queue &queue)
-{
-    for (; !queue.proposed.empty(); queue.proposed.pop_back())
-        queue.waiting.push_front(std::move(queue.proposed.back()));
-}
-
-void UpdateJudge::tick(const Turn &turn)
-{
-    std::vector<std::pair<Job<WriteRequest>::Answer, WriteOutcome>> late;
-    for (auto it = m_queues.begin(); it != m_queues.end();) {
-        const auto at = it++;
-        Queue &queue = at->second;
-        for (Updates *const updates : {&queue.waiting, &queue.proposed}) {
-            std::erase_if(*updates, [&](const Update &each) {
-                if (turn.now.monoMs < each.deadlineMs)
-                    return false;
-                WriteOutcome outcome =
-                    noMajority(kUndecided, m_node.placement.replicasOf(at->first));
-                if (each.isChange && updates == &queue.proposed) {
-                    outcome.status = Status::TooFewReplicas;
-                    outcome.detail = "too few replicas answered in time";
-                }
-                late.emplace_back(each.answer, std::move(outcome));
-                return true;
-            });
-        }
-        if (queue.isInBackoff)
-            ask(at, turn);
-    }
-    for (const auto &[answer, outcome] : late)
-        answer(outcome, turn);
 }
 
 } // namespace dynakv::core

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/replication/homes.h"
 #include "daemon/core/replication/quorum_reader.h"
 #include "daemon/core/replication/replicator.h"
+#include "daemon/core/replication/turn_line.h"
 #include "daemon/core/replication/update_round.h"
 
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
+#include <memory>
 
 namespace dynakv::core {
 
@@ -23,7 +27,9 @@ namespace dynakv::core {
 /// A change enters at most one proposal, because a later round can adopt one that has failed.
 ///
 /// Usually one member, the home of the key, does this. Two at once are safe, but outbid each other.
-/// The driver and the Forwarder limit the number of updates.
+///
+/// It begins only as many rounds as it can finish, see update_lanes.cpp and
+/// docs/decisions/0044-overload.md. The driver and the Forwarder limit the updates that wait.
 class UpdateJudge : Part
 {
 public:
@@ -31,16 +37,19 @@ public:
     using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &write,
                                                               bool keepsValue, const Turn &)>;
 
-    UpdateJudge(const NodeContext &node, Replicator &replicator, Refusal refusal)
+    UpdateJudge(const NodeContext &node, Replicator &replicator, const Homes &homes,
+                Refusal refusal)
         : Part(node)
         , m_replicator(replicator)
+        , m_homes(homes)
         , m_refusal(std::move(refusal))
     {
     }
 
     void add(Job<WriteRequest> update, const Turn &turn);
-    /// Takes the questions that have to be asked.
-    std::vector<Question> takeQuestions() { return std::exchange(m_questions, {}); }
+    /// Begins the rounds that have room now. Returns the questions that have to be asked.
+    std::vector<Question> takeQuestions(const Turn &turn);
+    void computed(const Computed &computed, const Turn &turn);
     /// Answers the updates whose time is up, and ends the backoff of keys.
     void tick(const Turn &turn);
     /// Returns the partitions that have updates here.
@@ -53,37 +62,87 @@ private:
     struct Update : Job<WriteRequest>
     {
         qint64 deadlineMs = 0;
-        RequestId arrived = 0;     ///< Only a question with a greater id can decide this update.
+        RequestId arrived = 0;     ///< Counts the updates.
         WriteOutcome outcome = {}; ///< Its answer if the proposal is accepted.
         bool isChange = false;     ///< The proposal contains its change.
+
+        [[nodiscard]] double shareOfTimeLeft(qint64 nowMs) const
+        {
+            return static_cast<double>(deadlineMs - nowMs) / std::max(what.timeoutMs, 1);
+        }
     };
-    using Updates = std::deque<Update>;
-    /// The updates of a key. Except in a backoff, one question or proposal is under way.
+    using Updates = std::list<Update>;
+    /// The updates of a key.
     struct Queue
     {
+        enum class State : quint8 { InLine, InRound, InBackoff };
+
         Updates waiting = {};
         Updates proposed = {};
-        int rounds = 0; ///< Since the last decision.
-        bool isInBackoff = false;
+        State state = State::InLine;
+        int rounds = 0;                ///< Since the last decision.
+        RequestId begunUpTo = 0;       ///< The last update that those rounds were begun for.
+        Effort effort = Effort::Light; ///< Its lane.
+        qsizetype weight = 0;          ///< Of its round.
+        qsizetype valueBytes = 0;      ///< Here, when the key has lined up.
         quint8 partition = 0;
     };
     using Queues = std::map<QByteArray, Queue>;
+    /// The rounds of one Effort.
+    struct Lane
+    {
+        TurnLine line = {}; ///< A key can be in it several times, or have left it.
+        qsizetype weight = 0;
+    };
+    /// A round whose functions run on another thread.
+    struct Computation
+    {
+        Queues::iterator at;
+        Found found;
+        quint64 layout = 0; ///< Placement::hash() when the record was found.
+        UpdateRound round;
+        std::vector<RequestId> updates = {}; ///< By Update::arrived.
+        /// The results, in the same order. The other thread fills them, until Computed arrives.
+        std::shared_ptr<std::deque<UpdateRound::Step>> steps = {};
+    };
+    /// Returns the result of the first update that waits, or nothing if the round has to end.
+    using NextStep = std::function<std::optional<UpdateRound::Step>(const Update &first)>;
 
+    // update_lanes.cpp
+    void lineUp(Queues::iterator at, const Turn &turn);
+    void begin(Queues::iterator at, const Turn &turn);
+    [[nodiscard]] std::optional<WriteOutcome>
+    refusalToBegin(const Queue &queue, const Update &update, qint64 nowMs) const;
+    void goOn(Queues::iterator at, const Turn &turn);
+    void remove(Queues::iterator at);
+    static WriteOutcome tooLate(const Update &update);
+
+    // update_judge.cpp
     void ask(Queues::iterator at, const Turn &turn);
-    void decide(Queues::iterator at, RequestId question, const Found &found, const Turn &turn);
-    [[nodiscard]] std::size_t roundSizeOf(const Queue &queue, RequestId question,
-                                          const Found &found) const;
-    bool runRound(Queues::iterator at, std::size_t size, const Found &found, const Turn &turn);
+    void decide(Queues::iterator at, const Found &found, const Turn &turn);
+    [[nodiscard]] std::size_t roundSizeOf(const Queue &queue, const Found &found) const;
+    void compute(Queues::iterator at, std::size_t size, const Found &found, const Turn &turn);
+    bool runRound(Queues::iterator at, UpdateRound &round, const NextStep &nextStep,
+                  const Found &found, const Turn &turn);
     [[nodiscard]] std::optional<WriteOutcome>
     refusalToStore(WriteRequest write, const Record &next, bool keepsValue, const Turn &turn) const;
     [[nodiscard]] WriteRequest optionsOf(const Updates &updates, const Turn &turn) const;
     void finishRound(Queues::iterator at, const WriteOutcome &stored, const Turn &turn);
+    [[nodiscard]] WriteOutcome undecided(const QByteArray &key) const;
     static void answerFirst(Queue &queue, Updates &updates, WriteOutcome outcome, const Turn &turn);
-    static void putBack(Queue &queue);
+    /// Lets the updates of a round wait for the next one. No proposal may contain their changes.
+    static void putBack(Queue &queue)
+    {
+        queue.waiting.splice(queue.waiting.begin(), queue.proposed);
+    }
+    Lane &laneOf(const Queue &queue) { return m_lanes[static_cast<std::size_t>(queue.effort)]; }
 
     Replicator &m_replicator;
+    const Homes &m_homes;
     Refusal m_refusal;
     Queues m_queues;
+    std::array<Lane, kEfforts> m_lanes = {};
+    std::map<Ticket, Computation> m_computations;
     std::array<int, kPartitionCount> m_queueCounts = {};
     PartitionSet m_busy;
     std::vector<Question> m_questions;

@@ -49,6 +49,9 @@ bool UpdateRound::mayChange(const WriteRequest &write, const std::optional<Recor
 UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFunctions &functions)
 {
     --m_updatesLeft;
+    if (const Effort needed = effortOf(write, m_record ? m_record->value.size() : 0);
+        needed > write.effort)
+        return {.needs = needed};
     const auto live = liveTagOf(m_record, m_wallMs);
     Step step{{.existed = live.has_value()}};
     WriteOutcome &outcome = step.outcome;
@@ -79,6 +82,11 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
         return {refusalOf(write, "this member does not know the update '" + write.function +
                                      "'; nothing was changed")};
     }
+    m_bytes += change.reply.size();
+    if (change.kind == Change::Kind::TooLong)
+        return {.needs = std::min(Effort::Long, Effort(static_cast<int>(write.effort) + 1))};
+    if (change.value.size() > kShortBytesMax && write.effort < Effort::Long)
+        return {.needs = Effort::Long};
     outcome.reply = std::move(change.reply);
     if (change.kind == Change::Kind::Rejected) {
         outcome.status = Status::Rejected;
@@ -99,7 +107,7 @@ void UpdateRound::apply(Record next)
 {
     m_record = std::move(next);
     m_record->takeOver(m_ballot);
-    m_hasChanged = true;
+    ++m_changes;
 }
 
 Record UpdateRound::proposal() const

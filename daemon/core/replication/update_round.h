@@ -18,9 +18,10 @@ public:
     /// The result of one update.
     struct Step
     {
-        WriteOutcome outcome = {};       ///< Without the fields that say who has stored it.
-        std::optional<Record> next = {}; ///< The new state, if the update changes the key.
-        bool keepsValue = false;         ///< Only the expiry changes.
+        WriteOutcome outcome = {};        ///< Without the fields that say who has stored it.
+        std::optional<Record> next = {};  ///< The new state, if the update changes the key.
+        bool keepsValue = false;          ///< Only the expiry changes.
+        std::optional<Effort> needs = {}; ///< If set, the update has not run. It needs this effort.
     };
 
     /// Begins with the record \a found, whose clock must be below that of \a ballot. At most
@@ -33,14 +34,17 @@ public:
     static bool mayChange(const WriteRequest &write, const std::optional<Record> &record,
                           qint64 wallMs);
 
-    /// Runs the next update. Its change counts only after apply().
+    /// Runs the next update, unless it needs more than its effort. Its change counts only after
+    /// apply().
     Step run(const WriteRequest &write, const UpdateFunctions &functions);
     /// Gives \a next the ballot as its version, so later updates can see even a renewal.
     void apply(Record next);
 
-    /// Returns whether the updates have read so many bytes that the others should wait.
+    /// Returns whether the updates have handled so many bytes that the others should wait.
     [[nodiscard]] bool isFull() const { return m_bytes >= kGroupBytesMax; }
-    [[nodiscard]] bool hasChanged() const { return m_hasChanged; }
+    [[nodiscard]] bool hasChanged() const { return m_changes > 0; }
+    /// Counts the calls of apply().
+    [[nodiscard]] std::size_t changes() const { return m_changes; }
     /// Returns the last state, under the ballot. The key must have a record.
     [[nodiscard]] Record proposal() const;
 
@@ -55,7 +59,7 @@ private:
     std::size_t m_updatesLeft;
     qint64 m_wallMs;
     qsizetype m_bytes = 0;
-    bool m_hasChanged = false;
+    std::size_t m_changes = 0;
 };
 
 } // namespace dynakv::core

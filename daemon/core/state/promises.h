@@ -3,7 +3,7 @@
 
 #include "daemon/core/state/state_saver.h"
 
-#include <map>
+#include <absl/container/btree_map.h>
 
 namespace dynakv::core {
 
@@ -56,7 +56,7 @@ private:
         bool wasUpdated = false;
     };
     /// By the hash of the key. Keys with the same hash share a promise, which is safe.
-    using ByKey = std::map<quint64, Given>;
+    using ByKey = absl::btree_map<quint64, Given>;
 
     [[nodiscard]] Version promiseOf(QByteArrayView key) const;
     void mergeOld();

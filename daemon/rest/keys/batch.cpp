@@ -132,6 +132,12 @@ Answer writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &o
     return Pending<core::WriteGroup>{
         {batch->takeWrites(options, context.settings.valueBytesMax)},
         [batch, isStale, &coordinator = context.coordinator](const auto &outcomes) {
+            // An overloaded node should not spend its time on the same error for each line.
+            const auto isOverload = [](const core::WriteOutcome &each) {
+                return each.status == core::WriteOutcome::Status::Overloaded;
+            };
+            if (std::ranges::all_of(outcomes, isOverload))
+                return failureReply(outcomes.front(), core::Readiness::Ready);
             HttpReply reply =
                 linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness), isStale);
             if (const auto held = weakest(outcomes))
@@ -155,9 +161,9 @@ void Batch::add(BatchLine line)
     m_rows.push_back(std::move(row));
 }
 
-bool Batch::reserveIn(const std::shared_ptr<core::MemoryPool> &pool)
+bool Batch::reserveIn(const std::shared_ptr<base::MemoryBudget> &budget)
 {
-    m_memory = std::make_shared<core::RequestMemory>(pool);
+    m_memory = std::make_shared<base::Reservation>(budget, m_token);
     return m_memory->take(std::ssize(m_rows) * kLineMemoryBytes);
 }
 
@@ -308,6 +314,7 @@ void Batch::appendRead(QByteArray &json, const Row &row,
         const core::WriteOutcome &outcome = outcomes[write.write];
         switch (outcome.status) {
         case Status::NotReady:
+        case Status::Overloaded:
         case Status::ClockOff:
         case Status::NoSpace:
         case Status::ConditionFailed:
@@ -370,7 +377,7 @@ static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
     const auto readHere = [&](const QByteArray &key) {
         auto record = context.table.find(key);
         if (record && batch->memory() && !batch->memory()->take(record->value.size()))
-            return core::refusalOf(core::ReadRequest(), core::RequestMemory::kRefusal);
+            return core::refusalOf(core::ReadRequest(), base::Reservation::kRefusal);
         return core::ReadOutcome{.record = std::move(record)};
     };
     batch->readAll(readHere, context.wallMs());
@@ -391,7 +398,7 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
     if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
         return *std::move(refused);
 
-    const auto batch = std::make_shared<Batch>();
+    const auto batch = std::make_shared<Batch>(request.rights->id);
     const bool hasForbiddenLines = addLines(*batch, request.body, *request.rights, context);
     Answer answer = runBatch(batch, *concern, options, context);
     answer.hasForbiddenLines = hasForbiddenLines;

@@ -20,6 +20,12 @@ namespace dynakv::rest {
 class Batch
 {
 public:
+    /// \a token is the id of the client's token, or 0.
+    explicit Batch(quint64 token = 0)
+        : m_token(token)
+    {
+    }
+
     void add(BatchLine line);
     /// Returns the keys of the gets, in the order of their lines, and their least versions.
     [[nodiscard]] core::ReadGroup reads() const;
@@ -30,10 +36,11 @@ public:
     /// Returns the writes in the order of their lines, with \a options. Call it once.
     std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options,
                                                qsizetype valueBytesMax);
-    /// Counts the lines in \a pool, for a batch that has to wait. Returns false if they do not fit.
-    [[nodiscard]] bool reserveIn(const std::shared_ptr<core::MemoryPool> &pool);
+    /// Counts the lines in \a budget, for a batch that has to wait. Returns false if they do not
+    /// fit.
+    [[nodiscard]] bool reserveIn(const std::shared_ptr<base::MemoryBudget> &budget);
     /// Counts the values of the gets too. Null before reserveIn().
-    [[nodiscard]] const std::shared_ptr<core::RequestMemory> &memory() const { return m_memory; }
+    [[nodiscard]] const std::shared_ptr<base::Reservation> &memory() const { return m_memory; }
     [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
     /// Returns one line of JSON for each line of the batch. \a outcomes are those of the writes.
     [[nodiscard]] QByteArray answer(const std::vector<core::WriteOutcome> &outcomes,
@@ -60,7 +67,8 @@ private:
                     const std::vector<core::WriteOutcome> &outcomes,
                     core::Readiness readiness) const;
 
-    std::shared_ptr<core::RequestMemory> m_memory;
+    quint64 m_token;
+    std::shared_ptr<base::Reservation> m_memory;
     std::vector<Row> m_rows;
     std::size_t m_writeCount = 0;
     /// The last row that writes each key. It is only filled for batches with a get.

@@ -127,7 +127,7 @@ Answer Erasure::readKeys(const ApiContext &context) const
     }
     if (reads.keys.empty())
         return erase({}, {}, context);
-    reads.memory = std::make_shared<core::RequestMemory>(context.memory);
+    reads.memory = std::make_shared<base::Reservation>(context.memory, options.author.token);
     return Pending<core::ReadGroup>{
         reads, [self = *this, reads, &context](const core::ReadGroup::Outcome &found) {
             return self.erase(reads.keys, found, context);

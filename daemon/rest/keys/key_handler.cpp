@@ -248,7 +248,7 @@ Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &
                              context.wallMs());
     }
     read->request.key = *std::move(key);
-    const auto memory = std::make_shared<core::RequestMemory>(context.memory);
+    const auto memory = std::make_shared<base::Reservation>(context.memory, request.rights->id);
     read->request.memory = memory; // The reply keeps it too, as long as the value exists.
     return Pending<core::ReadRequest>{
         std::move(read->request),

@@ -207,6 +207,8 @@ Failure failureOf(const core::WriteOutcome &outcome, core::Readiness readiness)
         return failure(readiness == core::Readiness::Ready ? QByteArray("not_ready")
                                                            : readinessCode(readiness),
                        "This node takes no writes now; nothing was changed.");
+    case Status::Overloaded:
+        return failure("overload", "This node has too much to do; nothing was changed.");
     case Status::ClockOff:
         return failure("clock", "The clock of this node is off; nothing was changed.");
     case Status::NoSpace:

@@ -113,6 +113,8 @@ core::ForwardedGroup RandomMessages::forwardedGroup()
                                                   core::StampedDeletion{any(), version},
                                                   core::HomeRead{}};
         write.purpose = purposes[any() % purposes.size()];
+        write.effort = static_cast<core::Effort>(m_random.bounded(3));
+        write.client = any();
         write.author = {number(), coin() ? "deploy" : ""};
         write.expiresAtMs = static_cast<qint64>(any() >> 1);
         if (coin()) {

@@ -494,20 +494,23 @@ void TestNodeService::writesAboveLimitAreRefusedImmediately()
             node.put(QByteArray::number(i), value);
         QVERIFY(node.answers.count() >= 6); // Refused writes are answered before put() returns.
         for (const WriteOutcome &outcome : node.answers.all()) {
-            QCOMPARE(outcome.status, WriteOutcome::Status::NotReady);
-            QCOMPARE(outcome.detail, QByteArray("overloaded"));
+            QCOMPARE(outcome.status, WriteOutcome::Status::Overloaded);
+            QCOMPARE(outcome.detail, core::RequestLimit::kRefusal);
         }
     }
     QTRY_COMPARE(node.answers.count(), 70);
+    // Each write is a client of its own, and so one with little under way.
+    constexpr int kCount =
+        2 * core::RequestLimit::kWeightMax / core::RequestLimit::kRequestWeight + 100;
     {
         Gate gate(node.storage);
-        for (int i = 0; i < 10'100; ++i)
+        for (int i = 0; i < kCount; ++i)
             node.put(QByteArray::number(i), "1");
         QVERIFY(node.answers.count() >= 70 + 100);
     }
-    QTRY_COMPARE_WITH_TIMEOUT(node.answers.count(), 70 + 10'100, 60'000);
+    QTRY_COMPARE_WITH_TIMEOUT(node.answers.count(), 70 + kCount, 60'000);
     node.put("after", "1");
-    QTRY_COMPARE(node.answers.count(), 70 + 10'101);
+    QTRY_COMPARE(node.answers.count(), 70 + kCount + 1);
     QCOMPARE(node.answers.all().back().status, WriteOutcome::Status::Done);
 }
 

@@ -132,6 +132,16 @@ struct ReplicatorBench : ContextBench
     }
     /// @}
 
+    bool propose(const Record &record, const std::optional<Record> &judged, const Turn &turn,
+                 WriteConcern concern = {})
+    {
+        const auto answer = [this, request = ++lastRequest](WriteOutcome outcome, const Turn &) {
+            replies.push_back({request, std::move(outcome)});
+        };
+        return replicator.propose({{.key = record.key, .concern = concern}, answer}, record, judged,
+                                  false, {}, turn);
+    }
+
     /// Ends an Append.
     void commit(Ticket ticket, Committed::Result result = Committed::Result::Done,
                 Durability durability = Durability::Sync)

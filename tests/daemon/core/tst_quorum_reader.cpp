@@ -94,11 +94,11 @@ class TestQuorumReader : public QObject
 private Q_SLOTS:
     void valueNeedsRoomInMemory()
     {
-        const auto pool = std::make_shared<MemoryPool>();
-        pool->bytesMax = 150'000;
+        const auto pool = std::make_shared<dynakv::base::MemoryBudget>(300'000);
         const Record large = recordOf(10, QByteArray(100'000, 'v'));
-        const ReadRequest read{
-            .key = "k", .concern = kQuorum, .memory = std::make_shared<RequestMemory>(pool)};
+        const ReadRequest read{.key = "k",
+                               .concern = kQuorum,
+                               .memory = std::make_shared<dynakv::base::Reservation>(pool)};
         for (const Status expected : {Status::Done, Status::NotReady}) {
             Bench bench;
             bench.records.apply(large);

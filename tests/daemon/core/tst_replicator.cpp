@@ -21,6 +21,7 @@ private Q_SLOTS:
     void answerWaitsForRequestedReplicas_data();
     void answerWaitsForRequestedReplicas();
     void conditionalWriteNeedsMajority();
+    void proposalsShareOneCommitButNotTheirOutcome();
     void weakestDurabilityIsReported();
     void acknowledgementCountsOnceAndOnItsLink();
     void refusedPushDoesNotCount();
@@ -256,9 +257,10 @@ void TestReplicator::conditionalWriteNeedsMajority()
         bench.setMembers(3);
         const auto propose = [&](Version ballot, Version judged) {
             return bench.run([&](const Turn &turn) {
-                return bench.replicator.propose(bench.jobOf({.concern = concern}),
-                                                record("k", ballot), record("k", judged), false, {},
-                                                turn);
+                const bool isProposed =
+                    bench.propose(record("k", ballot), record("k", judged), turn, concern);
+                bench.replicator.appendProposals(turn);
+                return isProposed;
             });
         };
         bench.records.apply(record("k", {5, 5}));
@@ -275,6 +277,27 @@ void TestReplicator::conditionalWriteNeedsMajority()
         QCOMPARE(bench.outcome().status, Status::Done);
         QCOMPARE(bench.outcome().required, 2);
     }
+}
+
+void TestReplicator::proposalsShareOneCommitButNotTheirOutcome()
+{
+    Bench bench;
+    bench.links = {11, 12};
+    bench.setMembers(3);
+    bench.run([&](const Turn &turn) {
+        for (const char *const key : {"accepted", "outbid by one", "outbid by both"})
+            QVERIFY(bench.propose(record(key, {9, 1}), {}, turn));
+        bench.replicator.appendProposals(turn);
+    });
+    QCOMPARE(bench.appends.size(), 1U);
+    bench.commit(bench.node.ids);
+    QCOMPARE(bench.pushes.size(), 2U);
+    bench.answerPush(11, {bench.pushes[0].second.id, true, Durability::Sync, {1, 2}});
+    bench.answerPush(12, {bench.pushes[1].second.id, true, Durability::Sync, {2}});
+    QCOMPARE(bench.replies.size(), 3U);
+    for (const auto &[request, outcome] : bench.replies)
+        QCOMPARE(outcome.status, request < 3 ? Status::Done : Status::TooFewReplicas);
+    QVERIFY(!bench.replicator.hasWrites());
 }
 
 void TestReplicator::weakestDurabilityIsReported()

@@ -73,6 +73,11 @@ core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
     last = write;
     core::UpdateRound round(table.find(write.key), {++m_clock, 7}, 1, wallMs);
     core::UpdateRound::Step step = round.run(write, functions);
+    if (step.needs) {
+        core::WriteRequest again = write;
+        again.effort = *step.needs;
+        return apply(again);
+    }
     if (isFull && step.next && step.next->kind == core::RecordKind::Value && !step.keepsValue)
         return {.status = core::WriteOutcome::Status::NoSpace};
     if (step.next)

@@ -25,6 +25,7 @@ public:
     /// Makes writes wait for finish().
     void hold(bool isOn = true);
     [[nodiscard]] std::size_t waiting() const;
+    [[nodiscard]] const core::WriteRequest &firstWaiting() const { return m_waiting.at(0).request; }
     /// Runs the waiting write at \a index, or answers it with \a failure.
     void finish(std::size_t index = 0, std::optional<core::WriteOutcome::Status> failure = {});
     /// Ends the lease. \a hasMajority: otherwise reads and lists are marked as stale.
@@ -68,9 +69,15 @@ public:
     {
         log += command + ": " + result;
     }
+    [[nodiscard]] bool reserveReplies(qsizetype bytes) override
+    {
+        return output.size() + bytes <= replyBytesMax;
+    }
+    [[nodiscard]] bool hasUnsentReplies() const override { return !output.isEmpty(); }
     void progressed() override {}
 
     security::Rights granted{.isUnlimited = true};
+    qsizetype replyBytesMax = base::MemoryBudget::kBytesMax;
     QByteArrayList log = {};
     QByteArray output = {};
     std::deque<std::function<void()>> tasks = {};

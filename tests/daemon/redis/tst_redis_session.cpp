@@ -31,6 +31,12 @@ private Q_SLOTS:
     void newExpiryPassesWithFullMemoryAndKeepsTheTag();
     void watchSeesEachChange();
     void watchSeesExpireInTheRoundOfExec();
+    void replyWithoutRoomChangesNothing();
+    void repliesWaitForRoom();
+    void longReadOnlyTransactionRunsAtTheHome();
+    void transactionsShareTheMemoryBudget();
+    void largeTransactionEndsAfterItsTime();
+    void slowPatternLetsOthersRun();
     void execFailsIfAReadMissedWhatWatchSaw();
     void largeValuesAreReadAFewAtATime();
     void transactionOverSeveralKeysChangesNothing();
@@ -265,6 +271,99 @@ void TestRedisSession::watchSeesExpireInTheRoundOfExec()
     QVERIFY(round.run(exec, functions).outcome.reply.endsWith("*-1\r\n"));
 }
 
+void TestRedisSession::replyWithoutRoomChangesNothing()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    const QByteArray script = "eval \"return ('x'):rep(5000 + redis.call('incr', KEYS[1]))\" 1 n\n";
+    client.send("setrange a 4999 x\n");
+    client.replyBytesMax = 4000;
+    for (const QByteArray &command : QByteArrayList{script, "get a\n", "getdel a\n", "mget a a\n"})
+        QCOMPARE(client.send(command), redis::errorReply(redis::kNoRoom));
+    client.send("multi\nget a\n");
+    QCOMPARE(client.send("exec\n"), redis::errorReply(redis::kNoRoom));
+    QCOMPARE(client.send("exists n\nstrlen a\n"), ":0\r\n:5000\r\n");
+    client.replyBytesMax = 9000;
+    QVERIFY(client.send(script).startsWith("$5001\r\n"));
+}
+
+void TestRedisSession::repliesWaitForRoom()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("setrange a 4999 x\nsetrange b 4999 x\nsetrange c 4999 x\n");
+    client.replyBytesMax = 9000;
+    QVERIFY(client.send("get a\ngetdel b\nget c\n").startsWith("$5000\r\n"));
+    QVERIFY(node.table.hasValue("redis/0/b"));
+    QVERIFY(client.settle().startsWith("$5000\r\n"));
+    QVERIFY(client.settle().startsWith("$5000\r\n"));
+    QVERIFY(client.session.isIdle());
+    QCOMPARE(client.session.replyBytes(), 0);
+}
+
+void TestRedisSession::longReadOnlyTransactionRunsAtTheHome()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("setrange a 99999 x\n");
+    node.hold();
+    QVERIFY(client.send("multi\nget a\nexec\n").size() > 100'000);
+    QVERIFY(client.send("multi\nget a\nget a\nget a\nexec\n").endsWith("+QUEUED\r\n"));
+    QCOMPARE(node.firstWaiting().effort, core::Effort::Long);
+    node.hold(false);
+    node.finish();
+    QVERIFY(client.settle().size() > 300'000);
+}
+
+void TestRedisSession::transactionsShareTheMemoryBudget()
+{
+    SteppedNode node;
+    node.context.memory = std::make_shared<base::MemoryBudget>(1 << 20);
+    const QByteArray large = "multi\n" + ("echo " + QByteArray(50'000, 'x') + '\n').repeated(8);
+    std::deque<SteppedClient> clients;
+    for (const quint64 token : {1U, 1U, 2U}) {
+        clients.emplace_back(node).granted.id = token;
+        QCOMPARE(clients.back().send(large).contains("-TRYAGAIN"), clients.size() == 2);
+    }
+    QCOMPARE(SteppedClient(node).send("multi\nincr a\nexec\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
+    QVERIFY(clients[0].send("exec\n").startsWith("*8\r\n"));
+    QVERIFY(clients[1].send("exec\n").startsWith("-EXECABORT"));
+    QCOMPARE(clients[2].send("discard\n"), "+OK\r\n");
+    QCOMPARE(node.context.memory->usedBytes(), 0);
+}
+
+void TestRedisSession::largeTransactionEndsAfterItsTime()
+{
+    for (const int bytes : {10, 50'000}) {
+        SteppedNode node;
+        SteppedClient client(node);
+        client.send("multi\nset a " + QByteArray(bytes, 'x') + '\n');
+        client.session.sweep(1000, 60);
+        client.send("ping\n"); // A further command gives it no more time.
+        client.session.sweep(1059, 60);
+        QCOMPARE(node.context.memory->usedBytes() > 0, bytes > 10);
+        client.session.sweep(1060, 60);
+        QCOMPARE(node.context.memory->usedBytes(), 0);
+        QCOMPARE(client.send("append a x\nexec\n").contains("-EXECABORT"), bytes > 10);
+        QCOMPARE(node.table.hasValue("redis/0/a"), bytes == 10);
+    }
+}
+
+void TestRedisSession::slowPatternLetsOthersRun()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    for (int i = 0; i < 200; ++i)
+        client.send("set " + QByteArray(1000, 'a') + QByteArray::number(i) + " 1\n");
+    // This takes 20 million comparisons. A slower machine needs only more turns.
+    client.session.take({"keys", '*' + QByteArray(120, 'a') + "7"});
+    int turns = 0;
+    for (; !client.tasks.empty(); ++turns)
+        std::exchange(client.tasks, {}).front()();
+    QVERIFY(turns > 2);
+    QVERIFY(client.output.startsWith("*1\r\n"));
+}
+
 void TestRedisSession::execFailsIfAReadMissedWhatWatchSaw()
 {
     for (const bool hasLease : {true, false}) {
@@ -380,7 +479,7 @@ void TestRedisSession::largeRepliesAreRefused()
     client.send("multi\nappend a y\n" + QByteArray("get a\n").repeated(100));
     QVERIFY(client.send("exec\n").startsWith("-ERR the transaction handles more than"));
     QCOMPARE(client.send("strlen a\n"), ":1000001\r\n");
-    QCOMPARE(client.session.commandBytes() + client.session.replyBytes(), 0);
+    QCOMPARE(node.context.memory->usedBytes() + client.session.replyBytes(), 0);
 }
 
 void TestRedisSession::malformedUpdateOfAPeerChangesNothing()

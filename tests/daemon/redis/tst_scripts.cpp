@@ -10,11 +10,27 @@ using test::SteppedNode;
 
 namespace {
 
-QByteArray evalOf(const QByteArray &source)
+QByteArray commandOf(const redis::Args &args)
 {
     QByteArray wire;
-    redis::appendCommand(wire, {"eval", source, "1", "a"});
+    redis::appendCommand(wire, args);
     return wire;
+}
+
+QByteArray evalOf(const QByteArray &source)
+{
+    return commandOf({"eval", source, "1", "a"});
+}
+
+QByteArray largeScript(int number)
+{
+    return ("return 1 --" + QByteArray::number(number)).leftJustified(redis::kScriptBytesMax);
+}
+
+qint64 storedBytes(const SteppedNode &node)
+{
+    return std::ssize(node.table.list({.prefix = redis::kScriptsPrefix, .limit = 1000}).keys) *
+           redis::kScriptBytesMax;
 }
 
 } // namespace
@@ -29,7 +45,9 @@ private Q_SLOTS:
     void ordinaryWorkFits();
     void loadedScriptIsKnownElsewhere();
     void scriptOfEvalExpires();
-    void connectionsTakeTurnsWithTheirScripts();
+    void onlyLongScriptNeedsTheHighestEffort();
+    void storedScriptsAreLimited();
+    void scriptsUnderWayCountForTheLimit();
 };
 
 void TestScripts::hostileScriptIsStoppedAndChangesNothing_data()
@@ -56,7 +74,8 @@ void TestScripts::hostileScriptIsStoppedAndChangesNothing_data()
         "local s, t = string.rep('\\0', 500000), {} for i = 1, 9000 do t[i] = s end table.sort(t)");
     row("arguments", "local s, t = string.rep('\\0', 500000), {} for i = 1, 900 do t[i] = s end "
                      "math.max(unpack(t))");
-    row("slow to compile", "return " + QByteArray("''or").repeated(16'000) + "''");
+    row("numbers as replacements",
+        "local s = ('a'):rep(9999) while s:gsub('.', {a = 1e308}) do end");
     row("reply that grows", "local t = {} for i = 1, 30 do t = {t, t} end return t");
     row("reply without end", "local t = {} t[1] = t return t");
 }
@@ -135,30 +154,59 @@ void TestScripts::scriptOfEvalExpires()
     QVERIFY(SteppedClient(node).send(call).startsWith("-NOSCRIPT"));
 }
 
-void TestScripts::connectionsTakeTurnsWithTheirScripts()
+void TestScripts::onlyLongScriptNeedsTheHighestEffort()
 {
     SteppedNode node;
     SteppedClient client(node);
-    SteppedClient other(node);
-    client.send("eval 'return 1' 0\n");
+    client.send("incr a\n");
+    QCOMPARE(node.last.effort, core::Effort::Light);
     node.hold();
-    for (int i = 0; i < 100; ++i)
-        client.send("eval 'return 1' 1 " + QByteArray::number(i) + '\n');
-    QCOMPARE(node.waiting(), redis::Turnstile::kPlaces);
-    other.send("eval 'return 1' 1 other\n");
-    for (int i = 0; i < 2; ++i) {
-        node.finish();
-        client.settle();
-        other.settle();
-    }
-    QCOMPARE(node.waiting(), redis::Turnstile::kPlaces);
-    node.finish(node.waiting() - 1);
-    QCOMPARE(other.settle(), ":1\r\n");
+    client.send("eval 'return 1' 0\n");
+    node.finish(); // This stores the script.
+    client.settle();
+    QCOMPARE(node.firstWaiting().effort, core::Effort::Short);
     node.hold(false);
-    while (node.waiting() > 0)
-        node.finish();
-    QVERIFY(client.settle().endsWith(":1\r\n"));
-    QVERIFY(client.session.isIdle());
+    node.finish();
+    QCOMPARE(client.settle(), ":1\r\n");
+    // The first run ends at its limit, and its change must not count.
+    QCOMPARE(client.send(
+                 evalOf("local n = redis.call('incr', KEYS[1]) string.rep('ab', 99999) return n")),
+             ":2\r\n");
+    QCOMPARE(node.last.effort, core::Effort::Long);
+}
+
+void TestScripts::storedScriptsAreLimited()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    for (int i = 0; i < 400; ++i)
+        QCOMPARE(client.send(commandOf({"eval", largeScript(i), "0"})), ":1\r\n");
+    QVERIFY(storedBytes(node) > 7 << 20 && storedBytes(node) <= 8 << 20);
+    QByteArray reply;
+    for (int i = 400; i < 800; ++i)
+        reply = client.send(commandOf({"script", "load", largeScript(i)}));
+    QVERIFY(storedBytes(node) > 15 << 20 && storedBytes(node) <= 16 << 20);
+    QVERIFY(reply.startsWith("-OOM") && reply.contains("SCRIPT FLUSH"));
+    // Clients load their scripts again at each start.
+    QVERIFY(client.send(commandOf({"script", "load", largeScript(400)})).startsWith("$40"));
+    QCOMPARE(client.send("script flush\n"), "+OK\r\n");
+    QVERIFY(client.send(commandOf({"script", "load", largeScript(799)})).startsWith("$40"));
+}
+
+void TestScripts::scriptsUnderWayCountForTheLimit()
+{
+    for (const bool areEqual : {false, true}) {
+        SteppedNode node;
+        node.hold();
+        std::deque<SteppedClient> clients;
+        for (int i = 0; i < 400; ++i)
+            clients.emplace_back(node).send(
+                commandOf({"script", "load", largeScript(areEqual ? 0 : i)}));
+        QCOMPARE(node.waiting() == clients.size(), areEqual);
+        while (node.waiting() > 0)
+            node.finish();
+        QVERIFY(storedBytes(node) <= 16 << 20);
+    }
 }
 
 QTEST_GUILESS_MAIN(TestScripts)

@@ -259,7 +259,9 @@ core::WriteOutcome FakeCoordinator::apply(const core::WriteRequest &request)
     outcome.existed = before && before->isLive(outcome.version.clockMs());
     if (!request.function.isEmpty()) {
         core::UpdateRound round(before, outcome.version, 1, outcome.version.clockMs());
-        core::UpdateRound::Step step = round.run(request, updates::functions());
+        core::WriteRequest update = request;
+        update.effort = core::Effort::Long;
+        core::UpdateRound::Step step = round.run(update, updates::functions());
         if (step.next) {
             round.apply(*step.next);
             m_table->apply(round.proposal());

@@ -119,8 +119,7 @@ void TestBatch::init()
 
 void TestBatch::waitingBatchesShareLimitedMemory()
 {
-    core::MemoryPool &pool = *m_api->context.memory;
-    pool.bytesMax = 150'000;
+    const auto budget = m_api->context.memory = std::make_shared<base::MemoryBudget>(300'000);
     store("k", QByteArray(100'000, 'v'), "text/plain");
     const QByteArray get = R"({"op":"get","key":"k"})"
                            "\n";
@@ -129,8 +128,9 @@ void TestBatch::waitingBatchesShareLimitedMemory()
     QCOMPARE(statusesOf(post(get + get)), (QList<int>{200, 200})); // It does not wait.
     QCOMPARE(statusesOf(post(get + get + put)), (QList<int>{200, 503, 200}));
     QCOMPARE(post(put.repeated(200)).status, 503);
-    QCOMPARE(pool.usedBytes.load(), 0);
-    pool.usedBytes = pool.bytesMax;
+    QCOMPARE(budget->usedBytes(), 0);
+    base::Reservation others(budget);
+    others.count(400'000);
     QCOMPARE(statusesOf(post(put)), QList<int>{200});
 }
 
@@ -481,6 +481,12 @@ void TestBatch::returnsOutcomeOfEachWrite()
     QCOMPARE(statusesOf(unknown), (QList<int>{503, 503, 404}));
     QCOMPARE(codeOf(linesOf(unknown)[1]), QStringLiteral("too_few_replicas"));
     QCOMPARE(linesOf(unknown)[0].value(QLatin1String("outcome")), QStringLiteral("unknown"));
+    // A batch of which no write was admitted is refused as a whole.
+    outcome.status = core::WriteOutcome::Status::Overloaded;
+    m_api->coordinator.answerWith(outcome);
+    const HttpReply refused = post(body);
+    QCOMPARE(refused.status, 503);
+    QVERIFY(refused.body.contains("overload") && !refused.body.contains("unknown"));
 }
 
 QTEST_GUILESS_MAIN(TestBatch)

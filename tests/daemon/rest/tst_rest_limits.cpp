@@ -70,6 +70,12 @@ bool hasTimedOut(const ServerFixture &fixture, const QByteArray &phase)
     return metricOf(fixture, "dynakv_http_timeouts_total{phase=\"" + phase + "\"}") > 0;
 }
 
+auto withBudget(qsizetype bytesMax)
+{
+    return withDoor(
+        [=](auto &door) { door.memory = std::make_shared<base::MemoryBudget>(bytesMax); });
+}
+
 } // namespace
 
 /// Tests the limits for slow clients, greedy clients and clients that do not read. The tests use
@@ -297,9 +303,9 @@ void TestRestLimits::answersWhenNodeThreadDoesNot()
 
 void TestRestLimits::limitsBodiesInFlight()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.bodyBytesInFlightMax = 10'000; }));
+    ServerFixture fixture(withBudget(200'000));
     fixture.coordinator.hold();
-    const QByteArray body = "{\"value\":\"" + QByteArray(6000, 'x') + "\"}";
+    const QByteArray body = "{\"value\":\"" + QByteArray(90'000, 'x') + "\"}";
     RawClient first(fixture.server.port());
     first.send(putRequest("/key/a", body));
     QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);
@@ -317,9 +323,9 @@ void TestRestLimits::limitsBodiesInFlight()
 /// No client exceeds its own limit, but all clients together exceed the common one.
 void TestRestLimits::limitsUnsentAnswers()
 {
-    constexpr qsizetype bytesMax = 20 << 20;
+    constexpr qsizetype bytesMax = 40 << 20;   // One client gets half of it.
     constexpr qsizetype valueBytes = 12 << 20; // More than the socket buffers of both ends.
-    ServerFixture fixture(withDoor([](auto &door) { door.unsentBytesMax = bytesMax; }));
+    ServerFixture fixture(withBudget(bytesMax));
     fixture.put("large", QByteArray(valueBytes, 'x'), "application/octet-stream");
     const auto unsent = [&fixture] { return metricOf(fixture, "dynakv_http_unsent_bytes"); };
     std::vector<std::unique_ptr<RawClient>> idle;
@@ -332,7 +338,7 @@ void TestRestLimits::limitsUnsentAnswers()
     // The next one is refused before it begins.
     RawClient reader(fixture.server.port());
     QCOMPARE(reader.ask(getRequest("/key/large?raw")).status, 503);
-    QVERIFY(unsent() <= bytesMax);
+    QVERIFY(unsent() <= bytesMax / 2);
     QVERIFY(metricOf(fixture, R"(dynakv_http_rejected_total{reason="overload"})") > 0);
     // The 503 is counted as such.
     const QByteArray reads = R"(dynakv_http_requests_total{method="GET",route="/key/{key}",code=)";
@@ -457,7 +463,7 @@ void TestRestLimits::lastAnswerMayTakeLong()
 
 void TestRestLimits::batchWithoutRoomForItsAnswerHasUnknownOutcome()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.unsentBytesMax = 100'000; }));
+    ServerFixture fixture(withBudget(180'000));
     // The value fits the memory of waiting requests, but its Base64 is too large for the answer.
     fixture.put("large", QByteArray(90'000, 'x'), "application/octet-stream");
     RawClient client(fixture.server.port());

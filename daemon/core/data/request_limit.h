@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/requests.h"
+
+#include <algorithm>
+#include <map>
+
+namespace dynakv::core {
+
+/// Limits the requests that a node has accepted and not answered, by their *weight*: their bytes,
+/// and kRequestWeight for each request or update. When the limit is reached, a client that has
+/// little under way is still admitted. So the burst of one client does not lock the others out.
+class RequestLimit
+{
+public:
+    static constexpr qsizetype kWeightMax = qsizetype{64} << 20;
+    static constexpr qsizetype kRequestWeight = qsizetype{8} << 10;
+    static constexpr qsizetype kLittleWeight = qsizetype{64} << 10;
+    static constexpr const char *kRefusal =
+        "too many requests are under way; nothing was changed, try again later";
+
+    /// Plain writes share one commit, but each update can need a round of its own.
+    static qsizetype weightOf(const std::vector<WriteRequest> &writes)
+    {
+        constexpr qsizetype kPlainWeight = 512;
+        const qsizetype updates = std::ranges::count_if(writes, &WriteRequest::isJudged);
+        return bytesOf(writes) +
+               std::max(kRequestWeight,
+                        updates * kRequestWeight + (std::ssize(writes) - updates) * kPlainWeight);
+    }
+
+    /// Counts \a weight for \a client, see WriteRequest::client. Returns false if there is no room.
+    [[nodiscard]] bool admit(quint64 client, qsizetype weight)
+    {
+        const auto at = m_clients.try_emplace(client).first;
+        const bool isLittle = at->second + weight <= kLittleWeight;
+        const bool hasRoom = m_weight < (isLittle ? 2 : 1) * kWeightMax;
+        add(at, hasRoom ? weight : 0);
+        return hasRoom;
+    }
+    void release(quint64 client, qsizetype weight) { add(m_clients.find(client), -weight); }
+    [[nodiscard]] bool isEmpty() const { return m_clients.empty(); }
+
+private:
+    using Clients = std::map<quint64, qsizetype>;
+
+    void add(Clients::iterator client, qsizetype weight)
+    {
+        m_weight += weight;
+        if ((client->second += weight) == 0)
+            m_clients.erase(client);
+    }
+
+    Clients m_clients;
+    qsizetype m_weight = 0;
+};
+
+} // namespace dynakv::core
