@@ -133,9 +133,9 @@ void Pipeline::begin(const Lane &lane, const Run &run)
     Program program = lane.front().program;
     for (const Waiting &next : std::span(lane).first(run.tasks).subspan(1))
         program.commands += next.program.commands;
-    program.replyBytesMax = run.roomBytes;
     m_replyBytes += run.roomBytes;
     if (lane.front().isWrite) {
+        program.replyBytesMax = run.roomBytes;
         return m_store.update(program, [this, run](const Store::Replies &got, auto &error) {
             if (got.neededBytes > 0)
                 return repeat(run, got.neededBytes);
@@ -167,8 +167,9 @@ void Pipeline::finishRead(const Run &run, const std::optional<QByteArray> &repli
 /// Lets the tasks of a run wait again. It has changed nothing.
 void Pipeline::repeat(const Run &run, qsizetype neededBytes)
 {
-    // The next run can need more than this one, so leave some room. Then the repetitions end soon.
-    m_lanes[run.key].front().neededBytes = neededBytes + neededBytes / 2;
+    // A transaction stops at the first reply without room. With spare room it needs few runs.
+    m_lanes[run.key].front().neededBytes =
+        std::max(neededBytes, std::min(3 * neededBytes, base::limits::kValueBytesMax));
     m_ready.push_front(run.key);
     m_replyBytes -= run.roomBytes;
     --m_running;

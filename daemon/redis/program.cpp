@@ -52,7 +52,7 @@ void runTransaction(const Program &program, Slot &slot, Reply &reply)
         grownBytes += std::max<qsizetype>(slot.value().size() - before, 0);
         if (grownBytes + reply.bytes() > bytesMax && slot.fault.isEmpty())
             slot.reachLimit(kTooLong);
-        if (!slot.fault.isEmpty())
+        if (!slot.fault.isEmpty() || reply.bytes() > program.replyBytesMax)
             return;
     }
 }

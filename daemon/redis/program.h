@@ -24,7 +24,7 @@ struct Program
     QByteArray watched = {}; ///< A transaction runs only in this Slot::stateOf(). Empty: in any.
     core::Effort effort = core::Effort::Light;
     /// The memory that is reserved for the replies. If they need more, the update is rejected, and
-    /// its reply is that size in decimal digits.
+    /// its reply is the least size that they need, in decimal digits.
     qsizetype replyBytesMax = base::limits::kValueBytesMax;
 };
 

@@ -247,8 +247,10 @@ def beside(event, work):
     """Returns an event in which greedy clients do this work."""
     def run(cluster):
         cluster.start()
-        work(cluster.hosts, FAULT_S)
-        yield cluster.finish(event, PLANNED, cluster.hosts)
+        done = work(cluster.hosts, FAULT_S)
+        if not done:
+            cluster.problems.append("the cluster has done nothing for the greedy clients")
+        yield cluster.finish(event, PLANNED, cluster.hosts, f"the cluster has run {done:,} of the greedy requests")
     return run
 
 

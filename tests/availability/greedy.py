@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients that ask for more than a cluster can do. Their own requests may fail."""
+"""Clients that ask for more than a cluster can do. Their own requests may fail.
+
+The functions at the end run for some seconds, and return how much of their work the cluster has really done.
+"""
 
 import itertools
 import json
@@ -82,23 +85,26 @@ class Additions:
 def redis_call(host, *commands):
     with suppress(OSError), closing(Connection(host.address, timeout=60)) as connection:
         return connection.pipeline(commands)
+    return []
 
 
 def slow_scripts(hosts, seconds):
-    repeat_for(seconds, 32, lambda number: redis_call(hosts[0], ("EVAL", SLOW_SCRIPT, 1, f"script:{number}")))
+    replies = repeat_for(seconds, 32, lambda number: redis_call(hosts[0], ("EVAL", SLOW_SCRIPT, 1, f"script:{number}")))
+    return sum(reply.is_error(b"ERR the script was stopped") for reply in sum(replies, []))
 
 
 def large_merges(hosts, seconds):
     document = {f"field{number}": number for number in range(40_000)}
     for number in range(20):
         post_batch(hosts[0], to_batch([{"op": "put", "key": f"large/{number}", "value": document}]))
-    body = to_batch({"op": "merge", "key": f"large/{number % 20}", "value": {"n": number}} for number in range(2000))
-    repeat_for(seconds, 4, lambda _: post_batch(hosts[0], body))
+    body = to_batch({"op": "merge", "key": f"large/{number % 20}", "patch": {"n": number}} for number in range(2000))
+    return sum(repeat_for(seconds, 4, lambda _: (post_batch(hosts[0], body) or b"").count(b'"status":200')))
 
 
 def slow_patterns(hosts, seconds):
     redis_call(hosts[0], *[("SET", "a" * 1000 + str(number), 1) for number in range(1000)])
-    repeat_for(seconds, 40, lambda _: redis_call(hosts[0], ("KEYS", "*" + "a" * 125 + "b")))
+    replies = repeat_for(seconds, 40, lambda _: redis_call(hosts[0], ("KEYS", "*" + "a" * 125 + "b")))
+    return sum(not reply.is_error() for reply in sum(replies, []))
 
 
 def unread_replies(hosts, seconds):
@@ -109,5 +115,6 @@ def unread_replies(hosts, seconds):
         with closing(Connection(hosts[0].address)) as connection:
             connection.socket.sendall(b"".join(map(encode, commands)))
             time.sleep(seconds / 2)
+            return len(connection.socket.recv(1 << 20)) > 32_000
 
-    repeat_for(seconds, 50, ask_and_wait)
+    return sum(repeat_for(seconds, 50, ask_and_wait))

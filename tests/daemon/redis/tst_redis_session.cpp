@@ -283,7 +283,7 @@ void TestRedisSession::replyWithoutRoomChangesNothing()
     client.send("multi\nget a\n");
     QCOMPARE(client.send("exec\n"), redis::errorReply(redis::kNoRoom));
     QCOMPARE(client.send("exists n\nstrlen a\n"), ":0\r\n:5000\r\n");
-    client.replyBytesMax = 9000;
+    client.replyBytesMax = 16'000;
     QVERIFY(client.send(script).startsWith("$5001\r\n"));
 }
 
