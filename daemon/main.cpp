@@ -18,6 +18,8 @@ int run(const Options &options)
         return runDaemon(options);
     case Action::Help:
         return printHelp();
+    case Action::Manual:
+        return printManual();
     case Action::Version:
         return printVersion();
     case Action::NoListen:

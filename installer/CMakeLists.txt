@@ -23,6 +23,18 @@ function(dynakv_install_gzipped source destination component)
     install(FILES "${packed}" DESTINATION "${destination}" COMPONENT ${component})
 endfunction()
 
+# `PROGRAM manual` prints the manual page from the same texts as `PROGRAM --help`.
+function(dynakv_install_manual program section component)
+    set(manual "${made_dir}/${component}/${program}.${section}")
+    file(MAKE_DIRECTORY "${made_dir}/${component}")
+    add_custom_command(OUTPUT "${manual}.gz"
+        COMMAND ${program} manual > "${manual}"
+        COMMAND gzip -9nf "${manual}"
+        DEPENDS ${program} VERBATIM)
+    add_custom_target(${program}_manual ALL DEPENDS "${manual}.gz")
+    install(FILES "${manual}.gz" DESTINATION "${CMAKE_INSTALL_MANDIR}/man${section}" COMPONENT ${component})
+endfunction()
+
 function(dynakv_install_documents component)
     set(DYNAKV_PACKAGE_NAME dynakv-${component})
     set(documents "${CMAKE_INSTALL_DATADIR}/doc/${DYNAKV_PACKAGE_NAME}")
@@ -56,8 +68,7 @@ else()
     # Always in /etc, whatever the install prefix is, because the systemd unit expects it there.
     install(FILES "${CMAKE_SOURCE_DIR}/resources/config/dynakv.conf"
         DESTINATION /etc/dynakv COMPONENT server)
-    dynakv_install_gzipped("${CMAKE_SOURCE_DIR}/resources/man/dynakvd.8"
-        "${CMAKE_INSTALL_MANDIR}/man8" server)
+    dynakv_install_manual(dynakvd 8 server)
     dynakv_install_documents(server)
 
     set_target_properties(dynakv PROPERTIES INSTALL_RPATH "")
@@ -69,15 +80,7 @@ else()
         DESTINATION "${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions" RENAME _dynakv)
     install(FILES "${completion}/dynakv.fish" COMPONENT client
         DESTINATION "${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d")
-    # `dynakv manual` prints the manual page from the same texts as `dynakv --help`.
-    set(manual "${made_dir}/client/dynakv.1")
-    file(MAKE_DIRECTORY "${made_dir}/client")
-    add_custom_command(OUTPUT "${manual}.gz"
-        COMMAND dynakv manual > "${manual}"
-        COMMAND gzip -9nf "${manual}"
-        DEPENDS dynakv VERBATIM)
-    add_custom_target(dynakv_manual ALL DEPENDS "${manual}.gz")
-    install(FILES "${manual}.gz" DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT client)
+    dynakv_install_manual(dynakv 1 client)
     dynakv_install_documents(client)
 
     if(DYNAKV_BUILD_ADMIN)

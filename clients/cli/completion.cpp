@@ -105,7 +105,7 @@ QByteArray completions(const std::vector<Command> &commands, std::span<const QBy
     if (typed.startsWith('-')) {
         QByteArray lines;
         for (const Option &option : command->options) {
-            if (option.form != Option::Word && option.form != Option::Words)
+            if (!option.isWord())
                 lines += candidate("--" + option.name, typed, option.help);
         }
         return lines;

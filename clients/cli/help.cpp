@@ -2,12 +2,16 @@
 #include "clients/cli/help.h"
 
 #include "clients/cli/target.h"
+#include "shared/console/help_text.h"
 
-#include <algorithm>
 #include <array>
 
 namespace dynakv::cli {
 namespace {
+
+using console::columns;
+using console::escapedForMan;
+using console::manualOf;
 
 constexpr std::array<std::pair<Topic, const char *>, 5> kTopics{{
     {Topic::Data, "KEYS AND VALUES"},
@@ -36,75 +40,16 @@ constexpr std::array<std::pair<const char *, const char *>, 10> kCodes{{
     {"75", "export or import stopped before the end, and --resume continues; lock: it was lost"},
 }};
 
-bool isWord(const Option &option)
-{
-    return option.form == Option::Word || option.form == Option::Words;
-}
-
-/// Returns an option as the help shows it: `--output FILE`, `KEY` or `[PREFIX]`.
-QByteArray shown(const Option &option)
-{
-    if (!isWord(option))
-        return "--" + option.name + (option.value.isEmpty() ? "" : ' ' + option.value);
-    const QByteArray name = option.name.toUpper() + (option.form == Option::Words ? "..." : "");
-    return option.isRequired ? name : '[' + name + ']';
-}
-
-/// Breaks \a text into lines that begin in column \a indent.
-QByteArray wrapped(const QByteArray &text, qsizetype indent)
-{
-    constexpr qsizetype width = 96;
-    QByteArray result;
-    qsizetype column = indent;
-    for (const QByteArray &word : text.split(' ')) {
-        if (column > indent && column + 1 + word.size() > width) {
-            result += '\n' + QByteArray(indent, ' ');
-            column = indent;
-        } else if (column > indent) {
-            result += ' ';
-            ++column;
-        }
-        result += word;
-        column += word.size();
-    }
-    return result;
-}
-
-/// Returns lines of a name and its meaning, in two columns.
-QByteArray columns(const std::vector<std::pair<QByteArray, QByteArray>> &rows)
-{
-    qsizetype width = 0;
-    for (const auto &[name, meaning] : rows)
-        width = std::max(width, name.size());
-    QByteArray text;
-    for (const auto &[name, meaning] : rows)
-        text += "  " + name.leftJustified(width + 2) + wrapped(meaning, width + 4) + '\n';
-    return text;
-}
-
 QByteArray usageOf(const Command &command)
 {
     QByteArray usage = "dynakv " + command.name;
     if (!command.usage.isEmpty())
         return usage + ' ' + command.usage;
     for (const Option &option : command.options) {
-        if (isWord(option))
-            usage += ' ' + shown(option);
+        if (option.isWord())
+            usage += ' ' + console::synopsisOf(option);
     }
     return usage + " [OPTIONS]";
-}
-
-QByteArray escapedForMan(QByteArray text)
-{
-    text.replace('\\', "\\e").replace('-', "\\-").replace('\'', "\\(aq");
-    return text.startsWith('.') ? "\\&" + text : text;
-}
-
-QByteArray manualOf(const Option &option)
-{
-    if (option.help.isEmpty())
-        return {};
-    return ".TP\n.B " + escapedForMan(shown(option)) + '\n' + escapedForMan(option.help) + '\n';
 }
 
 } // namespace
@@ -137,13 +82,7 @@ QByteArray helpOf(const Command &command)
     std::vector<std::pair<QByteArray, QByteArray>> rows;
     for (const Example &example : command.examples)
         rows.emplace_back("dynakv " + example.arguments, example.meaning);
-    text += columns(rows) + "\nOPTIONS\n";
-    rows.clear();
-    for (const Option &option : command.options) {
-        if (!option.help.isEmpty())
-            rows.emplace_back(shown(option), option.help);
-    }
-    text += columns(rows);
+    text += columns(rows) + "\nOPTIONS\n" + console::helpOf(command.options);
     return command.details.isEmpty() ? text : text + '\n' + command.details + '\n';
 }
 
@@ -155,8 +94,7 @@ QByteArray manualPage(const std::vector<Command> &commands)
                       ".SH DESCRIPTION\n" +
                       escapedForMan(kNodes) + "\n.SH OPTIONS OF ALL COMMANDS\n";
     Target unused;
-    for (const Option &option : targetOptions(unused))
-        text += manualOf(option);
+    text += manualOf(targetOptions(unused));
     for (const auto &[topic, title] : kTopics) {
         text += ".SH " + QByteArray(title) + '\n';
         for (const Command &command : commands) {
@@ -166,18 +104,14 @@ QByteArray manualPage(const std::vector<Command> &commands)
                     escapedForMan(command.summary.left(1).toUpper() + command.summary.mid(1)) +
                     ".\n" + escapedForMan(command.details) +
                     (command.details.isEmpty() ? "" : "\n");
-            for (const Option &option : command.options) {
-                text += manualOf(option);
-            }
+            text += manualOf(command.options);
             for (const Example &example : command.examples)
                 text += ".TP\n.I \"" +
                         escapedForMan("dynakv " + example.arguments).replace("\"", "\\(dq") +
                         "\"\n" + escapedForMan(example.meaning) + '\n';
         }
     }
-    text += ".SH EXIT STATUS\n";
-    for (const auto &[code, meaning] : kCodes)
-        text += ".TP\n.B " + QByteArray(code) + '\n' + escapedForMan(meaning) + '\n';
+    text += ".SH EXIT STATUS\n" + console::manualList({kCodes.begin(), kCodes.end()});
     return text + ".SH SEE ALSO\n.BR dynakvd (8)\n";
 }
 

@@ -2,6 +2,7 @@
 #include "daemon/app/options.h"
 
 #include "daemon/http/host_rule.h"
+#include "shared/base/limits.h"
 #include "shared/console/address.h"
 
 #include <algorithm>
@@ -188,46 +189,107 @@ Result<bool> parseSwitch(const QByteArray &text)
     return {ErrorCode::Invalid, "'" + text + "' is neither true nor false"};
 }
 
+Option row(const char *name, Option::Form form, const char *value, Option::Store store,
+           const char *help, QByteArray defaultValue = {})
+{
+    return {.name = name,
+            .form = form,
+            .store = std::move(store),
+            .value = value,
+            .help = help,
+            .defaultValue = std::move(defaultValue)};
+}
+
 } // namespace
 
 std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
 {
     using namespace base::limits;
+    using enum Option::Form;
+    // The name, the form, what the value is, where it goes, the help, and the default.
     return {
-        {"config", Option::Value, into(configFile, asBytes)},
-        {"listen", Option::Word, into(options.listen, parseListen)},
-        {"join", Option::Words, into(options.join, parseJoin)},
-        {"cluster-size", Option::Value,
-         into(options.clusterSize, number(1, kMembersMax, "number of nodes"))},
-        {"zone", Option::Value, into(options.zone, parseZone)},
-        {"data-dir", Option::Value, into(options.dataDir, asPath)},
-        {"cluster-port", Option::Value, into(options.clusterPort, number(1, 65535, "port"))},
-        {"redis-port", Option::Value, into(options.redisPort, number(1, 65535, "port"))},
-        {"cluster-secret-file", Option::Value, into(options.clusterSecretFile, asPath)},
-        {"tls-cert", Option::Value, into(options.tlsCertificate, asPath)},
-        {"tls-key", Option::Value, into(options.tlsKey, asPath)},
-        {"advertise", Option::Value, into(options.advertise, parseAdvertise)},
-        {"durability", Option::Value, into(options.durability, parseDurability)},
-        {"write-replicas", Option::Value,
-         into(options.writeConcern, replicas(core::parseWriteConcern))},
-        {"read-replicas", Option::Value,
-         into(options.readConcern, replicas(core::parseReadConcern))},
-        {"max-memory", Option::Value, into(options.memoryMax, parseMemory)},
-        {"max-value-bytes", Option::Value, into(options.valueBytesMax, parseValueBytes)},
-        {"max-connections", Option::Value,
-         into(options.connectionsMax, number(1, kConnectionsMax))},
-        {"http-threads", Option::Value, into(options.httpThreads, number(1, kHttpThreadsMax))},
-        {"purge-after-s", Option::Value,
-         into(options.purgeAfterS, number(1, 30 * 24 * 3600, "number of seconds"))},
-        {"no-retiring", Option::Switch, into(options.neverRetires, parseSwitch)},
-        {"slow-request-ms", Option::Value,
-         into(options.slowRequestMs, number(0, 3'600'000, "number of milliseconds"))},
-        {"log-level", Option::Value, into(options.logRules, LogRules::parse)},
-        {"log-format", Option::Value, into(options.logFormat, parseLogFormat)},
-        {"allowed-host", Option::List, into(options.allowedHosts, parseAllowedHost)},
-        {"allowed-origin", Option::List, into(options.allowedOrigins, parseAllowedOrigin)},
-        {"insecure-allow-remote", Option::Switch, into(options.allowsRemote, parseSwitch)},
-        {"exit-with-stdin", Option::Switch, into(options.exitsWithStdin, parseSwitch)},
+        row("config", Value, "FILE", into(configFile, asBytes),
+            "a file with lines of `name = value`. The names are those of these options without the "
+            "dashes, and listen and join"),
+        row("listen", Word, "", into(options.listen, parseListen),
+            "HOST:PORT of the REST API of this node"),
+        row("join", Words, "", into(options.join, parseJoin),
+            "HOST:APIPORT[/CLUSTERPORT] of members to join. If all of these nodes are new and have "
+            "the same list, they start a new cluster as soon as all of them run"),
+        row("data-dir", Value, "DIR", into(options.dataDir, asPath),
+            "the directory of storage.db. Without this option it is dynakv-PORT in the working "
+            "directory"),
+        row("cluster-port", Value, "PORT", into(options.clusterPort, number(1, 65535, "port")),
+            "the port for other nodes. Without this option it is the API port + 10000, or - 10000 "
+            "if that would be above 65535"),
+        row("redis-port", Value, "PORT", into(options.redisPort, number(1, 65535, "port")),
+            "also serve Redis clients at this port, such as 6379"),
+        row("cluster-secret-file", Value, "FILE", into(options.clusterSecretFile, asPath),
+            "the secret of the cluster, the same file on all nodes. Clients then need TLS and a "
+            "token, and nodes encrypt what they send each other. Make it with: dynakv secret FILE"),
+        row("tls-cert", Value, "FILE", into(options.tlsCertificate, asPath),
+            "another certificate, for clients that ask for a host name, such as browsers. The node "
+            "reads it again when it changes. Needs --cluster-secret-file"),
+        row("tls-key", Value, "FILE", into(options.tlsKey, asPath),
+            "the private key of that certificate"),
+        row("advertise", Value, "HOST[:PORT]", into(options.advertise, parseAdvertise),
+            "the API address for other nodes and clients, if the node detects a wrong one"),
+        row("cluster-size", Value, "N",
+            into(options.clusterSize, number(1, kMembersMax, "number of nodes")),
+            "how many new nodes start a cluster. Needed only if one JOIN name has the IP addresses "
+            "of several nodes"),
+        row("zone", Value, "NAME", into(options.zone, parseZone),
+            "the rack or room of this machine. The copies of a key go to different zones"),
+        row("durability", Value, "MODE", into(options.durability, parseDurability),
+            "when to acknowledge a write: sync (it is on disk), interval (written, and on disk "
+            "within a second), os (written) or memory (there is no file)",
+            "sync"),
+        row("write-replicas", Value, "N",
+            into(options.writeConcern, replicas(core::parseWriteConcern)),
+            "how many nodes must store a write before it is acknowledged: reachable (all that have "
+            "the key and are up and not slow), quorum, all or a number. A request can override it "
+            "with ?w=",
+            "reachable"),
+        row("read-replicas", Value, "N",
+            into(options.readConcern, replicas(core::parseReadConcern)),
+            "how many nodes to ask when a key is read: quorum, all or a number. A request can "
+            "override it with ?r=",
+            "1"),
+        row("max-memory", Value, "SIZE", into(options.memoryMax, parseMemory),
+            "memory for the data: 512M, 4G, or a share of the memory of the machine or container. "
+            "Values are refused at 95 % of it, and nothing is evicted",
+            "70%"),
+        row("max-value-bytes", Value, "SIZE", into(options.valueBytesMax, parseValueBytes),
+            "the largest value, for example 512K, and at most 16M",
+            QByteArray::number(kValueBytesDefault >> 20) + 'M'),
+        row("purge-after-s", Value, "SECONDS",
+            into(options.purgeAfterS, number(1, 30 * 24 * 3600, "number of seconds")),
+            "keep the records of deleted and expired keys for at least this time", "300"),
+        row("no-retiring", Switch, "", into(options.neverRetires, parseSwitch),
+            "never purge those records without a dead member, even if they fill the memory"),
+        row("max-connections", Value, "N", into(options.connectionsMax, number(1, kConnectionsMax)),
+            "the limit of client connections. At the limit, idle ones are closed",
+            QByteArray::number(kConnectionsDefault)),
+        row("http-threads", Value, "N", into(options.httpThreads, number(1, kHttpThreadsMax)),
+            "threads for client requests. Without this option they are half of the cores, from 1 "
+            "to 8"),
+        row("allowed-host", List, "NAME", into(options.allowedHosts, parseAllowedHost),
+            "accept this name in the Host header of a request. Can be repeated"),
+        row("allowed-origin", List, "ORIGIN", into(options.allowedOrigins, parseAllowedOrigin),
+            "let web pages of this origin use the API (CORS). Can be repeated"),
+        row("insecure-allow-remote", Switch, "", into(options.allowsRemote, parseSwitch),
+            "without a secret, allow a LISTEN address that other machines can reach. They can then "
+            "read and change everything"),
+        row("exit-with-stdin", Switch, "", into(options.exitsWithStdin, parseSwitch),
+            "exit when standard input is closed, so that the node ends with the program that "
+            "started it"),
+        row("log-level", Value, "RULES", into(options.logRules, LogRules::parse),
+            "debug, info, warning or error, also for single parts: info,cluster=debug", "info"),
+        row("log-format", Value, "FORMAT", into(options.logFormat, parseLogFormat), "text or json",
+            "text"),
+        row("slow-request-ms", Value, "MS",
+            into(options.slowRequestMs, number(0, 3'600'000, "number of milliseconds")),
+            "log requests that take longer than this. 0 logs none", "1000"),
     };
 }
 

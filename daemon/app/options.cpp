@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/options.h"
 
+#include "shared/base/limits.h"
 #include "shared/console/config_file.h"
 
 #include <algorithm>
@@ -43,46 +44,6 @@ bool isWord(const QByteArray &text)
                        [](char c) { return (c >= 'a' && c <= 'z') || c == '-'; });
 }
 
-/// What the process can be asked to do, with the options for it.
-struct Task
-{
-    Action action = Action::Run;
-    Command command = {};
-};
-
-/// Returns all tasks, first that of running a node. They store values in their arguments.
-std::vector<Task> allTasks(Options &options, QByteArray &configFile)
-{
-    FileOptions &file = options.file;
-    const auto toggle = [](const char *name, auto &field, auto value) {
-        return Option{name, Option::Switch, into(field, always(value))};
-    };
-    const auto word = [](const char *name, QString &field) {
-        return Option{name, Option::Word, into(field, parseDataFile), true};
-    };
-    const Option dataDir{"data-dir", Option::Value, into(file.dataDir, asPath), true};
-    return {
-        {Action::Run, {"dynakvd", "127.0.0.1:6660", nodeOptions(options, configFile), true}},
-        {Action::Verify,
-         {"dynakvd verify",
-          "/var/lib/dynakv/storage.db",
-          {word("file", file.file), toggle("json", file.isJson, true)}}},
-        {Action::Recover,
-         {"dynakvd recover",
-          "--prefix storage.db recovered.db",
-          {word("file", file.file), word("new", file.newFile),
-           toggle("prefix", file.salvages, false), toggle("salvage", file.salvages, true)}}},
-        {Action::SetAside, {"dynakvd set-aside", "--data-dir /var/lib/dynakv", {dataDir}}},
-        {Action::Export,
-         {"dynakvd export",
-          "storage.db --output keys.ndjson",
-          {{"file", Option::Words, into(file.inputs, parseDataFile), true},
-           toggle("partial", file.allowsPartial, true),
-           {"output", Option::Value, into(file.output, console::parseOutput)},
-           {"prefix", Option::Value, into(file.prefix, parsePrefix)}}}},
-    };
-}
-
 /// Completes the options of a node from the environment, the configuration file and defaults.
 Result<void> completeNode(const Command &node, const Surroundings &surroundings,
                           const QByteArray &configFile, std::vector<const Option *> &decided,
@@ -104,6 +65,8 @@ Result<void> completeNode(const Command &node, const Surroundings &surroundings,
         if (auto applied = applySettings(*settings, decided); !applied)
             return applied;
     }
+    if (auto applied = applySettings(console::defaultsOf(node.options), decided); !applied)
+        return applied;
     if (options.listen.isEmpty()) {
         options.action = Action::NoListen;
         return {};
@@ -124,6 +87,53 @@ Result<void> completeNode(const Command &node, const Surroundings &surroundings,
 
 } // namespace
 
+std::vector<Task> allTasks(Options &options, QByteArray &configFile)
+{
+    FileOptions &file = options.file;
+    const auto toggle = [](const char *name, auto &field, auto value) {
+        return Option{name, Option::Switch, into(field, always(value))};
+    };
+    const auto word = [](const char *name, QString &field) {
+        return Option{name, Option::Word, into(field, parseDataFile), true};
+    };
+    const Option dataDir{"data-dir", Option::Value, into(file.dataDir, asPath), true};
+    return {
+        {Action::Run,
+         {"dynakvd", "127.0.0.1:6660", nodeOptions(options, configFile), true},
+         "LISTEN [JOIN...] [OPTIONS]",
+         "run a node"},
+        {Action::Verify,
+         {"dynakvd verify",
+          "/var/lib/dynakv/storage.db",
+          {word("file", file.file), toggle("json", file.isJson, true)}},
+         "FILE [--json]",
+         "check every byte of a storage.db or a backup"},
+        {Action::Recover,
+         {"dynakvd recover",
+          "--prefix storage.db recovered.db",
+          {word("file", file.file), word("new", file.newFile),
+           toggle("prefix", file.salvages, false), toggle("salvage", file.salvages, true)}},
+         "--prefix|--salvage FILE NEW",
+         "copy the intact part of a damaged file to NEW: what is before the damage, or everything "
+         "that is intact"},
+        {Action::SetAside,
+         {"dynakvd set-aside", "--data-dir /var/lib/dynakv", {dataDir}},
+         "--data-dir DIR",
+         "rename the data file of a node that was forgotten or has left, so that a new node can "
+         "use the directory"},
+        {Action::Export,
+         {"dynakvd export",
+          "storage.db --output keys.ndjson",
+          {{"file", Option::Words, into(file.inputs, parseDataFile), true},
+           toggle("partial", file.allowsPartial, true),
+           {"output", Option::Value, into(file.output, console::parseOutput)},
+           {"prefix", Option::Value, into(file.prefix, parsePrefix)}}},
+         "FILE...|DIR [--prefix P] [--output NDJSON] [--partial]",
+         "write the newest value of each key in the files of stopped members as JSON lines, for "
+         "dynakv import. --partial accepts files that lack a part of the keys"},
+    };
+}
+
 Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
                              const Surroundings &surroundings)
 {
@@ -131,6 +141,8 @@ Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
     QByteArray configFile;
     const std::vector<Task> tasks = allTasks(options, configFile);
     const QByteArray verb = arguments.empty() ? QByteArray() : arguments.front();
+    if (verb == "manual")
+        return Options{Action::Manual};
     const auto named = std::ranges::find_if(
         tasks, [&verb](const Task &each) { return each.command.name == "dynakvd " + verb; });
     const bool isNode = named == tasks.end();
@@ -141,7 +153,9 @@ Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
                     "running cluster, write: dynakv " +
                     console::quoted(arguments)};
     }
-    const auto &[action, command] = isNode ? tasks.front() : *named;
+    const Task &task = isNode ? tasks.front() : *named;
+    const Action action = task.action;
+    const Command &command = task.command;
 
     const auto line = console::readArguments(command, std::span(arguments).subspan(isNode ? 0 : 1));
     if (!line)

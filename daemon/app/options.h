@@ -4,7 +4,6 @@
 #include "daemon/app/log_rules.h"
 #include "daemon/core/coordinator.h"
 #include "shared/base/endpoint.h"
-#include "shared/base/limits.h"
 #include "shared/base/result.h"
 #include "shared/console/command_line.h"
 #include "shared/console/surroundings.h"
@@ -19,6 +18,7 @@ namespace dynakv::app {
 enum class Action : quint8 {
     Run,
     Help,
+    Manual, ///< Prints the manual page, for the installers.
     Version,
     NoListen, ///< LISTEN is missing: shows the help as an error.
     Verify,
@@ -35,7 +35,7 @@ struct FileOptions
     QString file = {};
     QString newFile = {};             ///< `recover`: the file to write.
     bool salvages = false;            ///< `recover`: also keeps intact records after the damage.
-    QString dataDir = {};             ///< `restore` and `set-aside`.
+    QString dataDir = {};             ///< `set-aside`.
     bool isJson = false;              ///< `verify`: prints JSON.
     std::vector<QString> inputs = {}; ///< `export`: files, or directories with files.
     bool allowsPartial = false;       ///< `export`: partitions may be missing.
@@ -48,7 +48,7 @@ struct FileOptions
 struct MemoryLimit
 {
     qint64 bytes = 0;
-    int percent = 70;
+    int percent = 0;
     bool operator==(const MemoryLimit &) const = default;
 };
 
@@ -65,22 +65,22 @@ struct Options
     QString dataDir = {};
     quint16 clusterPort = 0;
     quint16 advertisedClusterPort = 0; ///< As other nodes reach it. 0: the same as `clusterPort`.
-    quint16 redisPort = 0;             ///< 0: the Redis door is closed.
+    quint16 redisPort = 0;             ///< 0: no Redis clients are served.
     QString clusterSecretFile = {};
     QString tlsCertificate = {};
     QString tlsKey = {};
     base::Endpoint advertise = {}; ///< No host: detected. Port 0: that of `listen`.
-    core::Durability durability = core::Durability::Sync;
-    core::WriteConcern writeConcern = core::kDefaultWriteConcern; ///< For writes without `w`.
-    core::ReadConcern readConcern = {};                           ///< For reads without `r`.
+    core::Durability durability = {};
+    core::WriteConcern writeConcern = {}; ///< For writes without `w`.
+    core::ReadConcern readConcern = {};   ///< For reads without `r`.
     MemoryLimit memoryMax = {};
     LogRules logRules = {};
-    LogFormat logFormat = LogFormat::Text;
-    int purgeAfterS = 300;    ///< Minimum age of deleted and expired records to purge.
-    int slowRequestMs = 1000; ///< 0: slow requests are not logged.
-    int httpThreads = 0;      ///< 0: chosen by the number of cores.
-    int connectionsMax = base::limits::kConnectionsDefault;
-    qsizetype valueBytesMax = base::limits::kValueBytesDefault;
+    LogFormat logFormat = {};
+    int purgeAfterS = 0;   ///< Minimum age of deleted and expired records to purge.
+    int slowRequestMs = 0; ///< 0: slow requests are not logged.
+    int httpThreads = 0;   ///< 0: chosen by the number of cores.
+    int connectionsMax = 0;
+    qsizetype valueBytesMax = 0;
     std::vector<QByteArray> allowedHosts = {};
     std::vector<QByteArray> allowedOrigins = {};
     bool allowsRemote = false;
@@ -99,7 +99,20 @@ struct Options
 base::Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
                                    const console::Surroundings &surroundings);
 
-/// Returns the options of a node, first `config`. They store their values in the arguments.
+/// What the process can be asked to do, with the options for it.
+struct Task
+{
+    Action action = Action::Run;
+    console::Command command = {};
+    QByteArray usage = {};   ///< For the help: its arguments.
+    QByteArray summary = {}; ///< For the help: what it does.
+};
+
+/// Returns all tasks, first that of running a node. They store their values in the arguments.
+std::vector<Task> allTasks(Options &options, QByteArray &configFile);
+
+/// Returns the options of a node, first `config`. They store their values in the arguments. This
+/// table is the source of the parser, the defaults, `--help` and the manual page.
 std::vector<console::Option> nodeOptions(Options &options, QByteArray &configFile);
 
 } // namespace dynakv::app

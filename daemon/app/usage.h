@@ -10,6 +10,7 @@ namespace dynakv::app {
 void print(std::FILE *stream, const QByteArray &text);
 /// These print to standard output, but a usage error to standard error. They return the exit code.
 int printHelp();
+int printManual();
 int printUsageError();
 int printVersion();
 

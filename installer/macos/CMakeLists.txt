@@ -1,6 +1,6 @@
 # What Homebrew installs. stage.sh arranges the files of the .pkg and the .dmg.
 install(TARGETS dynakvd dynakv)
-install(FILES "${CMAKE_SOURCE_DIR}/resources/man/dynakvd.8" DESTINATION "${CMAKE_INSTALL_MANDIR}/man8")
+dynakv_install_manual(dynakvd 8 Unspecified)
 if(DYNAKV_BUILD_ADMIN)
     install(TARGETS dynakv-admin)
     install(FILES "${CMAKE_SOURCE_DIR}/resources/man/dynakv-admin.1" DESTINATION "${CMAKE_INSTALL_MANDIR}/man1")

@@ -15,7 +15,7 @@ commit=$(git rev-parse HEAD 2>/dev/null | cut -c 1-12) || true
 if [[ ! -f "$build/build.ninja" ]]; then
     cmake --preset package -B "$build" >/dev/null
 fi
-cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target dynakvd dynakv dynakv_manual dynakv-admin
+cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target dynakvd_manual dynakv_manual dynakv-admin
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 (cd "$build" && rm -f ./*.deb && cpack -G DEB >"$work/cpack.log" 2>&1) || {

@@ -12,6 +12,7 @@ dynakv_library(dynakv_console
         config_file.h config_file.cpp
         core_dumps.h core_dumps.cpp
         exit_code.h
+        help_text.h help_text.cpp
         stop_signals.h ${platform_sources}
         surroundings.h surroundings.cpp
         terminal.h terminal.cpp

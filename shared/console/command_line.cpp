@@ -13,11 +13,6 @@ namespace {
 using base::ErrorCode;
 using base::Result;
 
-bool isWord(const Option &option)
-{
-    return option.form == Option::Word || option.form == Option::Words;
-}
-
 bool isQuestion(const QByteArray &argument)
 {
     return argument == "--help" || argument == "-h" || argument == "--version";
@@ -37,7 +32,7 @@ bool isList(const Option &option)
 /// The name as the help shows it: `--data-dir` or `LISTEN`.
 QByteArray shownName(const Option &option)
 {
-    return isWord(option) ? option.name.toUpper() : "--" + option.name;
+    return option.isWord() ? option.name.toUpper() : "--" + option.name;
 }
 
 QByteArray variableOf(const Option &option)
@@ -321,6 +316,16 @@ Result<Settings> readConfig(std::span<const Option> options, const QByteArray &p
             return {ErrorCode::Invalid, place + "'" + name + "' is set already in line " +
                                             QByteArray::number(first->second)};
         settings.push_back({option, value, place + name});
+    }
+    return settings;
+}
+
+Settings defaultsOf(std::span<const Option> options)
+{
+    Settings settings;
+    for (const Option &option : options) {
+        if (!option.defaultValue.isEmpty())
+            settings.push_back({&option, option.defaultValue, "the default of --" + option.name});
     }
     return settings;
 }

@@ -33,6 +33,11 @@ struct Option
     bool canBeEmpty = false;
     QByteArray value = {}; ///< For the help: what the value is, for example `FILE`.
     QByteArray help = {};  ///< For the help: what the option does.
+    /// The value if no source sets one, as a user would write it. See defaultsOf().
+    QByteArray defaultValue = {};
+
+    /// Returns whether the command line has the value without the name.
+    [[nodiscard]] bool isWord() const { return form == Word || form == Words; }
 };
 
 const Option *findOption(std::span<const Option> options, QByteArrayView name);
@@ -136,6 +141,9 @@ Settings readEnvironment(std::span<const Option> options,
 /// Reads a configuration file. \a path is only used in error messages.
 base::Result<Settings> readConfig(std::span<const Option> options, const QByteArray &path,
                                   QByteArrayView text);
+
+/// Returns the default values of \a options. They are the least important source.
+Settings defaultsOf(std::span<const Option> options);
 
 /// Applies the \a settings of one source. Skips the options in \a decided, which a more important
 /// source has set, and adds the new ones to it. So call it for the most important source first. The

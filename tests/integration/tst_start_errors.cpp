@@ -127,6 +127,9 @@ void TestStartErrors::helpAndVersionExitWithZero()
     const ExitResult help = test::runDaemon({QStringLiteral("--help")}, m_directory->path());
     QCOMPARE(help.code, 0);
     QVERIFY(help.out.contains("EXIT CODES") && help.err.isEmpty());
+    QVERIFY(help.out.contains("--redis-port PORT") && help.out.contains("(default: sync)"));
+    const ExitResult manual = test::runDaemon({QStringLiteral("manual")}, m_directory->path());
+    QVERIFY(manual.out.startsWith(".TH DYNAKVD 8") && manual.out.contains("redis\\-port PORT"));
     const ExitResult version = test::runDaemon({QStringLiteral("--version")}, m_directory->path());
     QCOMPARE(version.code, 0);
     QVERIFY(version.out.startsWith("dynakvd " DYNAKV_VERSION));

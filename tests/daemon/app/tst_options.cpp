@@ -53,6 +53,7 @@ private Q_SLOTS:
     void commandsAreRecognised_data();
     void commandsAreRecognised();
     void missingListenAddressShowsHelp();
+    void eachOptionIsExplained();
 };
 
 void TestOptions::listenAddressIsEnough()
@@ -66,6 +67,10 @@ void TestOptions::listenAddressIsEnough()
     QCOMPARE(options->durability, core::Durability::Sync);
     QCOMPARE(options->valueBytesMax, qsizetype(1) << 20);
     QCOMPARE(options->memoryMax, (app::MemoryLimit{0, 70}));
+    QCOMPARE(options->writeConcern, core::kDefaultWriteConcern);
+    QCOMPARE(options->readConcern, core::ReadConcern{});
+    QCOMPARE(options->purgeAfterS, 300);
+    QCOMPARE(options->connectionsMax, 1024);
     QVERIFY(options->join.empty());
     QVERIFY(!options->allowsRemote);
     // The name from the configuration file works too.
@@ -415,6 +420,17 @@ void TestOptions::missingListenAddressShowsHelp()
     const auto options = parse({"--durability", "os"});
     QVERIFY(options);
     QCOMPARE(options->action, Action::NoListen);
+}
+
+void TestOptions::eachOptionIsExplained()
+{
+    app::Options options;
+    QByteArray configFile;
+    for (const console::Option &option : app::nodeOptions(options, configFile)) {
+        const bool needsValue = !option.isWord() && option.form != console::Option::Switch;
+        QVERIFY2(!option.help.isEmpty() && option.value.isEmpty() != needsValue,
+                 option.name.constData());
+    }
 }
 
 QTEST_APPLESS_MAIN(TestOptions)
