@@ -427,7 +427,10 @@ void NodeDriver::submit(core::Coordinator::AnyCall call)
                     asked.request.announced[i] = *version;
             }
         }
-        enqueue(awaitAnswer(asked));
+        if constexpr (std::is_same_v<Request, core::WriteRequest>)
+            submit(std::vector{std::move(asked)});
+        else
+            enqueue(awaitAnswer(asked));
     };
     std::visit(begin, call);
 }

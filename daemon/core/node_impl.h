@@ -92,7 +92,6 @@ private:
     {
         m_requests.handle(asked, turn());
     }
-    void on(Asked<WriteRequest> &asked) { m_requests.handle(std::span(&asked, 1), turn()); }
     void on(AskedTogether &asked) { m_requests.handle(std::span(asked.writes), turn()); }
     void dispatch(Link &link, const Message &message);
     void adoptLayout(const Layout &layout);

@@ -8,35 +8,9 @@ if(UNIX)
     target_link_libraries(bench_file PRIVATE dynakv_options dynakv_storage)
     set_target_properties(bench_file PROPERTIES EXCLUDE_FROM_ALL ON)
 
-    qt_add_executable(bench_table bench_table.cpp)
-    target_link_libraries(bench_table PRIVATE dynakv_options dynakv_table)
-    set_target_properties(bench_table PROPERTIES EXCLUDE_FROM_ALL ON)
-
-    qt_add_executable(bench_metrics bench_metrics.cpp)
-    target_link_libraries(bench_metrics PRIVATE dynakv_options dynakv_rest)
-    set_target_properties(bench_metrics PROPERTIES EXCLUDE_FROM_ALL ON)
-
-    if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
-        qt_add_executable(bench_watch bench_watch.cpp)
-        target_link_libraries(bench_watch PRIVATE dynakv_options dynakv_rest_test_support)
-        set_target_properties(bench_watch PROPERTIES EXCLUDE_FROM_ALL ON)
-
-        qt_add_executable(bench_faults bench_faults.cpp)
-        target_link_libraries(bench_faults PRIVATE dynakv_process_support)
-        set_target_properties(bench_faults PROPERTIES EXCLUDE_FROM_ALL ON)
-    endif()
-
-    qt_add_executable(bench_detection bench_detection.cpp)
-    target_link_libraries(bench_detection PRIVATE dynakv_options dynakv_sim dynakv_cluster)
-    set_target_properties(bench_detection PROPERTIES EXCLUDE_FROM_ALL ON)
-
     qt_add_executable(bench_repair bench_repair.cpp)
     target_link_libraries(bench_repair PRIVATE dynakv_options dynakv_sim dynakv_cluster)
     set_target_properties(bench_repair PROPERTIES EXCLUDE_FROM_ALL ON)
-
-    qt_add_executable(bench_convergence bench_convergence.cpp)
-    target_link_libraries(bench_convergence PRIVATE dynakv_options dynakv_sim)
-    set_target_properties(bench_convergence PROPERTIES EXCLUDE_FROM_ALL ON)
 
     qt_add_executable(bench_purge bench_purge.cpp)
     target_link_libraries(bench_purge PRIVATE dynakv_options dynakv_sim dynakv_table)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the files of deploy/, and the generated clients of tests/examples, with real nodes."""
+"""Runs the files of deploy/, and the generated client of tests/examples, with real nodes."""
 
 import csv
 import json

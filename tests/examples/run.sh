@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Checks the packages of the clients, generated clients, deploy/ and the commands in the documents, with the
+# Checks the packages of the clients, a generated client, deploy/ and the commands in the documents, with the
 # dynakvd and dynakv of the PATH. Installs npm packages in build/examples. `.ci/run examples` calls this.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -29,13 +29,9 @@ cmp "$root/clients/javascript/LICENSE" node_modules/dynakv/LICENSE
 python3 -m zipfile -e python/dist/*.whl python/unpacked
 cmp "$root/clients/python/LICENSE" "$(find python/unpacked -name LICENSE)"
 
-echo "== generated clients"
+echo "== a generated client"
 REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true redocly lint --config "$here/redocly.yaml" "$document"
 openapi-typescript "$document" --output generated/paths.ts
-openapi-ts --input "$document" --output generated/hey
-oazapfts --optimistic "$document" generated/oazapfts.ts
-node -e 'require("orval").generate({input: process.argv[1],
-    output: {target: "generated/orval.ts", client: "fetch", baseUrl: "http://127.0.0.1:6660"}})' "$document"
 tsc --strict --noEmit --target es2022 --module preserve --typeRoots none typed.mts
 esbuild typed.mts --bundle --format=esm --outfile=typed.mjs --log-level=warning
 

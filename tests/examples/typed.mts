@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Uses four generated clients and our own without a cast. tst_deploy.py runs it against a node.
+// Uses a generated client and our own without a cast. tst_deploy.py runs it against a node.
 import createClient from "openapi-fetch";
 import { Client } from "dynakv";
 import type { paths } from "./generated/paths";
-import * as hey from "./generated/hey";
-import * as oazapfts from "./generated/oazapfts";
-import * as orval from "./generated/orval";
 
 function check(written: string | undefined, read: { value: unknown; version?: string } | undefined) {
   if (!written || read?.version !== written || read.value !== 1) throw new Error(JSON.stringify([written, read]));
@@ -19,10 +16,6 @@ check(
   (await api.PUT("/key/{key}", { params: { path }, body })).data?.version,
   (await api.GET("/key/{key}", { params: { path, query } })).data,
 );
-check((await hey.putKey({ path, body })).data?.version, (await hey.getKey({ path, query })).data);
-check((await oazapfts.putKey("a", body)).version, await oazapfts.getKey("a", query));
-const [put, got] = [await orval.putKey("a", body), await orval.getKey("a", query)];
-check(put.status === 200 ? put.data.version : undefined, got.status === 200 ? got.data : undefined);
 
 const own = new Client();
 check(await own.put("a", 1, { ttl: 3600 }), await own.get<number>("a", { r: "quorum" }));

@@ -153,8 +153,12 @@ struct Stopping
 {
 };
 
-using Event =
-    ForEachRequest<Asked, Tick, LinkOpened, LinkClosed, DialFailed, Received, LinkOverflowed,
-                   Committed, StateSaved, Resumed, Computed, Stopping, AskedTogether>;
+/// The event that brings a request. Single writes always arrive as AskedTogether.
+template <typename Request>
+using RequestEvent =
+    std::conditional_t<std::is_same_v<Request, WriteRequest>, AskedTogether, Asked<Request>>;
+
+using Event = ForEachRequest<RequestEvent, Tick, LinkOpened, LinkClosed, DialFailed, Received,
+                             LinkOverflowed, Committed, StateSaved, Resumed, Computed, Stopping>;
 
 } // namespace dynakv::core

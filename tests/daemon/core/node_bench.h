@@ -182,11 +182,17 @@ struct NodeBench
             feed(core::Tick{});
         }
     }
+    void submit(core::RequestId request, core::WriteRequest what)
+    {
+        core::AskedTogether event;
+        event.writes.push_back({request, std::move(what)});
+        feed(std::move(event));
+    }
     /// Writes \a key and returns the answer.
     core::WriteOutcome write(const QByteArray &key, core::RecordKind kind = core::RecordKind::Value,
                              const QByteArray &value = "1")
     {
-        feed(core::Asked<core::WriteRequest>{1, {.key = key, .kind = kind, .value = value}});
+        submit(1, {.key = key, .kind = kind, .value = value});
         return replies.back().outcome;
     }
     /// Makes this node an old member of cluster 0xabc. The \a others have ids from 20 on.

@@ -267,7 +267,7 @@ void TestNode::fetchedRecordsMoveTheClock()
     }
     QCOMPARE(bench.appends.size(), 1U);
     QVERIFY(bench.appends[0].mayUseReserve);
-    bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "2"}});
+    bench.submit(1, {.key = "k", .value = "2"});
     QCOMPARE(bench.appends.size(), 2U);
     QVERIFY(bench.appends[1].records.at(0).version > ahead.version);
     bench.releaseDisk();

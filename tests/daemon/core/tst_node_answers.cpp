@@ -93,7 +93,7 @@ void TestNodeAnswers::writeThatStoppingPeerHasNotTakenIsRefused()
     NodeBench::Peer standIn = bench.join(20);
     bench.beatCaughtUp(standIn);
     for (const RequestId request : {1U, 2U})
-        bench.feed(Asked<WriteRequest>{request, {.key = "k", .value = "1"}});
+        bench.submit(request, {.key = "k", .value = "1"});
     const auto sent = bench.sentOn<ForwardedWrite>(standIn.link);
     QCOMPARE(sent.size(), 2U);
     bench.receive(standIn, Heartbeat{.sequence = 2,

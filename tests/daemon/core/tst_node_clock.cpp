@@ -240,7 +240,7 @@ void TestNodeClock::timesAreRealAfterClockWasSetBack()
     bench.now.wallMs += kDayMs;
     const Version early = bench.write("early").version;
     bench.now.wallMs -= kDayMs;
-    bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1", .ttlMs = 3000}});
+    bench.submit(1, {.key = "k", .value = "1", .ttlMs = 3000});
     const Record record = bench.records.find("k").value();
     QVERIFY(record.version > early);
     QVERIFY(std::abs(updatedAtMsOf(record) - bench.now.wallMs) < 1000);
@@ -253,7 +253,7 @@ void TestNodeClock::valuesSurviveAClockThatIsAheadForAMinute()
 {
     Bench bench;
     bench.start();
-    bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1", .ttlMs = kHourMs}});
+    bench.submit(1, {.key = "k", .value = "1", .ttlMs = kHourMs});
     bench.tick(2 * static_cast<int>(bench.config.purgeDelayMs) / kTickMs);
     bench.now.wallMs += kDayMs;
     bench.tick(60'000 / kTickMs);
@@ -272,7 +272,7 @@ void TestNodeClock::newValuesAreKeptAfterAFastClockWasCorrected()
     bench.now.wallMs += kDayMs;
     bench.tick(3 * static_cast<int>(bench.config.purgeDelayMs) / kTickMs);
     bench.now.wallMs -= kDayMs;
-    bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1", .ttlMs = 2 * kHourMs}});
+    bench.submit(1, {.key = "k", .value = "1", .ttlMs = 2 * kHourMs});
     bench.tick(static_cast<int>(kHourMs) / kTickMs);
     QVERIFY(bench.records.find("k"));
     bench.tick(static_cast<int>(kHourMs + 2 * bench.config.purgeDelayMs) / kTickMs);
@@ -303,7 +303,7 @@ void TestNodeClock::deletedKeysArePurgedWhileVersionsAreAhead()
     bench.now.wallMs += kDayMs;
     bench.write("early");
     bench.now.wallMs -= kDayMs;
-    bench.feed(Asked<WriteRequest>{1, {.key = "k", .kind = RecordKind::Tombstone}});
+    bench.submit(1, {.key = "k", .kind = RecordKind::Tombstone});
     QVERIFY(bench.records.find("k"));
     bench.tick(2 * static_cast<int>(bench.config.purgeDelayMs) / kTickMs);
     QVERIFY(!bench.records.find("k"));

@@ -166,7 +166,7 @@ void TestNodeProblems::hangingDiskIsShown()
     Bench bench;
     bench.start();
     bench.isDiskHeld = true;
-    bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1"}});
+    bench.submit(1, {.key = "k", .value = "1"});
     bench.tick(40);
     QVERIFY(bench.row(kSelf).problems.empty());
     bench.tick(20);
@@ -184,7 +184,7 @@ void TestNodeProblems::writeErrorEndsWithoutAnotherWrite()
     Bench bench;
     bench.start();
     bench.isDiskHeld = true;
-    bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1"}});
+    bench.submit(1, {.key = "k", .value = "1"});
     bench.isDiskFull = true; // So the state cannot be stored.
     bench.feed(Committed{bench.appends.at(0).ticket, Committed::Result::Failed, {}, "I/O error"});
     QCOMPARE(bench.row(kSelf).problems.at(0).kind, Kind::FileBroken);
@@ -201,7 +201,7 @@ void TestNodeProblems::diskThatIsTooSlowStopsWrites()
         bench.start();
         for (RequestId id = 1; id < 10; ++id) {
             bench.isDiskHeld = true;
-            bench.feed(Asked<WriteRequest>{id, {.key = "k", .value = "1"}});
+            bench.submit(id, {.key = "k", .value = "1"});
             bench.tick(ticksPerWrite);
             bench.isDiskHeld = false;
             bench.releaseDisk();
@@ -222,7 +222,7 @@ void TestNodeProblems::diskIsProbedOnlyIfWritesSync()
         bench.start();
         bench.tick(10);
         bench.isDiskHeld = true;
-        bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1"}});
+        bench.submit(1, {.key = "k", .value = "1"});
         bench.tick(40);
         bench.isDiskHeld = false;
         bench.releaseDisk();
