@@ -133,7 +133,7 @@ rule "no QtConcurrent and no QFuture: the thread sanitizer cannot see through th
 rule "the HTTP server does not include the rest of the daemon" \
     "$(search_outside '#include "daemon/' '"daemon/http/' 'daemon/http/*')"
 rule "only one file of the daemon uses QtHttpServer" \
-    "$(search_outside '#include <QHttpServer' '^daemon/http/qt_router.cpp' 'daemon/*')"
+    "$(search_outside '#include <QHttpServer|VirtualSocket' '^daemon/http/qt_router.cpp' 'daemon/*')"
 rule "the command line does not include the daemon" \
     "$(search '#include "daemon/' 'clients/cli/*')"
 rule "no nested event loop in a node" \

@@ -15,6 +15,7 @@ dynakv_library(dynakv_http
         qt_router.h qt_router.cpp
         request_reader.h request_reader.cpp
         server.h server.cpp
+        service.h
         socket_poller.h socket_poller.cpp
         tls_identity.h tls_identity.cpp
         tls_session.h tls_session.cpp

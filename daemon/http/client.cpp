@@ -22,6 +22,7 @@ Client::Client(qintptr descriptor, FrontDoor &door, QByteArrayView plainRefusal)
 {
     if (!m_client.isOpen())
         return;
+    m_peerAddress = m_client.ends().peer;
     // Otherwise the watch of a machine that has vanished keeps its connection for 15 minutes.
     constexpr int kGraceMs = 30'000;
     net::limitDeliveryTime(descriptor, door.config().writeStallMs + kGraceMs);

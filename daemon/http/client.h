@@ -30,6 +30,7 @@ public:
     virtual void leave() = 0;
 
     [[nodiscard]] bool hasSocket() const { return m_client.isOpen(); }
+    [[nodiscard]] const QHostAddress &peerAddress() const { return m_peerAddress; }
     [[nodiscard]] bool isKnown() const { return m_isKnown; }
     void cutStranger();
 
@@ -78,6 +79,7 @@ protected:
 private:
     void accountUnsent();
 
+    QHostAddress m_peerAddress = {};
     bool m_isKnown = false;
     qint64 m_strangerSinceMs = 0; ///< Since when it could have become known, but is not.
     int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.

@@ -33,26 +33,19 @@ constexpr Refusal kTokenBusy{503, "overload",
 constexpr Refusal kAbandoned{
     503, "overload",
     "The client closed the connection while the request waited; nothing was changed."};
-constexpr Refusal kNotDispatched{500, "internal", "The server lost this request."};
+constexpr Refusal kNotRouted{500, "internal", "The server lost this request."};
 
 } // namespace
 
 Connection::Connection(qintptr descriptor, FrontDoor &door)
-    : VirtualSocket(&door)
+    : QObject(&door)
     , Client(descriptor, door)
     , m_reader(door.config(), [&door] { return door.nextRequestId(); })
 {
     if (!m_client.isOpen()) {
         qCWarning(lcConnection) << "the system refused to set a connection up";
-        m_phase = Phase::Closed;
         return;
     }
-    const net::Ends ends = m_client.ends();
-    setPeerAddress(ends.peer);
-    setPeerPort(ends.peerPort);
-    // No local address: Qt would write it into a URL for each request, a tenth of a GET.
-    setOpenMode(QIODevice::ReadWrite);
-    setSocketState(ConnectedState);
     connect(&m_client, &ClientSocket::readable, this, &Connection::onReadable);
     connect(&m_client, &ClientSocket::written, this, &Connection::onWritten);
     connect(&m_client, &ClientSocket::gone, this, &Connection::leave);
@@ -60,15 +53,6 @@ Connection::Connection(qintptr descriptor, FrontDoor &door)
     // Otherwise a client that never begins TLS could stay for the whole idle time-out.
     if (door.config().tls)
         m_deadlineMs = door.nowMs() + door.config().headTimeoutMs;
-}
-
-Connection::~Connection()
-{
-    m_client.disconnect(this);
-    // A closed connection has left the door already, and the door may have been destroyed since.
-    if (m_phase != Phase::Closed)
-        checkOut();
-    setSocketState(UnconnectedState); // Otherwise the base class would close a system socket.
 }
 
 void Connection::onReadable()
@@ -234,35 +218,26 @@ void Connection::deliver(HttpRequest &request)
     if (!countFor(token))
         return refuse(kTokenBusy);
     m_phase = Phase::Answering;
-    m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
-    m_untaken = &request;
+    const qint64 arrivedUs = m_door.nowUs();
+    m_deadlineMs = arrivedUs / 1000 + m_door.config().answerTimeoutMs;
     m_isRead = request.method == Method::Get;
     setKnown(isKnown() || request.rights);
     m_tokenEndsMs =
         request.rights && request.rights->untilSeconds > 0
             ? m_door.nowMs() + request.rights->untilSeconds * 1000 - m_door.config().wallMs()
             : std::numeric_limits<qint64>::max();
-    dispatch(m_reader.exchange().isHead ? Method::Head : request.method, request.path);
-    m_door.endDelivery();
-    if (std::exchange(m_untaken, nullptr)) {
+    const Method method = m_reader.exchange().isHead ? Method::Head : request.method;
+    const auto [isRouted, rule] = m_door.router().choose(method, request.path);
+    if (!isRouted) {
         qCWarning(lcConnection) << "Qt's HTTP server did not route a request";
-        if (m_phase == Phase::Answering)
-            refuse(kNotDispatched);
-    } else if (m_reply) {
-        sendReply(*std::exchange(m_reply, std::nullopt));
+        return refuse(kNotRouted);
     }
-}
-
-QByteArrayView Connection::path() const
-{
-    return m_untaken ? QByteArrayView(m_untaken->path) : QByteArrayView();
-}
-
-std::optional<HttpRequest> Connection::takeRequest()
-{
-    if (!m_untaken)
-        return std::nullopt;
-    return std::move(*std::exchange(m_untaken, nullptr));
+    m_isServing = true;
+    // The request is moved out of the reader, so that its body is freed while the answer waits.
+    m_door.service().serve(HttpRequest(std::move(request)), rule, *this, arrivedUs);
+    m_isServing = false;
+    if (m_reply)
+        sendReply(*std::exchange(m_reply, std::nullopt));
 }
 
 int Connection::answer(HttpReply reply)
@@ -281,8 +256,8 @@ int Connection::answer(HttpReply reply)
         reply = replyFor(kTokenBusy);
     }
     const int status = reply.status;
-    if (m_door.delivering() == this) {
-        m_reply = std::move(reply); // deliver() sends it when Qt has returned.
+    if (m_isServing) {
+        m_reply = std::move(reply); // deliver() sends it when the service has returned.
     } else {
         sendReply(reply);
         goOnAfterAnswer();
@@ -415,8 +390,7 @@ void Connection::leave()
     m_phase = Phase::Closed;
     m_stream.reset();
     checkOut();
-    setSocketState(UnconnectedState);
-    Q_EMIT disconnected();
+    deleteLater();
 }
 
 qint64 Connection::strangerMs(qint64 nowMs) const

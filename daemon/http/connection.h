@@ -3,7 +3,6 @@
 
 #include "daemon/http/client.h"
 #include "daemon/http/http_message.h"
-#include "daemon/http/qt_router.h"
 #include "daemon/http/request_reader.h"
 #include "shared/base/mailbox.h"
 
@@ -28,21 +27,16 @@ public:
     virtual void onSent() = 0;
 };
 
-/// The connection of one client. It reads HTTP requests and writes the
-/// answers. For Qt's HTTP server it is a VirtualSocket, which Qt uses only to route each request.
+/// The connection of one HTTP client. It reads requests, passes them to the Service, and writes the
+/// answers. It handles one request at a time, so that pipelined requests are answered in order.
 ///
-/// It handles one request at a time, so that pipelined requests are answered in order. When the
-/// client leaves, it emits disconnected(), and Qt deletes it.
-///
-/// Thread: the front door's.
-class Connection final : public VirtualSocket, public Client
+/// Thread: the front door's. It deletes itself after leave().
+class Connection final : public QObject, public Client
 {
-    Q_OBJECT
 public:
-    /// Owns \a descriptor from now on. If the system refuses it, state() is UnconnectedState.
-    /// \a door outlives the connection.
+    /// Owns \a descriptor from now on. If the system refuses it, hasSocket() is false. \a door is
+    /// the parent of the connection.
     Connection(qintptr descriptor, FrontDoor &door);
-    ~Connection() override;
 
     /// Refuses the request or closes the connection if a deadline has passed.
     void sweep(qint64 nowMs) override;
@@ -54,12 +48,8 @@ public:
     void drain() override;
     void leave() override;
 
-    // For handlers.
-    /// Returns the path of the request that Qt is routing, still percent-encoded.
-    [[nodiscard]] QByteArrayView path() const;
-    /// Returns the request that Qt is routing. Nothing if it has been taken already.
-    [[nodiscard]] std::optional<HttpRequest> takeRequest();
-    /// Answers the request that was taken. Call it once for each request, now or later.
+    // For the Service.
+    /// Answers the current request. Call it once for each request, now or later.
     /// Returns the status that the client gets: 503 if a large answer has no room.
     int answer(HttpReply reply);
 
@@ -114,9 +104,9 @@ private:
     bool m_hasInputEnded = false; ///< The client has closed its side.
     qint64 m_deadlineMs = 0;
     std::shared_ptr<const security::Rights> m_rights; ///< Of its token, for the audit log.
-    qint64 m_tokenEndsMs = 0;         ///< When that token expires. A stream ends then.
-    qint64 m_timedBody = 0;           ///< Body bytes that m_deadlineMs already takes into account.
-    HttpRequest *m_untaken = nullptr; ///< The request, until the handler takes it.
+    qint64 m_tokenEndsMs = 0; ///< When that token expires. A stream ends then.
+    qint64 m_timedBody = 0;   ///< Body bytes that m_deadlineMs already takes into account.
+    bool m_isServing = false; ///< Service::serve() is running.
     std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
     base::EndOfTurn m_lateSend{[this] { sendAnswers(); }};

@@ -118,17 +118,16 @@ bool FrontDoor::admit(Client &client)
 
 void FrontDoor::adopt(qintptr descriptor)
 {
-    auto connection = std::make_unique<Connection>(descriptor, *this);
+    auto *const connection = new Connection(descriptor, *this);
     if (!admit(*connection))
-        return;
-    m_adopted = connection.release();
-    // By name, because this signal of QTcpServer is private.
-    QMetaObject::invokeMethod(this, "pendingConnectionAvailable", Qt::DirectConnection);
+        connection->leave();
 }
 
-QTcpSocket *FrontDoor::nextPendingConnection()
+bool FrontDoor::setService(Service &service)
 {
-    return std::exchange(m_adopted, nullptr);
+    m_service = &service;
+    m_router = Router::make(service.rules());
+    return m_router != nullptr;
 }
 
 void FrontDoor::forget(Client *client)

@@ -4,6 +4,7 @@
 #include "daemon/http/front_door_config.h"
 #include "daemon/http/door_metrics.h"
 #include "daemon/http/audit_log.h"
+#include "daemon/http/service.h"
 #include "daemon/http/socket_poller.h"
 #include "shared/base/log_throttle.h"
 
@@ -23,7 +24,6 @@
 namespace dynakv::http {
 
 class Client;
-class Connection;
 
 /// The port at which a client has arrived.
 enum class Port : quint8 { Http, Second };
@@ -50,11 +50,11 @@ private:
     QHash<quint64, int> m_byToken = {};
 };
 
-/// Gives Qt's HTTP server its connections, which pass on only complete and valid requests. Each
-/// HTTP thread has one front door, and the first one listens for all. At the connection limit it
-/// stops accepting, and further clients wait in the system's queue.
+/// Owns the connections of one HTTP thread, and passes their requests to its Service. The door of
+/// the first thread listens for all. At the connection limit it stops accepting, and further
+/// clients wait in the system's queue.
 ///
-/// Thread: the one it lives in, with its connections and the QHttpServer that owns it.
+/// Thread: the one it lives in.
 class FrontDoor final : public QTcpServer
 {
     Q_OBJECT
@@ -77,6 +77,9 @@ public:
     /// Call it with 1 when a connection becomes known, and with -1 when that ends.
     void countKnown(int change) { m_commons.known += change; }
 
+    /// Call it before the first client is adopted. \a service outlives the door. Returns false if
+    /// the system has no socket left.
+    [[nodiscard]] bool setService(Service &service);
     /// Makes this the listening door. If that fails, serverError() says why.
     [[nodiscard]] bool open(const QHostAddress &address, quint16 port);
     /// Makes the listening door accept clients at FrontDoorConfig::secondPort too. If that fails,
@@ -88,8 +91,6 @@ public:
     [[nodiscard]] bool admit(Client &client);
     /// Accepts again after the connection limit was reached. Only for the listening door.
     void resume();
-    /// Gives Qt's HTTP server the client that was adopted last.
-    QTcpSocket *nextPendingConnection() override;
 
     /// Stops listening. Each connection closes as Connection::drain() says.
     void drain();
@@ -98,17 +99,8 @@ public:
 
     // For the connections of this door.
     [[nodiscard]] qint64 nowMs() const { return m_clock.elapsed(); }
-    /// When the request that Qt is routing was complete, in the time of nowUs().
-    [[nodiscard]] qint64 deliveredUs() const { return m_deliveredUs; }
-    /// The connection whose request Qt is routing, or null.
-    [[nodiscard]] Connection *delivering() const { return m_delivering; }
-    /// Marks \a connection as the one whose request Qt is routing, until endDelivery().
-    qint64 beginDelivery(Connection &connection)
-    {
-        m_delivering = &connection;
-        return m_deliveredUs = nowUs();
-    }
-    void endDelivery() { m_delivering = nullptr; }
+    [[nodiscard]] Service &service() { return *m_service; }
+    [[nodiscard]] Router &router() { return *m_router; }
     [[nodiscard]] qint64 nowUs() const { return m_clock.nsecsElapsed() / 1000; }
     [[nodiscard]] SocketPoller &poller() { return *m_poller; }
     [[nodiscard]] AuditLog &audit() { return m_audit; }
@@ -157,12 +149,11 @@ private:
     std::vector<QTcpServer *> m_listeners = {}; ///< This door, and the child for the second port.
     std::set<Client *> m_connections = {};
     std::vector<char> m_readBuffer = std::vector<char>(64 * 1024);
-    Connection *m_adopted = nullptr; ///< The newest one, until Qt's HTTP server takes it.
+    Service *m_service = nullptr;
+    std::unique_ptr<Router> m_router = {};
     QElapsedTimer m_clock = {};
     QTimer m_sweepTimer;
     QTimer m_acceptTimer;
-    qint64 m_deliveredUs = 0;
-    Connection *m_delivering = nullptr;
     bool m_isDraining = false;
     bool m_hasManyStrangers = false; ///< At the last sweep.
     qint64 m_dateSeconds = -1;

@@ -3,22 +3,26 @@
 
 #include "daemon/http/head_parser.h"
 
-#include <QLoggingCategory>
 #ifndef DYNAKV_MINIMAL_QT
 #include <QHttpServer>
 #include <QHttpServerRequest>
 #include <QHttpServerResponder>
+#include <QLoggingCategory>
+#include <QPointer>
+#include <QTcpServer>
+#include <QTcpSocket>
 #endif
 
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <mutex>
+#include <utility>
 
 namespace dynakv::http {
 namespace {
 
-Q_LOGGING_CATEGORY(lcDispatch, "dynakv.http.connection", QtInfoMsg)
+#ifndef DYNAKV_MINIMAL_QT
 
 constexpr qsizetype kPathBytesMax = 32;
 
@@ -34,50 +38,78 @@ QByteArrayView firstSegment(QByteArrayView path)
     return path.first(end);
 }
 
-} // namespace
-
-void VirtualSocket::dispatch(Method method, QByteArrayView path)
+/// The socket that Qt's HTTP server reads requests from. There is no system socket behind it: it
+/// holds one request line at a time, just long enough for Qt to choose the rule. Headers, bodies
+/// and responses never pass through here.
+class VirtualSocket final : public QTcpSocket
 {
-    std::array<char, kPathBytesMax + 32> line;
-    char *end = line.data();
-    // HTTP/1.0 needs no Host, which Qt would parse each time.
-    for (const QByteArrayView part : {toText(method), QByteArrayView(" "), firstSegment(path),
-                                      QByteArrayView(" HTTP/1.0\r\n\r\n")})
-        end = std::copy(part.begin(), part.end(), end);
-    m_unread = QByteArrayView(line.data(), end);
-    Q_EMIT readyRead();
-    m_unread = {};
-}
+public:
+    explicit VirtualSocket(QObject *parent)
+        : QTcpSocket(parent)
+    {
+        // No local address: Qt would write it into a URL for each request, a tenth of a GET.
+        setOpenMode(QIODevice::ReadWrite);
+        setSocketState(ConnectedState);
+    }
+    /// Otherwise the base class would close a system socket.
+    ~VirtualSocket() override { setSocketState(UnconnectedState); }
 
-qint64 VirtualSocket::bytesAvailable() const
+    /// Lets Qt read the real method, and the first segment of the path. The rules compare the whole
+    /// path themselves: Qt would take long to read a key, and could not keep its exact bytes.
+    void send(Method method, QByteArrayView path)
+    {
+        std::array<char, kPathBytesMax + 32> line;
+        char *end = line.data();
+        // HTTP/1.0 needs no Host, which Qt would parse each time.
+        for (const QByteArrayView part : {toText(method), QByteArrayView(" "), firstSegment(path),
+                                          QByteArrayView(" HTTP/1.0\r\n\r\n")})
+            end = std::copy(part.begin(), part.end(), end);
+        m_unread = QByteArrayView(line.data(), end);
+        Q_EMIT readyRead();
+        m_unread = {};
+    }
+
+    [[nodiscard]] qint64 bytesAvailable() const override
+    {
+        // NOLINTNEXTLINE(bugprone-parent-virtual-call): there is no real socket to ask.
+        return m_unread.size() + QIODevice::bytesAvailable();
+    }
+    /// Qt calls this if it does not understand a request line. It then deletes the socket.
+    void disconnectFromHost() override
+    {
+        setSocketState(UnconnectedState);
+        Q_EMIT disconnected();
+    }
+
+private:
+    qint64 readData(char *data, qint64 bytesMax) override
+    {
+        const auto bytes = static_cast<qsizetype>(std::min<qint64>(bytesMax, m_unread.size()));
+        std::copy_n(m_unread.data(), bytes, data);
+        m_unread = m_unread.sliced(bytes);
+        return bytes;
+    }
+    qint64 writeData(const char *, qint64 bytes) override { return bytes; }
+
+    QByteArrayView m_unread = {}; ///< The rest of the request line.
+};
+
+/// Gives virtual sockets to Qt's HTTP server.
+class VirtualListener final : public QTcpServer
 {
-    // NOLINTNEXTLINE(bugprone-parent-virtual-call): there is no real socket to ask.
-    return m_unread.size() + QIODevice::bytesAvailable();
-}
+public:
+    VirtualSocket *connectSocket()
+    {
+        VirtualSocket *const socket = m_pending = new VirtualSocket(this);
+        // By name, because this signal of QTcpServer is private.
+        QMetaObject::invokeMethod(this, "pendingConnectionAvailable", Qt::DirectConnection);
+        return socket;
+    }
+    QTcpSocket *nextPendingConnection() override { return std::exchange(m_pending, nullptr); }
 
-qint64 VirtualSocket::readData(char *data, qint64 bytesMax)
-{
-    const auto bytes = static_cast<qsizetype>(std::min<qint64>(bytesMax, m_unread.size()));
-    std::copy_n(m_unread.data(), bytes, data);
-    m_unread = m_unread.sliced(bytes);
-    return bytes;
-}
-
-qint64 VirtualSocket::writeData(const char *, qint64 bytes)
-{
-    qCWarning(lcDispatch) << "Qt's HTTP server answered a request by itself; cut off";
-    leave();
-    return bytes;
-}
-
-void VirtualSocket::disconnectFromHost()
-{
-    leave();
-}
-
-#ifndef DYNAKV_MINIMAL_QT
-
-namespace {
+private:
+    VirtualSocket *m_pending = nullptr;
+};
 
 /// A rule of Qt's router that calls `fitsPath` to compare the path. Qt's own rule runs a regular
 /// expression over a decoded copy of the path, which no longer has a key's exact bytes.
@@ -157,74 +189,109 @@ void silenceQtHttpServer()
     std::call_once(once, [] { previousFilter = QLoggingCategory::installFilter(filterCategory); });
 }
 
+class QtRouter final : public Router
+{
+public:
+    explicit QtRouter(std::vector<RoutingRule> rules)
+    {
+        silenceQtHttpServer();
+        for (std::size_t index = 0; index < rules.size(); ++index)
+            addRule(index, std::move(rules[index]));
+#if QT_VERSION >= QT_VERSION_CHECK(6, 8, 0)
+        m_server.setMissingHandler(
+            &m_server,
+            [this](const QHttpServerRequest &, QHttpServerResponder &) { m_choice = {true}; });
+#else
+        m_server.setMissingHandler(
+            [this](const QHttpServerRequest &, QHttpServerResponder &&) { m_choice = {true}; });
+#endif
+    }
+
+    /// QHttpServer accepts only a listening server. So that listens on any port until it is bound.
+    [[nodiscard]] bool bind()
+    {
+        m_listener->setParent(&m_server);
+        if (!m_listener->listen(QHostAddress::LocalHost) &&
+            !m_listener->listen(QHostAddress::LocalHostIPv6))
+            return false;
+        m_server.bind(m_listener);
+        m_listener->close();
+        return true;
+    }
+
+    Choice choose(Method method, QByteArrayView path) override
+    {
+        if (!m_socket || m_socket->state() != QAbstractSocket::ConnectedState)
+            m_socket = m_listener->connectSocket();
+        m_path = path;
+        m_socket->send(method, path);
+        if (!m_choice.isMade)
+            m_socket->disconnectFromHost(); // Its parser may have kept a part of the line.
+        return std::exchange(m_choice, {});
+    }
+
+private:
+    void addRule(std::size_t index, RoutingRule rule)
+    {
+        const QString name = QString::fromLatin1(rule.name);
+        auto fitsPath = [this, fits = std::move(rule.fitsPath)] { return fits(m_path); };
+        const auto take = [this, index] { m_choice = {true, index}; };
+#if QT_VERSION >= QT_VERSION_CHECK(6, 8, 0)
+        m_server
+            .route<ExactRule>(name, methodsOf(rule.method), &m_server,
+                              [take](QHttpServerResponder &) { take(); })
+            ->setFitsPath(std::move(fitsPath));
+#else
+        m_server.route<ExactRule>(name, methodsOf(rule.method), std::move(fitsPath),
+                                  [take](QHttpServerResponder &&) { take(); });
+#endif
+    }
+
+    QHttpServer m_server;
+    VirtualListener *const m_listener = new VirtualListener; ///< A child of the server.
+    QPointer<VirtualSocket> m_socket = {};
+    QByteArrayView m_path = {}; ///< The path of the request that Qt is routing.
+    Choice m_choice = {};
+};
+
+#else
+
+/// Does the same in builds without QtHttpServer.
+class PlainRouter final : public Router
+{
+public:
+    explicit PlainRouter(std::vector<RoutingRule> rules)
+        : m_rules(std::move(rules))
+    {
+    }
+
+    Choice choose(Method method, QByteArrayView path) override
+    {
+        for (std::size_t index = 0; index < m_rules.size(); ++index) {
+            const RoutingRule &rule = m_rules[index];
+            const bool isHead = rule.method == Method::Get && method == Method::Head;
+            if ((isHead || rule.method == method) && rule.fitsPath(path))
+                return {true, index};
+        }
+        return {true};
+    }
+
+private:
+    std::vector<RoutingRule> m_rules;
+};
+
+#endif
+
 } // namespace
 
-std::unique_ptr<QObject> makeRouter(std::unique_ptr<QTcpServer> door,
-                                    std::vector<RoutingRule> rules, std::function<void()> missing)
+std::unique_ptr<Router> Router::make(std::vector<RoutingRule> rules)
 {
-    silenceQtHttpServer();
-    // QHttpServer accepts only a listening server. So the door listens on any port until it is
-    // bound.
-    const bool isListener = door->isListening();
-    if (!isListener && !door->listen(QHostAddress::LocalHost) &&
-        !door->listen(QHostAddress::LocalHostIPv6))
-        return nullptr;
-    auto server = std::make_unique<QHttpServer>();
-#if QT_VERSION >= QT_VERSION_CHECK(6, 8, 0)
-    for (RoutingRule &rule : rules) {
-        server
-            ->route<ExactRule>(QString::fromLatin1(rule.name), methodsOf(rule.method), server.get(),
-                               [handler = rule.handler](QHttpServerResponder &) { handler(); })
-            ->setFitsPath(std::move(rule.fitsPath));
-    }
-    server->setMissingHandler(
-        server.get(), [missing = std::move(missing)](const QHttpServerRequest &,
-                                                     QHttpServerResponder &) { missing(); });
-    if (!server->bind(door.get()))
-        return nullptr;
+#ifndef DYNAKV_MINIMAL_QT
+    auto router = std::make_unique<QtRouter>(std::move(rules));
+    return router->bind() ? std::move(router) : nullptr;
 #else
-    for (RoutingRule &rule : rules) {
-        server->route<ExactRule>(QString::fromLatin1(rule.name), methodsOf(rule.method),
-                                 std::move(rule.fitsPath),
-                                 [handler = rule.handler](QHttpServerResponder &&) { handler(); });
-    }
-    server->setMissingHandler(
-        [missing = std::move(missing)](const QHttpServerRequest &, QHttpServerResponder &&) {
-            missing();
-        });
-    server->bind(door.get());
+    return std::make_unique<PlainRouter>(std::move(rules));
 #endif
-    QTcpServer *const owned = door.release(); // Its parent is now the server.
-    if (!isListener)
-        owned->close();
-    return server;
 }
-
-#else
-
-/// Does the same in builds without QtHttpServer. Returns the door itself.
-std::unique_ptr<QObject> makeRouter(std::unique_ptr<QTcpServer> door,
-                                    std::vector<RoutingRule> rules, std::function<void()> missing)
-{
-    const auto serve = std::make_shared<std::function<void(const QByteArray &)>>(
-        [rules = std::move(rules), missing = std::move(missing)](const QByteArray &line) {
-            const auto rule = std::ranges::find_if(rules, [&line](const RoutingRule &each) {
-                const bool isHead = each.method == Method::Get && line.startsWith("HEAD");
-                return (isHead || line.startsWith(toText(each.method))) && each.fitsPath();
-            });
-            return rule == rules.end() ? missing() : rule->handler();
-        });
-    QTcpServer *const server = door.get();
-    QObject::connect(server, &QTcpServer::pendingConnectionAvailable, server, [server, serve] {
-        while (QTcpSocket *const client = server->nextPendingConnection()) {
-            QObject::connect(client, &QTcpSocket::readyRead, server,
-                             [serve, client] { (*serve)(client->readAll()); });
-            QObject::connect(client, &QTcpSocket::disconnected, client, &QObject::deleteLater);
-        }
-    });
-    return door;
-}
-
-#endif
 
 } // namespace dynakv::http

@@ -40,8 +40,7 @@ struct Server::Worker
     {
         base::LoopWakes wakes; ///< Destroyed last.
         std::shared_ptr<Service> service;
-        std::unique_ptr<QObject> router;
-        FrontDoor *door = nullptr; ///< Owned by the router.
+        std::unique_ptr<FrontDoor> door;
     };
 
     /// Starts the thread. Without an address it serves only the clients that it is handed.
@@ -88,12 +87,9 @@ base::Result<quint16> Server::Worker::open(Server &server, const QHostAddress &a
         if (const QTcpServer &listener = door->openSecond(); !listener.isListening())
             return listenError(listener, address, second);
     }
-    parts->door = door.get();
     parts->service = makeService(*door, path);
-    Service &service = *parts->service;
-    parts->router =
-        makeRouter(std::move(door), service.rules(), [&service] { service.serveUnknown(); });
-    if (!parts->router)
+    parts->door = std::move(door);
+    if (!parts->door->setService(*parts->service))
         return {base::ErrorCode::Io, "cannot open a socket; raise the limit on open files"};
     return parts->door->serverPort();
 }
@@ -105,7 +101,7 @@ void Server::Worker::beginStop()
         if (parts) {
             // In a task of its own, because close() destroys the door.
             const auto closeSoon = [this] { path->post([this] { close(); }); };
-            FrontDoor *const door = parts->door;
+            FrontDoor *const door = parts->door.get();
             QObject::connect(door, &FrontDoor::drained, door, closeSoon);
             parts->service->stopping();
             door->drain();
@@ -122,8 +118,6 @@ void Server::Worker::close()
     if (!parts)
         return;
     path->close();
-    if (parts->router)
-        parts->door->abortAll();
     parts.reset();
     closed.set_value();
 }

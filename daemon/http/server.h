@@ -3,6 +3,7 @@
 
 #include "daemon/http/connection.h"
 #include "daemon/http/front_door.h"
+#include "daemon/http/service.h"
 #include "shared/base/endpoint.h"
 #include "shared/base/result.h"
 #include "shared/base/return_path.h"
@@ -13,24 +14,8 @@
 
 namespace dynakv::http {
 
-/// Answers the requests of one HTTP thread. It outlives the connections of that thread.
-///
-/// Thread: made, used and destroyed on that thread.
-class Service
-{
-public:
-    virtual ~Service() = default;
-
-    /// Returns the routes. Their handlers take the request from FrontDoor::delivering().
-    [[nodiscard]] virtual std::vector<RoutingRule> rules() = 0;
-    /// Answers a request that matches no route.
-    virtual void serveUnknown() = 0;
-    /// Called when the server stops, before it ends the streams.
-    virtual void stopping() = 0;
-};
-
 /// An HTTP/1.1 server with optional TLS. Each of its threads ("http", "http2", ...) has a
-/// FrontDoor, a router and a Service. The first thread accepts clients for all.
+/// FrontDoor, a Router and a Service. The first thread accepts clients for all.
 ///
 /// Thread: one at a time.
 class Server

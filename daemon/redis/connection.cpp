@@ -41,7 +41,6 @@ Connection::Connection(qintptr descriptor, http::FrontDoor &door, Context &conte
         return;
     // Otherwise the connection of a vanished machine would stay for ever.
     net::keepAlive(descriptor);
-    m_peer = m_client.ends().peer;
     if (!isProtected())
         m_rights = security::unlimitedRights();
     connect(&m_client, &http::ClientSocket::readable, this, [this] {
@@ -327,12 +326,13 @@ void Connection::logOut()
 
 void Connection::logRefusal(const QByteArray &code)
 {
-    m_door.audit().refused(m_peer, m_rights.get(), code, m_door.nowMs());
+    m_door.audit().refused(peerAddress(), m_rights.get(), code, m_door.nowMs());
 }
 
 void Connection::logOperation(const QByteArray &command, const QByteArray &result)
 {
-    http::AuditLog::operated(http::AuditLog::lineFor(command, m_rights.get(), m_peer), result);
+    http::AuditLog::operated(http::AuditLog::lineFor(command, m_rights.get(), peerAddress()),
+                             result);
 }
 
 } // namespace dynakv::redis

@@ -50,7 +50,6 @@ private:
     [[nodiscard]] bool isAbandoned(const Args &args);
     void finish();
 
-    QHostAddress m_peer;
     CommandReader m_reader = CommandReader();
     std::optional<Session> m_session; ///< Nothing after leave().
     Context &m_context;

@@ -51,31 +51,26 @@ std::vector<http::RoutingRule> ApiService::rules()
 {
     std::vector<http::RoutingRule> rules;
     for (const Route &route : routes()) {
-        const auto fitsPath = [this, &route] {
-            const http::Connection *const client = m_door.delivering();
-            return client && route.fitsPath(client->path());
-        };
-        rules.push_back({route.method, route.path, fitsPath, [this, &route] { serve(&route); }});
+        rules.push_back({route.method, route.path,
+                         [&route](QByteArrayView path) { return route.fitsPath(path); }});
     }
     return rules;
 }
 
-void ApiService::serve(const Route *route)
+void ApiService::serve(const HttpRequest &request, std::optional<std::size_t> rule,
+                       http::Connection &client, qint64 arrivedUs)
 {
-    http::Connection *const client = m_door.delivering();
-    const auto request = client ? client->takeRequest() : std::nullopt;
-    if (!request)
-        return;
-    const base::RequestScope scope(request->requestId);
-    Answer made = answerBy(route, *request, m_context);
-    RequestTrace trace{endpointIndexOf(route), request->method, request->path, request->requestId,
-                       m_door.deliveredUs()};
+    const Route *const route = rule ? &routes()[*rule] : nullptr;
+    const base::RequestScope scope(request.requestId);
+    Answer made = answerBy(route, request, m_context);
+    RequestTrace trace{endpointIndexOf(route), request.method, request.path, request.requestId,
+                       arrivedUs};
     if (route && isAudited(*route, made))
-        trace.audit = http::AuditLog::lineFor(route->loggedPath(request->path), *request,
-                                              client->peerAddress());
+        trace.audit =
+            http::AuditLog::lineFor(route->loggedPath(request.path), request, client.peerAddress());
     if (made.hasForbiddenLines)
-        m_door.audit().refused(client->peerAddress(), request->rights.get(), 403, m_door.nowMs());
-    carryOut(std::move(made), client, trace);
+        m_door.audit().refused(client.peerAddress(), request.rights.get(), 403, m_door.nowMs());
+    carryOut(std::move(made), &client, trace);
 }
 
 void ApiService::carryOut(Answer &&made, http::Connection *client, const RequestTrace &trace)

@@ -24,12 +24,11 @@ public:
     ~ApiService() override;
 
     [[nodiscard]] std::vector<http::RoutingRule> rules() override;
-    void serveUnknown() override { serve(nullptr); }
+    void serve(const HttpRequest &request, std::optional<std::size_t> rule,
+               http::Connection &client, qint64 arrivedUs) override;
     void stopping() override { m_watches.sendChanges(); }
 
 private:
-    /// Answers the request that the door is delivering. \a route is null if there is no match.
-    void serve(const Route *route);
     void carryOut(Answer &&made, http::Connection *client, const RequestTrace &trace);
     template <typename Request>
     void submit(Pending<Request> pending, http::Connection &client, RequestTrace trace);

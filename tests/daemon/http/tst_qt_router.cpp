@@ -5,36 +5,6 @@
 
 using namespace dynakv::http;
 
-namespace {
-
-class Socket final : public VirtualSocket
-{
-public:
-    explicit Socket(QObject *parent)
-        : VirtualSocket(parent)
-    {
-        setOpenMode(QIODevice::ReadWrite);
-        setSocketState(ConnectedState);
-    }
-    ~Socket() override { setSocketState(UnconnectedState); }
-    void leave() override { hasLeft = true; }
-    using VirtualSocket::dispatch;
-
-    bool hasLeft = false;
-};
-
-/// Gives one virtual socket to the HTTP server of Qt.
-class Door final : public QTcpServer
-{
-public:
-    QTcpSocket *nextPendingConnection() override { return std::exchange(next, nullptr); }
-
-    Socket *next = nullptr;
-};
-
-} // namespace
-
-/// Tests QHttpServer with requests through a virtual socket.
 class TestQtRouter : public QObject
 {
     Q_OBJECT
@@ -49,13 +19,13 @@ private Q_SLOTS:
 private:
     void dispatch(Method method, const QByteArray &path)
     {
-        m_path = path;
-        m_socket->dispatch(method, path);
+        const auto [isMade, rule] = m_router->choose(method, path);
+        QVERIFY(isMade);
+        m_served += rule ? m_names.at(*rule) : "missing";
     }
 
-    std::unique_ptr<QObject> m_server;
-    Socket *m_socket = nullptr; ///< Owned by m_server.
-    QByteArray m_path = {};
+    std::unique_ptr<Router> m_router;
+    std::vector<QByteArray> m_names = {};
     QByteArray m_served = {};
 };
 
@@ -64,17 +34,12 @@ void TestQtRouter::initTestCase()
     std::vector<RoutingRule> rules;
     for (const auto &[method, path] : std::initializer_list<std::pair<Method, const char *>>{
              {Method::Get, "/a"}, {Method::Put, "/a"}, {Method::Get, "/b"}}) {
-        const QByteArray name = toText(method).toByteArray() + ' ' + path;
-        rules.push_back({method, path, [this, path = path] { return m_path == path; },
-                         [this, name] { m_served += name; }});
+        m_names.push_back(toText(method).toByteArray() + ' ' + path);
+        rules.push_back(
+            {method, path, [path = path](QByteArrayView sent) { return sent == path; }});
     }
-    auto owned = std::make_unique<Door>();
-    Door *const door = owned.get();
-    m_server = makeRouter(std::move(owned), rules, [this] { m_served += "missing"; });
-    QVERIFY(m_server);
-    m_socket = door->next = new Socket(door);
-    QMetaObject::invokeMethod(door, "pendingConnectionAvailable", Qt::DirectConnection);
-    QVERIFY(!door->next);
+    m_router = Router::make(rules);
+    QVERIFY(m_router);
 }
 
 void TestQtRouter::qtRoutesByMethodAndPath_data()
@@ -125,7 +90,6 @@ void TestQtRouter::unknownPathsAreNotFound()
     QCOMPARE(m_served, "missing");
     dispatch(Method::Get, "/a"); // The next request is not affected.
     QCOMPARE(m_served, "missingGET /a");
-    QVERIFY(!m_socket->hasLeft);
 }
 
 QTEST_GUILESS_MAIN(TestQtRouter)
