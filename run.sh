@@ -175,7 +175,7 @@ start_nodes() {
     echo "== Start $nodes node$( ((nodes == 1)) || echo s) (data and logs in dynakv-data/)"
     mkdir -p "$data"
     local node name port
-    local -a join=() door
+    local -a join=() redis_option
     # Remove settings such as DYNAKV_DATA_DIR, which would apply to all of these nodes.
     for name in "${!DYNAKV_@}"; do
         if [[ "$name" != DYNAKV_LOG* && "$name" != DYNAKV_DURABILITY ]]; then
@@ -184,15 +184,15 @@ start_nodes() {
     done
     for ((node = 1; node <= nodes; ++node)); do
         port=$((first_redis_port + node - 1))
-        door=()
+        redis_option=()
         if ! is_listening "$port"; then
-            door=(--redis-port "$port")
+            redis_option=(--redis-port "$port")
             redis_port=${redis_port:-$port}
         fi
         # Each node creates a folder named after its port in the current directory. With `setsid`,
         # Ctrl-C reaches only this script, which then stops the nodes in order.
         (cd "$data" && exec setsid "$build/daemon/dynakvd" "$(address_of "$node")" ${join[@]+"${join[@]}"} \
-            ${door[@]+"${door[@]}"}) >"$(log_of "$node")" 2>&1 </dev/null &
+            ${redis_option[@]+"${redis_option[@]}"}) >"$(log_of "$node")" 2>&1 </dev/null &
         pids[node]=$!
         join=("$(address_of 1)")
     done

@@ -251,7 +251,7 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
     config.node.mayRetire = !m_options.neverRetires;
     config.node.functions = updates::functions();
-    // Also without a door: this node is the home of keys that clients of other nodes write.
+    // Also without the Redis port: this node is the home of keys that clients of other nodes write.
     config.node.functions[redis::kUpdateFunction] = redis::runAsUpdate;
     config.node.programVersion = DYNAKV_VERSION;
     m_node = std::make_unique<cluster::NodeService>(std::move(config), *m_table, *m_storage);
@@ -312,18 +312,18 @@ std::optional<StartFailure> DaemonApp::startApi()
     rest::RestServerConfig config;
     config.listen = m_listen;
     // One token gets half of the budget, and the largest batch must fit into that with its answer.
-    config.door.memory = std::make_shared<base::MemoryBudget>(
+    config.server.memory = std::make_shared<base::MemoryBudget>(
         std::clamp(3 * m_bufferBytesMax, qsizetype{96} << 20, base::MemoryBudget::kBytesMax));
-    config.door.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
-    config.door.hosts.names = m_options.allowedHosts;
-    config.door.hosts.origins = m_options.allowedOrigins;
-    config.door.hosts.names.push_back(m_options.listen.host);
+    config.server.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
+    config.server.hosts.names = m_options.allowedHosts;
+    config.server.hosts.origins = m_options.allowedOrigins;
+    config.server.hosts.names.push_back(m_options.listen.host);
     if (!m_options.advertise.isEmpty())
-        config.door.hosts.names.push_back(m_options.advertise.host);
+        config.server.hosts.names.push_back(m_options.advertise.host);
     config.secrets = m_secrets;
     config.certificate = m_certificate;
     // Only a name server could tell which name in the list is that of this node.
-    std::vector<QByteArray> allowed = config.door.hosts.names;
+    std::vector<QByteArray> allowed = config.server.hosts.names;
     for (const base::JoinTarget &target : m_options.join) {
         if (QHostAddress(QString::fromUtf8(target.api.host)).isNull())
             allowed.push_back(target.api.host);
@@ -334,16 +334,16 @@ std::optional<StartFailure> DaemonApp::startApi()
         return names;
     };
     config.api.valueBytesMax = m_options.valueBytesMax;
-    config.door.connectionsMax = m_options.connectionsMax;
-    config.door.whenFull = [this] {
+    config.server.connectionsMax = m_options.connectionsMax;
+    config.server.whenFull = [this] {
         constexpr qint64 kShownMs = 10'000;
         m_apiFullUntilMs = base::monotonicMs() + kShownMs;
     };
     // Idle connections are closed only at this limit, so keep it below the limit on open files.
     if (const auto files = processStats().descriptorsMax) {
         const qint64 usable =
-            std::max(*files - 2 * qint64{config.door.descriptorsSpare}, *files / 4);
-        config.door.connectionsMax =
+            std::max(*files - 2 * qint64{config.server.descriptorsSpare}, *files / 4);
+        config.server.connectionsMax =
             static_cast<int>(std::min<qint64>(m_options.connectionsMax, usable));
     }
     config.threads = m_options.httpThreads > 0 ? m_options.httpThreads : defaultHttpThreads();
@@ -353,20 +353,20 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.api.programVersion = DYNAKV_VERSION;
     config.api.process = {processStats, changeLogRules, m_memoryBytesMax, m_options.slowRequestMs};
     if (m_options.redisPort != 0)
-        addRedisDoor(config);
+        addRedisPort(config);
     m_rest = std::make_unique<rest::RestServer>(config, *m_table, *m_node, m_storage->keeper());
     if (const auto started = m_rest->start(); !started)
         return StartFailure{ExitCode::Unavailable, started.error().message};
     return std::nullopt;
 }
 
-void DaemonApp::addRedisDoor(rest::RestServerConfig &config)
+void DaemonApp::addRedisPort(rest::RestServerConfig &config)
 {
     m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
     m_redis->valueBytesMax = m_options.valueBytesMax;
     m_redis->programVersion = DYNAKV_VERSION;
-    m_redis->memory = config.door.memory;
-    config.door.secondPort = redis::makeDoor(m_options.redisPort, *m_redis);
+    m_redis->memory = config.server.memory;
+    config.server.secondPort = redis::makePort(m_options.redisPort, *m_redis);
     config.api.process.redisStats = [this] {
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,
                                m_redis->unknownOutcomes};

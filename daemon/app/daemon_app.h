@@ -56,7 +56,7 @@ private:
     void chooseMemoryLimit();
     std::optional<StartFailure> updateNotes();
     std::optional<StartFailure> startApi();
-    void addRedisDoor(rest::RestServerConfig &config);
+    void addRedisPort(rest::RestServerConfig &config);
     void logFileProblems() const;
     void logStart() const;
     void checkListenAddress();

@@ -16,7 +16,7 @@ constexpr char kOwnPrefix[] = "dynakv.";
 /// The categories of DynaKV without kOwnPrefix, and the groups of them.
 constexpr std::array<const char *, 14> kOwnCategories = {
     "app",         "cluster",        "cluster.node",     "cluster.transport", "http",
-    "http.access", "http.audit",     "http.certificate", "http.connection",   "http.door",
+    "http.access", "http.audit",     "http.certificate", "http.connection",   "http.listener",
     "storage",     "storage.engine", "storage.jobs",     "storage.worker",
 };
 

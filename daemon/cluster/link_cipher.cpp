@@ -85,7 +85,7 @@ SSL_CTX *newContext()
     SSL_CTX *const context = SSL_CTX_new(TLS_method());
     require(context && SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
             SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256") == 1 &&
-            // Only fast ones: a stranger can ask for any other that is allowed.
+            // Only fast ones: an unauthenticated client can ask for any other that is allowed.
             SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384") == 1 &&
             SSL_CTX_set_num_tickets(context, 0) == 1);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);

@@ -46,7 +46,7 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     }
     if ((heartbeat.problems & kAddressFails) != 0 && m_address.tryOtherIpVersion(link, turn()))
         updateSelf();
-    if (!m_node.links.isStranger(link.theirs->node))
+    if (!m_node.links.isNonMember(link.theirs->node))
         m_purger.heard(link.theirs->node, heartbeat.holdings);
     if (!heardWatermark(link, heartbeat.holdings.watermark))
         return;

@@ -200,7 +200,7 @@ void Node::Impl::followRetirement()
 /// and all its links are closed.
 bool Node::Impl::heardWatermark(const Link &link, quint64 watermark)
 {
-    if (m_node.links.isStranger(link.theirs->node))
+    if (m_node.links.isNonMember(link.theirs->node))
         return true;
     // What is stamped below it would be refused as purged.
     m_node.clock.observe(watermark, m_now);

@@ -92,8 +92,8 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.clusterPort = m_node.config.cluster.port;
     // A peer that has only sent its Hello counts as a member. So do the other founders.
     hello.hasMembers =
-        hello.clusterId != 0 &&
-        (m_node.members.hasMetOthers() || m_node.links.strangerCount() > 0 || m_founding.isBound());
+        hello.clusterId != 0 && (m_node.members.hasMetOthers() ||
+                                 m_node.links.nonMemberCount() > 0 || m_founding.isBound());
     if (m_node.state.clusterId != 0 && m_node.state.caughtUpOnce && !hello.hasMembers)
         hello.keysAlone = m_node.records.liveCount();
     if (m_node.state.clusterId == 0 && !isHidden && joinOf(link))
@@ -243,10 +243,10 @@ void Node::Impl::establish(Link &link)
 {
     DYNAKV_INVARIANT(m_node.state.clusterId != 0 && !m_node.state.isOut());
     const NodeId peer = link.theirs->node;
-    const bool isStranger = m_node.members.find(peer) == nullptr;
-    if (m_node.readiness == Readiness::Ready && !isStranger && !isLinkedWithMajority())
+    const bool isNonMember = m_node.members.find(peer) == nullptr;
+    if (m_node.readiness == Readiness::Ready && !isNonMember && !isLinkedWithMajority())
         m_node.dialer.hurry(m_now.monoMs); // The other members are probably back too.
-    m_node.links.establish(link, isStranger, m_now.monoMs);
+    m_node.links.establish(link, isNonMember, m_now.monoMs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
     if (const auto known = m_node.history.find(peer); known != m_node.history.end())
@@ -334,7 +334,7 @@ void Node::Impl::dropAllLinks()
 
 bool Node::Impl::isLinkedWithMajority() const
 {
-    const std::size_t linked = m_node.links.byPeer().size() - m_node.links.strangerCount();
+    const std::size_t linked = m_node.links.byPeer().size() - m_node.links.nonMemberCount();
     return static_cast<int>(linked) + 1 >= majorityOf(m_node.members.memberCount());
 }
 
@@ -350,14 +350,14 @@ void Node::Impl::closeIdle()
 qint64 Node::Impl::idleAfterMs(const Link &link) const
 {
     constexpr qint64 kHandshakeMsMax = 3000;
-    constexpr qint64 kStrangerMsMax = 10'000;
+    constexpr qint64 kNonMemberMsMax = 10'000;
     if (!link.isEstablished)
         return link.openedMs + kHandshakeMsMax;
     const MemberRecord *const peer = m_node.members.find(link.theirs->node);
     if (peer == nullptr) {
         // It has not sent its own record, or the member table is full.
-        const auto sinceMs = m_node.links.strangerSinceMs(link.theirs->node);
-        return sinceMs ? *sinceMs + kStrangerMsMax : std::numeric_limits<qint64>::max();
+        const auto sinceMs = m_node.links.nonMemberSinceMs(link.theirs->node);
+        return sinceMs ? *sinceMs + kNonMemberMsMax : std::numeric_limits<qint64>::max();
     }
     return peer->state == MemberState::Down ? m_node.detector.heardUntilMs(peer->id)
                                             : m_node.detector.silentAfterMs(peer->id);

@@ -5,9 +5,9 @@ dynakv_library(dynakv_http
         client.h client.cpp
         client_socket.h client_socket.cpp
         connection.h connection.cpp connection_streams.cpp
-        door_metrics.h
-        front_door.h front_door.cpp
-        front_door_config.h
+        connection_metrics.h
+        worker.h worker.cpp
+        server_config.h
         head_parser.h head_parser.cpp
         host_rule.h host_rule.cpp
         http_message.h http_message.cpp

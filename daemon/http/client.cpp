@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/client.h"
 
-#include "daemon/http/front_door.h"
+#include "daemon/http/worker.h"
 
 #include <utility>
 
@@ -13,36 +13,36 @@ constexpr int kFirstTurns = 4;
 
 } // namespace
 
-Client::Client(qintptr descriptor, FrontDoor &door, QByteArrayView plainRefusal)
-    : m_door(door)
-    , m_client(descriptor, door.poller(), door.config().tls.get(), plainRefusal)
-    , m_strangerSinceMs(door.nowMs())
-    , m_inputMemory(door.config().memory)
-    , m_answerMemory(door.config().memory)
+Client::Client(qintptr descriptor, Worker &worker, QByteArrayView plainRefusal)
+    : m_worker(worker)
+    , m_client(descriptor, worker.poller(), worker.config().tls.get(), plainRefusal)
+    , m_unauthenticatedSinceMs(worker.nowMs())
+    , m_inputMemory(worker.config().memory)
+    , m_answerMemory(worker.config().memory)
 {
     if (!m_client.isOpen())
         return;
     m_peerAddress = m_client.ends().peer;
     // Otherwise the watch of a machine that has vanished keeps its connection for 15 minutes.
     constexpr int kGraceMs = 30'000;
-    net::limitDeliveryTime(descriptor, door.config().writeStallMs + kGraceMs);
+    net::limitDeliveryTime(descriptor, worker.config().writeStallMs + kGraceMs);
 }
 
 void Client::countTurn()
 {
     if (m_firstTurns < kFirstTurns) {
         ++m_firstTurns;
-        m_strangerSinceMs = m_door.nowMs();
+        m_unauthenticatedSinceMs = m_worker.nowMs();
     }
 }
 
-void Client::setKnown(bool isKnown)
+void Client::setAuthenticated(bool isAuthenticated)
 {
-    if (std::exchange(m_isKnown, isKnown) != isKnown) {
-        m_door.countKnown(isKnown ? 1 : -1);
-        m_strangerSinceMs = m_door.nowMs();
+    if (std::exchange(m_isAuthenticated, isAuthenticated) != isAuthenticated) {
+        m_worker.countAuthenticated(isAuthenticated ? 1 : -1);
+        m_unauthenticatedSinceMs = m_worker.nowMs();
     }
-    m_client.setOthersFirst(!isKnown);
+    m_client.setOthersFirst(!isAuthenticated);
 }
 
 bool Client::countFor(quint64 token)
@@ -50,14 +50,14 @@ bool Client::countFor(quint64 token)
     if (token == m_token)
         return true;
     m_answerMemory.setToken(token);
-    const int count = m_door.changeToken(std::exchange(m_token, token), token);
-    const int all = m_door.config().connectionsMax;
+    const int count = m_worker.changeToken(std::exchange(m_token, token), token);
+    const int all = m_worker.config().connectionsMax;
     m_isSurplus = count > std::max(all / 2, 1);
     if (m_isSurplus)
-        m_door.config().whenFull();
+        m_worker.config().whenFull();
     if (!m_isSurplus || count <= all * 3 / 4)
         return true;
-    m_door.changeToken(std::exchange(m_token, 0), 0);
+    m_worker.changeToken(std::exchange(m_token, 0), 0);
     return false;
 }
 
@@ -69,13 +69,13 @@ bool Client::holdInput(qsizetype bytes, quint64 token)
     m_inputMemory.setToken(token);
     if (!(bytes < before ? m_inputMemory.count(bytes) : m_inputMemory.reserve(bytes)))
         return false;
-    m_door.metrics().bodyBytes.add(bytes - before);
+    m_worker.metrics().bodyBytes.add(bytes - before);
     return true;
 }
 
 qsizetype Client::backlogBytesMax() const
 {
-    return m_isKnown && !m_isShortOfRoom ? m_door.config().backlogBytesMax : 0;
+    return m_isAuthenticated && !m_isShortOfRoom ? m_worker.config().backlogBytesMax : 0;
 }
 
 void Client::sendAnswers(qsizetype heldBytes)
@@ -83,14 +83,14 @@ void Client::sendAnswers(qsizetype heldBytes)
     m_heldBytes = heldBytes;
     m_client.flush();
     if (m_client.bytesToWrite() > 0 && m_writeDeadlineMs == 0)
-        m_writeDeadlineMs = m_door.nowMs() + m_door.config().writeStallMs;
+        m_writeDeadlineMs = m_worker.nowMs() + m_worker.config().writeStallMs;
     accountUnsent();
 }
 
 void Client::noteWritten()
 {
     m_writeDeadlineMs =
-        m_client.bytesToWrite() > 0 ? m_door.nowMs() + m_door.config().writeStallMs : 0;
+        m_client.bytesToWrite() > 0 ? m_worker.nowMs() + m_worker.config().writeStallMs : 0;
     accountUnsent();
 }
 
@@ -100,7 +100,7 @@ void Client::accountUnsent()
 {
     const qsizetype unsent = hasSocket() ? m_client.bytesToWrite() : 0;
     if (unsent != m_accountedUnsent)
-        m_door.metrics().unsentBytes.add(unsent - std::exchange(m_accountedUnsent, unsent));
+        m_worker.metrics().unsentBytes.add(unsent - std::exchange(m_accountedUnsent, unsent));
     const bool fits = m_answerMemory.count(hasSocket() ? unsent + m_heldBytes : 0);
     m_isShortOfRoom = unsent > 0 && (m_isShortOfRoom || !fits);
 }
@@ -112,9 +112,9 @@ bool Client::sweepWrites(qint64 nowMs)
     if (m_client.sendMore()) {
         onWritten();
     } else {
-        m_door.metrics().addCut(Cut::WriteTimeout);
+        m_worker.metrics().addCut(Cut::WriteTimeout);
         m_client.cut();
-        leave();
+        close();
     }
     return true;
 }
@@ -124,23 +124,23 @@ void Client::checkOut()
     m_client.close();
     accountUnsent();
     holdInput(0, 0);
-    m_door.changeToken(std::exchange(m_token, 0), 0);
-    m_door.forget(this);
+    m_worker.changeToken(std::exchange(m_token, 0), 0);
+    m_worker.forget(this);
 }
 
-qint64 Client::strangerMs(qint64 nowMs) const
+qint64 Client::unauthenticatedMs(qint64 nowMs) const
 {
-    if (m_isKnown)
+    if (m_isAuthenticated)
         return 0;
     const bool isWaiting = m_firstTurns < kFirstTurns && m_client.hasInput();
-    return isWaiting ? 0 : nowMs - m_strangerSinceMs;
+    return isWaiting ? 0 : nowMs - m_unauthenticatedSinceMs;
 }
 
-void Client::cutStranger()
+void Client::cutUnauthenticated()
 {
-    m_door.metrics().addCut(Cut::Stranger);
+    m_worker.metrics().addCut(Cut::Unauthenticated);
     m_client.cut();
-    leave();
+    close();
 }
 
 } // namespace dynakv::http

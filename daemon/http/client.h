@@ -6,12 +6,12 @@
 
 namespace dynakv::http {
 
-class FrontDoor;
+class Worker;
 
-/// One client of a front door, whatever its protocol. It owns the socket, and counts against the
+/// One client of a worker, whatever its protocol. It owns the socket, and counts against the
 /// limits of all clients: connections, connections of one token, and the memory budget.
 ///
-/// Thread: the front door's.
+/// Thread: the worker's.
 class Client
 {
 public:
@@ -21,23 +21,23 @@ public:
     virtual void sweep(qint64 nowMs) = 0;
     /// Returns for how long the client has had no valid token. 0: it has one, or is new and waits
     /// for this node.
-    [[nodiscard]] virtual qint64 strangerMs(qint64 nowMs) const;
+    [[nodiscard]] virtual qint64 unauthenticatedMs(qint64 nowMs) const;
     /// Returns for how long the connection has been unused. 0: it must stay open.
     [[nodiscard]] virtual qint64 idleMs(qint64 nowMs) const = 0;
     /// Closes the connection when it has answered the requests that it has begun.
     virtual void drain() = 0;
     /// Closes the connection now, even if answers have not been sent yet.
-    virtual void leave() = 0;
+    virtual void close() = 0;
 
     [[nodiscard]] bool hasSocket() const { return m_client.isOpen(); }
     [[nodiscard]] const QHostAddress &peerAddress() const { return m_peerAddress; }
-    [[nodiscard]] bool isKnown() const { return m_isKnown; }
-    void cutStranger();
+    [[nodiscard]] bool isAuthenticated() const { return m_isAuthenticated; }
+    void cutUnauthenticated();
 
 protected:
-    /// Owns \a descriptor from now on. \a door outlives the client. See TlsSession for
+    /// Owns \a descriptor from now on. \a worker outlives the client. See TlsSession for
     /// \a plainRefusal.
-    Client(qintptr descriptor, FrontDoor &door, QByteArrayView plainRefusal = {});
+    Client(qintptr descriptor, Worker &worker, QByteArrayView plainRefusal = {});
     ~Client() = default;
 
     /// Called when the system has taken a part of the send buffer. It must call noteWritten().
@@ -46,7 +46,7 @@ protected:
     /// Call it at the start of each turn in which the input is read.
     void countTurn();
     /// Sets whether the client has sent a valid token. Without a secret, any request counts.
-    void setKnown(bool isKnown);
+    void setAuthenticated(bool isAuthenticated);
     /// Counts the connection for \a token, so that one client cannot take all connections. Above
     /// half of the limit, the connection closes after its answer. Above three quarters, this
     /// function returns false.
@@ -67,10 +67,10 @@ protected:
     /// Cuts the connection if the client has read nothing for too long. Returns false if the write
     /// deadline has not passed.
     bool sweepWrites(qint64 nowMs);
-    /// Closes the socket, and gives everything back to the door. Call it once.
+    /// Closes the socket, and gives everything back to the worker. Call it once.
     void checkOut();
 
-    FrontDoor &m_door;
+    Worker &m_worker;
     ClientSocket m_client;
     quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
     bool m_isSurplus = false;     ///< Half of all connections had that token already.
@@ -80,8 +80,9 @@ private:
     void accountUnsent();
 
     QHostAddress m_peerAddress = {};
-    bool m_isKnown = false;
-    qint64 m_strangerSinceMs = 0; ///< Since when it could have become known, but is not.
+    bool m_isAuthenticated = false;
+    qint64 m_unauthenticatedSinceMs =
+        0;                        ///< The time since which the client could have sent a token.
     int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.
     qint64 m_writeDeadlineMs = 0; ///< 0 while nothing waits to be sent.
     qsizetype m_heldBytes = 0;    ///< See sendAnswers().

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/connection.h"
 
-#include "daemon/http/front_door.h"
+#include "daemon/http/worker.h"
 #include "daemon/http/problem_reply.h"
 #include "shared/base/request_scope.h"
 
@@ -37,10 +37,10 @@ constexpr Refusal kNotRouted{500, "internal", "The server lost this request."};
 
 } // namespace
 
-Connection::Connection(qintptr descriptor, FrontDoor &door)
-    : QObject(&door)
-    , Client(descriptor, door)
-    , m_reader(door.config(), [&door] { return door.nextRequestId(); })
+Connection::Connection(qintptr descriptor, Worker &worker)
+    : QObject(&worker)
+    , Client(descriptor, worker)
+    , m_reader(worker.config(), [&worker] { return worker.nextRequestId(); })
 {
     if (!m_client.isOpen()) {
         qCWarning(lcConnection) << "the system refused to set a connection up";
@@ -48,11 +48,11 @@ Connection::Connection(qintptr descriptor, FrontDoor &door)
     }
     connect(&m_client, &ClientSocket::readable, this, &Connection::onReadable);
     connect(&m_client, &ClientSocket::written, this, &Connection::onWritten);
-    connect(&m_client, &ClientSocket::gone, this, &Connection::leave);
+    connect(&m_client, &ClientSocket::gone, this, &Connection::close);
     expectRequest();
     // Otherwise a client that never begins TLS could stay for the whole idle time-out.
-    if (door.config().tls)
-        m_deadlineMs = door.nowMs() + door.config().headTimeoutMs;
+    if (worker.config().tls)
+        m_deadlineMs = worker.nowMs() + worker.config().headTimeoutMs;
 }
 
 void Connection::onReadable()
@@ -73,7 +73,7 @@ void Connection::onReadable()
         if (readMore())
             m_reader.clear();
         else if (m_hasInputEnded)
-            m_phase == Phase::Lingering ? leaveOnceSent() : leave();
+            m_phase == Phase::Lingering ? closeOnceSent() : close();
         return;
     case Phase::Closed:
         return;
@@ -83,13 +83,13 @@ void Connection::onReadable()
 void Connection::pump()
 {
     countTurn();
-    const qint64 endUs = m_door.nowUs() + m_door.config().turnUs;
+    const qint64 endUs = m_worker.nowUs() + m_worker.config().turnUs;
     for (int requests = 0; m_phase == Phase::Reading && !isBackedUp();) {
         // A client without a token gets one answer in each turn, and only if it reads them.
         const bool wantsMore = requests > 0 && (m_reader.unreadBytes() > 0 || m_hasInput);
-        if (wantsMore && !isKnown())
+        if (wantsMore && !isAuthenticated())
             return m_client.awaitTurn();
-        if (wantsMore && m_door.nowUs() >= endUs) {
+        if (wantsMore && m_worker.nowUs() >= endUs) {
             QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
             break;
         }
@@ -129,7 +129,7 @@ bool Connection::isBackedUp()
     sendAnswers(); // Only bytes that the system does not take now count.
     if (m_client.bytesToWrite() <= bytesMax)
         return false;
-    m_door.metrics().backlogPauses.add();
+    m_worker.metrics().backlogPauses.add();
     m_hasInput = true;
     m_client.setReading(false);
     return true;
@@ -144,25 +144,25 @@ RequestReader::Result Connection::readRequest()
     if (!m_reader.hasHead())
         return result;
     if (!hadHead)
-        m_door.metrics().heads.add();
+        m_worker.metrics().heads.add();
     if (std::holds_alternative<Refusal>(result))
         return result;
     if (!holdInput(m_reader.bodyBytes(), m_reader.token()))
         return kOverloaded;
     if (std::holds_alternative<NeedMore>(result)) {
         if (!hadHead) {
-            m_deadlineMs = m_door.nowMs() + m_door.config().bodyGraceMs;
+            m_deadlineMs = m_worker.nowMs() + m_worker.config().bodyGraceMs;
             m_timedBody = 0;
             if (m_reader.exchange().expectsContinue)
                 sendNow("HTTP/1.1 100 Continue\r\n\r\n");
         }
         // Each byte moves the deadline as far as the minimum rate allows. So a client that was fast
         // may pause, but not longer than bodyPauseMsMax.
-        const FrontDoorConfig &config = m_door.config();
+        const ServerConfig &config = m_worker.config();
         const qint64 newBytes = m_reader.bodyWireBytes() - m_timedBody;
         m_timedBody += newBytes;
         m_deadlineMs = std::min(m_deadlineMs + newBytes * 1000 / config.bodyBytesPerSecondMin,
-                                std::max(m_deadlineMs, m_door.nowMs() + config.bodyPauseMsMax));
+                                std::max(m_deadlineMs, m_worker.nowMs() + config.bodyPauseMsMax));
     }
     return result;
 }
@@ -173,9 +173,9 @@ bool Connection::takeInput()
     const bool isFirst = m_reader.isIdle();
     const bool hasMore = readMore();
     if (hasMore && isFirst)
-        m_deadlineMs = m_door.nowMs() + m_door.config().headTimeoutMs;
+        m_deadlineMs = m_worker.nowMs() + m_worker.config().headTimeoutMs;
     if (m_hasInputEnded)
-        leaveOnceSent();
+        closeOnceSent();
     else
         m_client.setReading(true);
     return hasMore && !m_hasInputEnded;
@@ -185,32 +185,33 @@ bool Connection::readMore()
 {
     if (!m_hasInput)
         return false;
-    std::vector<char> &buffer = m_door.readBuffer();
+    std::vector<char> &buffer = m_worker.readBuffer();
     const auto bytesMax = static_cast<qsizetype>(buffer.size());
     const net::Transfer transfer = m_client.read(buffer.data(), bytesMax);
     m_hasInput = transfer.hasMore;
     if (transfer.outcome == net::Outcome::Ended)
         m_hasInputEnded = true;
     if (transfer.outcome == net::Outcome::Failed)
-        leave();
+        close();
     if (transfer.outcome != net::Outcome::Done)
         return false;
     m_reader.append(QByteArrayView(buffer.data(), transfer.bytes));
-    m_door.metrics().bytesReceived.add(transfer.bytes);
+    m_worker.metrics().bytesReceived.add(transfer.bytes);
     return true;
 }
 
 /// Returns whether the connection takes another request after the current answer.
 bool Connection::staysOpen() const
 {
-    return m_reader.exchange().keepsAlive && !m_isSurplus && m_door.keepsConnection(isKnown());
+    return m_reader.exchange().keepsAlive && !m_isSurplus &&
+           m_worker.keepsConnection(isAuthenticated());
 }
 
 void Connection::deliver(HttpRequest &request)
 {
     // The client may have written a newer value through another node since it gave up.
     if (request.method != Method::Get && !m_isPipelined &&
-        m_client.isAbandoned(m_door.config().abandonedMs))
+        m_client.isAbandoned(m_worker.config().abandonedMs))
         return refuse(kAbandoned);
     const quint64 token = request.rights ? request.rights->id : 0;
     if (token != (m_rights ? m_rights->id : 0))
@@ -218,23 +219,23 @@ void Connection::deliver(HttpRequest &request)
     if (!countFor(token))
         return refuse(kTokenBusy);
     m_phase = Phase::Answering;
-    const qint64 arrivedUs = m_door.nowUs();
-    m_deadlineMs = arrivedUs / 1000 + m_door.config().answerTimeoutMs;
+    const qint64 arrivedUs = m_worker.nowUs();
+    m_deadlineMs = arrivedUs / 1000 + m_worker.config().answerTimeoutMs;
     m_isRead = request.method == Method::Get;
-    setKnown(isKnown() || request.rights);
+    setAuthenticated(isAuthenticated() || request.rights);
     m_tokenEndsMs =
         request.rights && request.rights->untilSeconds > 0
-            ? m_door.nowMs() + request.rights->untilSeconds * 1000 - m_door.config().wallMs()
+            ? m_worker.nowMs() + request.rights->untilSeconds * 1000 - m_worker.config().wallMs()
             : std::numeric_limits<qint64>::max();
     const Method method = m_reader.exchange().isHead ? Method::Head : request.method;
-    const auto [isRouted, rule] = m_door.router().choose(method, request.path);
+    const auto [isRouted, rule] = m_worker.router().choose(method, request.path);
     if (!isRouted) {
         qCWarning(lcConnection) << "Qt's HTTP server did not route a request";
         return refuse(kNotRouted);
     }
     m_isServing = true;
     // The request is moved out of the reader, so that its body is freed while the answer waits.
-    m_door.service().serve(HttpRequest(std::move(request)), rule, *this, arrivedUs);
+    m_worker.service().serve(HttpRequest(std::move(request)), rule, *this, arrivedUs);
     m_isServing = false;
     if (m_reply)
         sendReply(*std::exchange(m_reply, std::nullopt));
@@ -248,7 +249,7 @@ int Connection::answer(HttpReply reply)
     // Better no value than half of one: some clients take that for a whole one.
     if (reply.body.size() > base::Reservation::kStepBytes && !m_reader.exchange().isHead &&
         !reserveAnswers(reply.body.size())) {
-        m_door.metrics().addRefusal(kTooMuchUnsent.code);
+        m_worker.metrics().addRefusal(kTooMuchUnsent.code);
         reply = replyFor(kTooMuchUnsent);
     }
     if (m_isSurplus && m_stream) { // A watch would keep the connection.
@@ -295,17 +296,17 @@ HttpReply Connection::replyFor(const Refusal &refusal) const
 
 void Connection::refuse(const Refusal &refusal)
 {
-    m_door.metrics().addRefusal(refusal.code);
+    m_worker.metrics().addRefusal(refusal.code);
     QByteArray id = m_reader.exchange().requestId;
     if (id.isEmpty())
-        id = m_door.nextRequestId();
+        id = m_worker.nextRequestId();
     const base::RequestScope scope(id);
     qCDebug(lcConnection, "refused %s: %d %s", qPrintable(peerAddress().toString()), refusal.status,
             refusal.code);
     const bool closes = refusal.endsConnection || !staysOpen();
-    setKnown(isKnown() && !refusal.isForToken);
+    setAuthenticated(isAuthenticated() && !refusal.isForToken);
     if (refusal.isForToken && refusal.status != 401) // queueReply() logs each 401.
-        m_door.audit().refused(peerAddress(), m_rights.get(), refusal.status, m_door.nowMs());
+        m_worker.audit().refused(peerAddress(), m_rights.get(), refusal.status, m_worker.nowMs());
     queueReply(replyFor(refusal), id, closes);
     closes ? linger() : expectRequest();
 }
@@ -314,18 +315,18 @@ void Connection::refuse(const Refusal &refusal)
 void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes)
 {
     if (reply.status == 401 || reply.status == 403)
-        m_door.audit().refused(peerAddress(), m_rights.get(), reply.status, m_door.nowMs());
+        m_worker.audit().refused(peerAddress(), m_rights.get(), reply.status, m_worker.nowMs());
     const Exchange &exchange = m_reader.exchange();
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();
-    const auto &date = m_door.httpDate();
+    const auto &date = m_worker.httpDate();
     const AnswerFrame frame{date,   requestId,         exchange.isHead,
                             closes, exchange.isHttp10, m_stream != nullptr};
-    if (m_door.config().hosts.origins.empty())
+    if (m_worker.config().hosts.origins.empty())
         appendReply(wire, reply, frame);
     else
         appendReply(wire, withCorsHeaders(reply, exchange.allowedOrigin), frame);
-    m_door.metrics().bytesSent.add(wire.size() - before);
+    m_worker.metrics().bytesSent.add(wire.size() - before);
 }
 
 void Connection::expectRequest()
@@ -334,8 +335,8 @@ void Connection::expectRequest()
     holdInput(0, 0);
     m_reader.startNext();
     m_isPipelined = !m_reader.isIdle();
-    m_deadlineMs = m_door.nowMs() + (m_reader.isIdle() ? m_door.config().idleTimeoutMs
-                                                       : m_door.config().headTimeoutMs);
+    m_deadlineMs = m_worker.nowMs() + (m_reader.isIdle() ? m_worker.config().idleTimeoutMs
+                                                         : m_worker.config().headTimeoutMs);
 }
 
 void Connection::linger()
@@ -343,18 +344,18 @@ void Connection::linger()
     m_phase = Phase::Lingering;
     m_reader.clear(); // It may hold a large body that was refused.
     holdInput(0, 0);
-    m_deadlineMs = m_door.nowMs() + m_door.config().lingerMs;
+    m_deadlineMs = m_worker.nowMs() + m_worker.config().lingerMs;
     sendAnswers();
     m_client.closeWriting();
     m_client.setReading(true);
     if (m_hasInputEnded)
-        leaveOnceSent();
+        closeOnceSent();
 }
 
 void Connection::sendNow(QByteArrayView wire)
 {
     m_client.write(wire);
-    m_door.metrics().bytesSent.add(wire.size());
+    m_worker.metrics().bytesSent.add(wire.size());
     sendAnswers();
 }
 
@@ -363,9 +364,9 @@ void Connection::onWritten()
     const qsizetype unsent = m_client.bytesToWrite();
     noteWritten();
     if (m_phase == Phase::Lingering && unsent == 0 && m_hasInputEnded)
-        leave();
+        close();
     else if (m_phase == Phase::Lingering)
-        m_deadlineMs = m_door.nowMs() + m_door.config().lingerMs;
+        m_deadlineMs = m_worker.nowMs() + m_worker.config().lingerMs;
     else if (m_phase == Phase::Streaming && unsent == 0)
         m_stream->onSent();
     else if (m_phase == Phase::Reading && unsent <= backlogBytesMax())
@@ -373,17 +374,17 @@ void Connection::onWritten()
 }
 
 /// Closes the connection when all answers have been sent. The client may still read them.
-void Connection::leaveOnceSent()
+void Connection::closeOnceSent()
 {
     sendAnswers();
     m_client.closeWriting();
     m_client.setReading(false);
     if (m_client.bytesToWrite() == 0)
-        return leave();
+        return close();
     m_phase = Phase::Lingering;
 }
 
-void Connection::leave()
+void Connection::close()
 {
     if (m_phase == Phase::Closed)
         return;
@@ -393,37 +394,37 @@ void Connection::leave()
     deleteLater();
 }
 
-qint64 Connection::strangerMs(qint64 nowMs) const
+qint64 Connection::unauthenticatedMs(qint64 nowMs) const
 {
     // A client that is sending a body has sent its token.
     const bool isSendingBody = m_phase == Phase::Reading && m_reader.hasHead();
-    return isSendingBody ? 0 : Client::strangerMs(nowMs);
+    return isSendingBody ? 0 : Client::unauthenticatedMs(nowMs);
 }
 
 qint64 Connection::idleMs(qint64 nowMs) const
 {
     const bool isIdle = m_phase == Phase::Reading && m_reader.isIdle() && !m_hasInput &&
                         m_client.bytesToWrite() == 0;
-    return isIdle ? nowMs - (m_deadlineMs - m_door.config().idleTimeoutMs) : 0;
+    return isIdle ? nowMs - (m_deadlineMs - m_worker.config().idleTimeoutMs) : 0;
 }
 
 void Connection::sweep(qint64 nowMs)
 {
     if (sweepWrites(nowMs))
         return;
-    if (m_phase == Phase::Streaming && m_token != 0 && m_door.config().isRevoked(m_token))
-        return leave();
+    if (m_phase == Phase::Streaming && m_token != 0 && m_worker.config().isRevoked(m_token))
+        return close();
     // While a client still reads earlier answers, only the write deadline applies.
     const bool isAnswered =
         m_phase == Phase::Lingering || (m_phase == Phase::Reading && !m_reader.hasHead());
     if (nowMs < m_deadlineMs || (isAnswered && m_client.bytesToWrite() > 0))
         return;
-    DoorMetrics &metrics = m_door.metrics();
+    ConnectionMetrics &metrics = m_worker.metrics();
     switch (m_phase) {
     case Phase::Reading:
         if (m_reader.isIdle()) {
             metrics.addCut(Cut::Idle);
-            return leave();
+            return close();
         }
         metrics.addCut(m_reader.hasHead() ? Cut::BodyTimeout : Cut::HeadTimeout);
         return refuse(m_reader.hasHead() ? kBodyTimedOut : kHeadTimedOut);
@@ -432,7 +433,7 @@ void Connection::sweep(qint64 nowMs)
         return refuse(kAnswerTimedOut);
     case Phase::Lingering:
         metrics.addCut(Cut::Linger);
-        return leave();
+        return close();
     case Phase::Streaming:
         return endStream();
     case Phase::Closed:
@@ -443,15 +444,15 @@ void Connection::sweep(qint64 nowMs)
 void Connection::drain()
 {
     constexpr qint64 kLatelyMs = 5000;
-    // After a current request the connection closes by itself, because the door is draining.
+    // After a current request the connection closes by itself, because the worker is draining.
     const auto closeIfIdle = [this] {
         if (m_phase == Phase::Reading && m_reader.isIdle())
-            leaveOnceSent();
+            closeOnceSent();
     };
     if (m_phase == Phase::Streaming)
         endStream();
-    else if (idleMs(m_door.nowMs()) < kLatelyMs)
-        QTimer::singleShot(m_door.config().lastRequestMs, this, closeIfIdle);
+    else if (idleMs(m_worker.nowMs()) < kLatelyMs)
+        QTimer::singleShot(m_worker.config().lastRequestMs, this, closeIfIdle);
     else
         closeIfIdle();
 }

@@ -30,23 +30,23 @@ public:
 /// The connection of one HTTP client. It reads requests, passes them to the Service, and writes the
 /// answers. It handles one request at a time, so that pipelined requests are answered in order.
 ///
-/// Thread: the front door's. It deletes itself after leave().
+/// Thread: the worker's. It deletes itself after close().
 class Connection final : public QObject, public Client
 {
 public:
-    /// Owns \a descriptor from now on. If the system refuses it, hasSocket() is false. \a door is
+    /// Owns \a descriptor from now on. If the system refuses it, hasSocket() is false. \a worker is
     /// the parent of the connection.
-    Connection(qintptr descriptor, FrontDoor &door);
+    Connection(qintptr descriptor, Worker &worker);
 
     /// Refuses the request or closes the connection if a deadline has passed.
     void sweep(qint64 nowMs) override;
-    [[nodiscard]] qint64 strangerMs(qint64 nowMs) const override;
+    [[nodiscard]] qint64 unauthenticatedMs(qint64 nowMs) const override;
     /// Returns for how long the client has sent no request and got no answer. 0: it is busy.
     [[nodiscard]] qint64 idleMs(qint64 nowMs) const override;
     /// Closes the connection after its current answer. An idle one closes now, or after
-    /// FrontDoorConfig::lastRequestMs if it was used lately.
+    /// ServerConfig::lastRequestMs if it was used lately.
     void drain() override;
-    void leave() override;
+    void close() override;
 
     // For the Service.
     /// Answers the current request. Call it once for each request, now or later.
@@ -94,7 +94,7 @@ private:
     void queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes);
     void sendNow(QByteArrayView wire);
     void onWritten() override;
-    void leaveOnceSent();
+    void closeOnceSent();
 
     RequestReader m_reader;
     Phase m_phase = Phase::Reading;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/connection.h"
 
-#include "daemon/http/front_door.h"
+#include "daemon/http/worker.h"
 
 #include <utility>
 
@@ -27,8 +27,8 @@ void Connection::beginStream()
     m_client.limitSendBuffer(kStreamSystemBytes);
     sendAnswers();
     if (m_hasInputEnded)
-        leave();
-    else if (m_door.isDraining())
+        close();
+    else if (m_worker.isDraining())
         endStream();
 }
 
@@ -50,11 +50,11 @@ void Connection::sendPart(const QByteArray &part)
     if (!m_isShortOfRoom || !hasSocket())
         return;
     // A stream has no request that could be refused.
-    m_door.metrics().addCut(Cut::Unsent);
+    m_worker.metrics().addCut(Cut::Unsent);
     m_client.cut();
     sendAnswers();
     // Queued, because the caller still uses the connection.
-    QMetaObject::invokeMethod(this, &Connection::leave, Qt::QueuedConnection);
+    QMetaObject::invokeMethod(this, &Connection::close, Qt::QueuedConnection);
 }
 
 void Connection::endStream()

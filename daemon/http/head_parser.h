@@ -48,7 +48,7 @@ struct NeedMore
 {
 };
 
-/// Why the front door refuses a request. `code` and `detail` are string literals.
+/// Why the HTTP server refuses a request. `code` and `detail` are string literals.
 struct Refusal
 {
     int status = 400;
@@ -56,7 +56,7 @@ struct Refusal
     const char *detail = "";
     bool endsConnection = true;
     QByteArrayView subject = {}; ///< Comes before `detail`. Part of the head that was read.
-    bool isForToken = false;     ///< The client counts as a stranger from now on.
+    bool isForToken = false;     ///< The client counts as unauthenticated from now on.
 };
 
 using HeadResult = std::variant<NeedMore, Refusal, RequestHead>;

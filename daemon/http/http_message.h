@@ -19,7 +19,7 @@ QByteArrayView toText(Method method);
 /// The media type of raw bytes without a more specific type.
 inline constexpr char kBytesType[] = "application/octet-stream";
 
-/// A complete request. The front door has checked its framing, host and origin.
+/// A complete request. The HTTP server has checked its framing, host and origin.
 struct HttpRequest
 {
     Method method = Method::Get; ///< HEAD arrives as Get; its answer is sent without the body.
@@ -41,7 +41,7 @@ struct HttpRequest
 
 using HeaderList = std::vector<std::pair<QByteArray, QByteArray>>;
 
-/// A complete answer. The front door adds Date, Content-Length, Connection and X-Request-Id.
+/// A complete answer. The HTTP server adds Date, Content-Length, Connection and X-Request-Id.
 struct HttpReply
 {
     int status = 200;
@@ -62,7 +62,7 @@ struct Failure
 
 QByteArrayView reasonPhrase(int status);
 
-/// The details of an answer that the front door adds.
+/// The details of an answer that the HTTP server adds.
 struct AnswerFrame
 {
     QByteArrayView date = {};

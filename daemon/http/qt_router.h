@@ -19,7 +19,7 @@ struct RoutingRule
 };
 
 /// Lets QtHttpServer choose the rule for a request. This is the only use of that module, see
-/// docs/decisions/0002-front-door.md.
+/// docs/decisions/0002-http-parser.md.
 ///
 /// Thread: made, used and destroyed on one thread with an event loop.
 class Router

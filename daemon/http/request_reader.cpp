@@ -49,7 +49,7 @@ QByteArrayView tokenOf(const RequestHead &head)
 
 /// Returns what the client may do. Null without a valid token.
 std::shared_ptr<const security::Rights> rightsOf(const RequestHead &head,
-                                                 const FrontDoorConfig &config)
+                                                 const ServerConfig &config)
 {
     if (!config.rightsOf)
         return security::unlimitedRights();
@@ -58,14 +58,14 @@ std::shared_ptr<const security::Rights> rightsOf(const RequestHead &head,
 }
 
 /// Returns false if a token has expired or was revoked while the body of its request arrived.
-bool isStillValid(const security::Rights *rights, const FrontDoorConfig &config)
+bool isStillValid(const security::Rights *rights, const ServerConfig &config)
 {
     if (!rights || rights->id == 0)
         return true;
     return config.wallMs() / 1000 < rights->untilSeconds && !config.isRevoked(rights->id);
 }
 
-bool isOpenToAll(const RequestHead &head, const FrontDoorConfig &config)
+bool isOpenToAll(const RequestHead &head, const ServerConfig &config)
 {
     const QByteArrayView path = head.path;
     // The start page tells people how to get a token.
@@ -75,7 +75,7 @@ bool isOpenToAll(const RequestHead &head, const FrontDoorConfig &config)
            config.openPaths.end();
 }
 
-const BodyLimit &bodyLimitOf(QByteArrayView path, const FrontDoorConfig &config)
+const BodyLimit &bodyLimitOf(QByteArrayView path, const ServerConfig &config)
 {
     for (const auto &[each, limit] : config.bodyOf) {
         if (path == each)
@@ -145,8 +145,7 @@ HttpRequest requestFrom(const RequestHead &head, const QByteArray &requestId)
     return request;
 }
 
-RequestReader::RequestReader(const FrontDoorConfig &config,
-                             std::function<QByteArray()> newRequestId)
+RequestReader::RequestReader(const ServerConfig &config, std::function<QByteArray()> newRequestId)
     : m_config(config)
     , m_newRequestId(std::move(newRequestId))
 {

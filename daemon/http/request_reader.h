@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/front_door_config.h"
+#include "daemon/http/server_config.h"
 #include "daemon/http/head_parser.h"
 #include "daemon/http/http_message.h"
 #include "shared/text/chunked_decoder.h"
@@ -36,7 +36,7 @@ public:
     using Result = std::variant<NeedMore, Refusal, HttpRequest *>;
 
     /// \a config outlives the reader. \a newRequestId is called if the client sent no usable id.
-    RequestReader(const FrontDoorConfig &config, std::function<QByteArray()> newRequestId);
+    RequestReader(const ServerConfig &config, std::function<QByteArray()> newRequestId);
 
     void append(QByteArrayView bytes) { m_input.append(bytes); }
     /// Parses the bytes that were appended. After a refusal, call startNext() first.
@@ -63,7 +63,7 @@ private:
     [[nodiscard]] std::optional<Refusal> begin(const RequestHead &head);
     Result readBody();
 
-    const FrontDoorConfig &m_config;
+    const ServerConfig &m_config;
     std::function<QByteArray()> m_newRequestId;
     QByteArray m_input = {};
     qsizetype m_parsedBytes = 0; ///< The start of m_input that holds no complete head.

@@ -33,14 +33,14 @@ base::Error listenError(const QTcpServer &server, const QHostAddress &address, q
 } // namespace
 
 /// One HTTP thread.
-struct Server::Worker
+struct Server::Thread
 {
     /// Everything that is made, used and destroyed on the thread.
     struct Parts
     {
         base::LoopWakes wakes; ///< Destroyed last.
         std::shared_ptr<Service> service;
-        std::unique_ptr<FrontDoor> door;
+        std::unique_ptr<Worker> worker;
     };
 
     /// Starts the thread. Without an address it serves only the clients that it is handed.
@@ -50,7 +50,7 @@ struct Server::Worker
     void beginStop();
     void close();
 
-    DoorMetrics *metrics = nullptr;
+    ConnectionMetrics *metrics = nullptr;
     MakeService makeService;
     QThread thread;
     base::Mailbox mailbox;
@@ -59,7 +59,7 @@ struct Server::Worker
     std::promise<void> closed;
 };
 
-base::Result<quint16> Server::Worker::start(Server &server, const QHostAddress &address,
+base::Result<quint16> Server::Thread::start(Server &server, const QHostAddress &address,
                                             quint16 port)
 {
     mailbox.moveToThread(&thread);
@@ -76,44 +76,44 @@ base::Result<quint16> Server::Worker::start(Server &server, const QHostAddress &
     return opened.get_future().get();
 }
 
-base::Result<quint16> Server::Worker::open(Server &server, const QHostAddress &address,
+base::Result<quint16> Server::Thread::open(Server &server, const QHostAddress &address,
                                            quint16 port)
 {
     parts = std::make_unique<Parts>();
-    auto door = std::make_unique<FrontDoor>(server.m_config, *metrics, server.m_commons);
-    if (!address.isNull() && !door->open(address, port))
-        return listenError(*door, address, port);
-    if (const quint16 second = door->config().secondPort.port; !address.isNull() && second != 0) {
-        if (const QTcpServer &listener = door->openSecond(); !listener.isListening())
+    auto worker = std::make_unique<Worker>(server.m_config, *metrics, server.m_shared);
+    if (!address.isNull() && !worker->open(address, port))
+        return listenError(*worker, address, port);
+    if (const quint16 second = worker->config().secondPort.port; !address.isNull() && second != 0) {
+        if (const QTcpServer &listener = worker->openSecond(); !listener.isListening())
             return listenError(listener, address, second);
     }
-    parts->service = makeService(*door, path);
-    parts->door = std::move(door);
-    if (!parts->door->setService(*parts->service))
+    parts->service = makeService(*worker, path);
+    parts->worker = std::move(worker);
+    if (!parts->worker->setService(*parts->service))
         return {base::ErrorCode::Io, "cannot open a socket; raise the limit on open files"};
-    return parts->door->serverPort();
+    return parts->worker->serverPort();
 }
 
-void Server::Worker::beginStop()
+void Server::Thread::beginStop()
 {
     std::promise<void> begun;
     mailbox.post([this, &begun] {
         if (parts) {
-            // In a task of its own, because close() destroys the door.
+            // In a task of its own, because close() destroys the worker.
             const auto closeSoon = [this] { path->post([this] { close(); }); };
-            FrontDoor *const door = parts->door.get();
-            QObject::connect(door, &FrontDoor::drained, door, closeSoon);
+            Worker *const worker = parts->worker.get();
+            QObject::connect(worker, &Worker::drained, worker, closeSoon);
             parts->service->stopping();
-            door->drain();
-            const int graceMs = door->connectionCount() == 0 ? 0 : door->config().stopGraceMs;
-            QTimer::singleShot(graceMs, door, closeSoon);
+            worker->drain();
+            const int graceMs = worker->connectionCount() == 0 ? 0 : worker->config().stopGraceMs;
+            QTimer::singleShot(graceMs, worker, closeSoon);
         }
         begun.set_value();
     });
     begun.get_future().wait();
 }
 
-void Server::Worker::close()
+void Server::Thread::close()
 {
     if (!parts)
         return;
@@ -122,25 +122,25 @@ void Server::Worker::close()
     closed.set_value();
 }
 
-Server::Server(FrontDoorConfig config)
+Server::Server(ServerConfig config)
     : m_config(std::move(config))
 {
-    m_commons.handOver = [this](qintptr descriptor, Port port) {
-        Worker &next = *m_workers[m_turn++ % m_workers.size()];
+    m_shared.handOver = [this](qintptr descriptor, Port port) {
+        Thread &next = *m_threads[m_turn++ % m_threads.size()];
         next.mailbox.post([this, &next, descriptor, port] {
             if (!next.parts)
                 net::close(descriptor);
             else if (port == Port::Http)
-                next.parts->door->adopt(descriptor);
+                next.parts->worker->adopt(descriptor);
             else
-                m_config.secondPort.serve(descriptor, *next.parts->door, next.path);
+                m_config.secondPort.serve(descriptor, *next.parts->worker, next.path);
         });
     };
-    m_commons.resume = [this] {
-        Worker &first = *m_workers.front();
+    m_shared.resume = [this] {
+        Thread &first = *m_threads.front();
         first.path->post([&first] {
             if (first.parts)
-                first.parts->door->resume();
+                first.parts->worker->resume();
         });
     };
 }
@@ -150,40 +150,40 @@ Server::~Server()
     stop();
 }
 
-void Server::addThread(DoorMetrics &metrics, MakeService makeService)
+void Server::addThread(ConnectionMetrics &metrics, MakeService makeService)
 {
-    Worker &worker = *m_workers.emplace_back(std::make_unique<Worker>());
-    worker.metrics = &metrics;
-    worker.makeService = std::move(makeService);
-    const QString number = m_workers.size() == 1 ? QString() : QString::number(m_workers.size());
-    worker.thread.setObjectName(QStringLiteral("http") + number);
+    Thread &added = *m_threads.emplace_back(std::make_unique<Thread>());
+    added.metrics = &metrics;
+    added.makeService = std::move(makeService);
+    const QString number = m_threads.size() == 1 ? QString() : QString::number(m_threads.size());
+    added.thread.setObjectName(QStringLiteral("http") + number);
 }
 
 base::Result<quint16> Server::start(const base::Endpoint &listen)
 {
-    // The listening worker starts last, when the others can take its clients.
-    for (std::size_t i = m_workers.size(); --i > 0;) {
-        if (auto started = m_workers[i]->start(*this, {}, 0); !started)
+    // The listening thread starts last, when the others can take its clients.
+    for (std::size_t i = m_threads.size(); --i > 0;) {
+        if (auto started = m_threads[i]->start(*this, {}, 0); !started)
             return started;
     }
     // Listen on IPv4 too for `::`, as the cluster port does.
     const QHostAddress address = listen.host == "::" ? QHostAddress(QHostAddress::Any)
                                                      : QHostAddress(QString::fromUtf8(listen.host));
-    return m_workers.front()->start(*this, address, listen.port);
+    return m_threads.front()->start(*this, address, listen.port);
 }
 
 void Server::stop()
 {
-    // The listening worker is first, so it hands over its last client before the others close.
-    for (const auto &worker : m_workers) {
-        if (worker->thread.isRunning())
-            worker->beginStop();
+    // The listening thread is first, so it hands over its last client before the others close.
+    for (const auto &each : m_threads) {
+        if (each->thread.isRunning())
+            each->beginStop();
     }
-    for (const auto &worker : m_workers) {
-        if (worker->thread.isRunning())
-            worker->closed.get_future().wait();
-        worker->thread.quit();
-        worker->thread.wait();
+    for (const auto &each : m_threads) {
+        if (each->thread.isRunning())
+            each->closed.get_future().wait();
+        each->thread.quit();
+        each->thread.wait();
     }
 }
 

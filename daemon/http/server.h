@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/http/connection.h"
-#include "daemon/http/front_door.h"
+#include "daemon/http/worker.h"
 #include "daemon/http/service.h"
 #include "shared/base/endpoint.h"
 #include "shared/base/result.h"
@@ -15,7 +15,7 @@
 namespace dynakv::http {
 
 /// An HTTP/1.1 server with optional TLS. Each of its threads ("http", "http2", ...) has a
-/// FrontDoor, a Router and a Service. The first thread accepts clients for all.
+/// Worker, a Router and a Service. The first thread accepts clients for all.
 ///
 /// Thread: one at a time.
 class Server
@@ -23,14 +23,14 @@ class Server
 public:
     /// Called on a new thread. \a path posts tasks to that thread.
     using MakeService = std::function<std::shared_ptr<Service>(
-        FrontDoor &door, std::shared_ptr<base::ReturnPath> path)>;
+        Worker &worker, std::shared_ptr<base::ReturnPath> path)>;
 
-    explicit Server(FrontDoorConfig config);
+    explicit Server(ServerConfig config);
     ~Server();
     Q_DISABLE_COPY_MOVE(Server)
 
     /// Adds a thread. Call it at least once, before start(). \a metrics must outlive the server.
-    void addThread(DoorMetrics &metrics, MakeService makeService);
+    void addThread(ConnectionMetrics &metrics, MakeService makeService);
     /// Listens on an IP address, and returns the port. Port 0 means any free port. Fails with Busy
     /// if the port is in use, and with Denied if it may not be bound.
     base::Result<quint16> start(const base::Endpoint &listen);
@@ -38,12 +38,12 @@ public:
     void stop();
 
 private:
-    struct Worker;
+    struct Thread;
 
-    const FrontDoorConfig m_config;
-    DoorCommons m_commons;
-    std::size_t m_turn = 0; ///< Chooses the next worker. Only the listening thread uses it.
-    std::vector<std::unique_ptr<Worker>> m_workers;
+    const ServerConfig m_config;
+    SharedLimits m_shared;
+    std::size_t m_turn = 0; ///< Chooses the next thread. Only the listening thread uses it.
+    std::vector<std::unique_ptr<Thread>> m_threads;
 };
 
 } // namespace dynakv::http

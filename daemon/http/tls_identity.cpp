@@ -108,8 +108,8 @@ base::Result<TlsContext> makeTlsContext(const QByteArray &certificates, const QB
     SSL_CTX *const tls = context.get();
     if (!tls || SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION) != 1 ||
         SSL_CTX_set_cipher_list(tls, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1 ||
-        // Only fast ones. OpenSSL also allows ffdhe8192: one small message of a stranger would keep
-        // this thread busy for more than 10 ms.
+        // Only fast ones. OpenSSL also allows ffdhe8192: one small message of an unauthenticated
+        // client would keep this thread busy for more than 10 ms.
         SSL_CTX_set1_groups_list(tls, "X25519:P-256:P-384") != 1)
         return invalid("OpenSSL does not work");
     // Many clients close the connection without the close message of TLS. That is safe, because

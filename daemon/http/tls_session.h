@@ -12,7 +12,8 @@ struct ssl_st; // OpenSSL's SSL.
 namespace dynakv::http {
 
 /// Finds the lengths of the plain handshake messages of a client (RFC 8446, sections 4 and 5.1).
-/// OpenSSL allocates the announced length at once: 128 KiB for a stranger who has sent 9 bytes.
+/// OpenSSL allocates the announced length at once: 128 KiB for an unauthenticated client that has
+/// sent 9 bytes.
 class HelloGuard
 {
 public:

@@ -1,4 +1,4 @@
-# The Redis door. Begin with the table in commands.cpp, then session.h.
+# The Redis port. Begin with the table in commands.cpp, then session.h.
 find_package(Lua 5.4 EXACT REQUIRED)
 dynakv_library(dynakv_redis
     SOURCES

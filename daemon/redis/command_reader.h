@@ -14,7 +14,7 @@ public:
     /// Limit for one command, by bytesOf(). The largest value fits.
     static constexpr qsizetype kCommandBytesMax = base::limits::kValueBytesMax + 64 * 1024;
     /// The same for a client that has not sent a valid token.
-    static constexpr qsizetype kStrangerBytesMax = 16 * 1024;
+    static constexpr qsizetype kUnauthenticatedBytesMax = 16 * 1024;
     static constexpr qsizetype kLineBytesMax = 64 * 1024;
 
     explicit CommandReader(QByteArray input = {})

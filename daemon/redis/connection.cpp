@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/connection.h"
 
-#include "daemon/http/front_door.h"
+#include "daemon/http/worker.h"
 
 #include <limits>
 
@@ -17,23 +17,23 @@ constexpr char kTooManyClients[] = "ERR max number of clients reached; raise --m
 
 } // namespace
 
-http::SecondPort makeDoor(quint16 port, Context &context)
+http::SecondPort makePort(quint16 port, Context &context)
 {
-    return {port, [&context](qintptr descriptor, http::FrontDoor &door, auto path) {
-                auto *const connection = new Connection(
-                    descriptor, door, context, [path](auto task) { path->post(std::move(task)); });
-                if (!door.admit(*connection))
-                    connection->leave();
+    return {port, [&context](qintptr descriptor, http::Worker &worker, auto path) {
+                auto *const connection =
+                    new Connection(descriptor, worker, context,
+                                   [path](auto task) { path->post(std::move(task)); });
+                if (!worker.admit(*connection))
+                    connection->close();
             }};
 }
 
-Connection::Connection(qintptr descriptor, http::FrontDoor &door, Context &context,
-                       Store::Post post)
-    : QObject(&door)
-    , Client(descriptor, door, kNeedsTls)
+Connection::Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post)
+    : QObject(&worker)
+    , Client(descriptor, worker, kNeedsTls)
     , m_context(context)
-    , m_openedMs(door.nowMs())
-    , m_activeMs(door.nowMs())
+    , m_openedMs(worker.nowMs())
+    , m_activeMs(worker.nowMs())
 {
     m_session.emplace(context, std::move(post), static_cast<SessionHost &>(*this),
                       m_client.unsent());
@@ -48,7 +48,7 @@ Connection::Connection(qintptr descriptor, http::FrontDoor &door, Context &conte
         pump();
     });
     connect(&m_client, &http::ClientSocket::written, this, &Connection::onWritten);
-    connect(&m_client, &http::ClientSocket::gone, this, &Connection::leave);
+    connect(&m_client, &http::ClientSocket::gone, this, &Connection::close);
 }
 
 void Connection::pump()
@@ -58,13 +58,13 @@ void Connection::pump()
     countTurn();
     readInput();
     if (!hasSocket() || hasLostToken())
-        return leave();
+        return close();
     const bool hasMore = isBackedUp() || takeCommands();
     m_hasInputRoom = holdInput(m_reader.heldBytes(), m_token);
     // Without room, the input waits until the earlier commands have ended. If one command alone
     // does not fit, its end cannot be found, and so the connection has to close.
     if (!m_hasInputRoom && m_needsInput && m_session->isIdle() && !m_session->hasEnded()) {
-        m_door.metrics().addRefusal("overload");
+        m_worker.metrics().addRefusal("overload");
         m_session->end(kNoRoom);
     }
     sendAnswers(m_session->replyBytes());
@@ -74,7 +74,7 @@ void Connection::pump()
     m_client.setReading(wantsInput);
     if (isBackedUp())
         return; // onWritten() goes on.
-    if (hasMore && !isKnown())
+    if (hasMore && !isAuthenticated())
         m_client.awaitTurn();
     else if (hasMore || (wantsInput && m_hasInput))
         pumpLater();
@@ -84,7 +84,7 @@ void Connection::pump()
 bool Connection::hasTakenLastCommand() const
 {
     return m_needsInput &&
-           (m_hasInputEnded || (m_door.isDraining() && !m_hasInput && !m_client.hasInput()));
+           (m_hasInputEnded || (m_worker.isDraining() && !m_hasInput && !m_client.hasInput()));
 }
 
 /// Many clients send a whole pipeline before they read. So input is still read when replies wait.
@@ -94,15 +94,15 @@ qsizetype Connection::aheadBytesMax() const
         return 0;
     if (m_needsInput && !isBackedUp() && m_session->canTake())
         return std::numeric_limits<qsizetype>::max(); // The reader limits each command.
-    return isKnown() && isBackedUp() ? base::limits::kBatchBytesMax
-                                     : CommandReader::kStrangerBytesMax;
+    return isAuthenticated() && isBackedUp() ? base::limits::kBatchBytesMax
+                                             : CommandReader::kUnauthenticatedBytesMax;
 }
 
 void Connection::readInput()
 {
     if (!m_hasInput || (!m_isLingering && m_reader.heldBytes() >= aheadBytesMax()))
         return;
-    std::vector<char> &buffer = m_door.readBuffer();
+    std::vector<char> &buffer = m_worker.readBuffer();
     const net::Transfer transfer = m_client.read(buffer.data(), std::ssize(buffer));
     m_hasInput = transfer.hasMore;
     m_hasInputEnded |= transfer.outcome == net::Outcome::Ended;
@@ -111,8 +111,8 @@ void Connection::readInput()
     if (transfer.outcome != net::Outcome::Done)
         return;
     // Dropped input prolongs a connection only during a stop, which has its own time limit.
-    if (!m_isLingering || m_door.isDraining())
-        m_activeMs = m_door.nowMs();
+    if (!m_isLingering || m_worker.isDraining())
+        m_activeMs = m_worker.nowMs();
     if (m_isLingering)
         return;
     m_mayBeAbandoned |= m_reader.heldBytes() == 0 && m_session->isIdle();
@@ -127,28 +127,30 @@ bool Connection::takeCommands()
     session.store.refresh();
     // A new connection waits for a node that is catching up, as long as a request would. After a
     // quick restart a proxy still sends clients here, and they do not repeat a refused command.
-    m_awaitsNode = session.store.view().isOutside() && !m_door.isDraining() &&
-                   m_door.nowMs() - m_openedMs < base::limits::kRequestTimeoutMsDefault;
+    m_awaitsNode = session.store.view().isOutside() && !m_worker.isDraining() &&
+                   m_worker.nowMs() - m_openedMs < base::limits::kRequestTimeoutMsDefault;
     session.proceed();
     if (m_awaitsNode)
         return false;
     qint64 endUs = 0;
     const auto isTurnOver = [&] {
-        const qint64 nowUs = m_door.nowUs();
-        endUs = endUs == 0 ? nowUs + m_door.config().turnUs : endUs;
+        const qint64 nowUs = m_worker.nowUs();
+        endUs = endUs == 0 ? nowUs + m_worker.config().turnUs : endUs;
         return nowUs >= endUs || !reserveAnswers(session.replyBytes());
     };
     bool hasMore = false;
     for (int count = 0; !m_needsInput && session.canTake(); ++count) {
         // A client without a token gets one reply in each turn.
-        hasMore = count > 0 && (!isKnown() || (count % kCommandsPerCheck == 1 && isTurnOver()));
+        hasMore =
+            count > 0 && (!isAuthenticated() || (count % kCommandsPerCheck == 1 && isTurnOver()));
         if (hasMore)
             break;
-        auto args = m_rights ? m_reader.next() : m_reader.next(CommandReader::kStrangerBytesMax);
+        auto args =
+            m_rights ? m_reader.next() : m_reader.next(CommandReader::kUnauthenticatedBytesMax);
         m_needsInput = !args || m_reader.heldBytes() == 0;
         if (!m_reader.fault().isEmpty())
             session.end(m_reader.fault());
-        else if (args && m_rights && !becomeKnown())
+        else if (args && m_rights && !authenticate())
             session.end(kTooManyClients);
         else if (args && isAbandoned(*args))
             session.end("TRYAGAIN the client closed the connection while the command waited");
@@ -167,7 +169,7 @@ bool Connection::isAbandoned(const Args &args)
     if (command == nullptr || !(command->has(Command::Writes) || command->name == "exec"))
         return false;
     m_mayBeAbandoned = false;
-    return m_client.isAbandoned(m_door.config().abandonedMs);
+    return m_client.isAbandoned(m_worker.config().abandonedMs);
 }
 
 bool Connection::isBackedUp() const
@@ -179,7 +181,7 @@ bool Connection::isBackedUp() const
 void Connection::progressed()
 {
     if (m_session->isIdle() && m_needsInput && !m_hasInputEnded && !m_session->hasEnded() &&
-        !m_door.isDraining() && m_hasInputRoom) {
+        !m_worker.isDraining() && m_hasInputRoom) {
         m_session->releaseMemory();
         sendAnswers();
         m_client.setReading(true);
@@ -205,7 +207,7 @@ void Connection::pumpLater()
 void Connection::onWritten()
 {
     noteWritten();
-    m_activeMs = m_door.nowMs();
+    m_activeMs = m_worker.nowMs();
     pump();
 }
 
@@ -216,12 +218,12 @@ void Connection::finish()
         m_reader = CommandReader();
         m_hasInputRoom = holdInput(0, 0);
         m_session->end();
-        m_activeMs = m_door.nowMs();
+        m_activeMs = m_worker.nowMs();
         m_client.closeWriting();
     }
     m_client.setReading(!m_hasInputEnded);
     if (m_client.bytesToWrite() == 0 && m_hasInputEnded)
-        leave();
+        close();
 }
 
 void Connection::drain()
@@ -230,12 +232,12 @@ void Connection::drain()
     pump();
 }
 
-void Connection::leave()
+void Connection::close()
 {
     if (!m_session)
         return;
     m_session.reset();
-    if (isKnown())
+    if (isAuthenticated())
         --m_context.clients;
     checkOut();
     deleteLater();
@@ -246,15 +248,15 @@ void Connection::sweep(qint64 nowMs)
     if (sweepWrites(nowMs))
         return;
     if (hasLostToken())
-        return leave();
-    m_session->sweep(nowMs, m_door.config().bodyPauseMsMax);
+        return close();
+    m_session->sweep(nowMs, m_worker.config().bodyPauseMsMax);
     if (m_awaitsNode || !m_hasInputRoom)
         return pump();
-    const http::FrontDoorConfig &config = m_door.config();
+    const http::ServerConfig &config = m_worker.config();
     const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;
     std::optional<http::Cut> cut;
     // A client with a pool does not close its idle connections, and must not delay a stop.
-    const bool isQuick = m_door.isDraining() && m_client.isDelivered();
+    const bool isQuick = m_worker.isDraining() && m_client.isDelivered();
     if (m_isLingering && silentMs >= (isQuick ? config.lastRequestMs : config.lingerMs))
         cut = http::Cut::Linger;
     else if (!m_rights && silentMs >= config.idleTimeoutMs)
@@ -263,46 +265,46 @@ void Connection::sweep(qint64 nowMs)
              silentMs >= config.bodyPauseMsMax)
         cut = http::Cut::BodyTimeout;
     if (cut) {
-        m_door.metrics().addCut(*cut);
-        leave();
+        m_worker.metrics().addCut(*cut);
+        close();
     }
 }
 
 bool Connection::isProtected() const
 {
-    return static_cast<bool>(m_door.config().rightsOf);
+    return static_cast<bool>(m_worker.config().rightsOf);
 }
 
 bool Connection::hasLostToken() const
 {
-    return !m_password.isEmpty() && !m_door.config().rightsOf(m_password);
+    return !m_password.isEmpty() && !m_worker.config().rightsOf(m_password);
 }
 
 /// Idle Redis connections stay open, so they must leave room for REST and for health checks.
-bool Connection::becomeKnown()
+bool Connection::authenticate()
 {
-    if (isKnown())
+    if (isAuthenticated())
         return true;
-    if (m_context.clients++ >= std::max(m_door.config().connectionsMax * 3 / 4, 1)) {
+    if (m_context.clients++ >= std::max(m_worker.config().connectionsMax * 3 / 4, 1)) {
         --m_context.clients;
-        m_door.config().whenFull();
+        m_worker.config().whenFull();
         return false;
     }
-    setKnown(true);
+    setAuthenticated(true);
     return true;
 }
 
 QByteArray Connection::logIn(const QByteArray &token)
 {
-    auto granted = m_door.config().rightsOf(token);
-    if (!granted && m_door.config().mayBeValid(token))
+    auto granted = m_worker.config().rightsOf(token);
+    if (!granted && m_worker.config().mayBeValid(token))
         return "TRYAGAIN this node cannot check the token now";
     if (!granted) {
         logRefusal("WRONGPASS");
         return "WRONGPASS invalid username-password pair or user is disabled. The password is a "
                "token of DynaKV.";
     }
-    if (!countFor(granted->id) || m_isSurplus || !becomeKnown()) {
+    if (!countFor(granted->id) || m_isSurplus || !authenticate()) {
         logOut();
         m_session->end();
         return kTooManyClients;
@@ -316,9 +318,9 @@ void Connection::logOut()
 {
     if (!isProtected())
         return;
-    if (isKnown())
+    if (isAuthenticated())
         --m_context.clients;
-    setKnown(false);
+    setAuthenticated(false);
     (void)countFor(0);
     m_password.clear();
     m_rights.reset();
@@ -326,7 +328,7 @@ void Connection::logOut()
 
 void Connection::logRefusal(const QByteArray &code)
 {
-    m_door.audit().refused(peerAddress(), m_rights.get(), code, m_door.nowMs());
+    m_worker.audit().refused(peerAddress(), m_rights.get(), code, m_worker.nowMs());
 }
 
 void Connection::logOperation(const QByteArray &command, const QByteArray &result)

@@ -2,29 +2,29 @@
 #pragma once
 
 #include "daemon/http/client.h"
-#include "daemon/http/front_door_config.h"
+#include "daemon/http/server_config.h"
 #include "daemon/redis/command_reader.h"
 #include "daemon/redis/session.h"
 
 namespace dynakv::redis {
 
-/// Returns the Redis door, for http::FrontDoorConfig. \a context must outlive the server.
-http::SecondPort makeDoor(quint16 port, Context &context);
+/// Returns the Redis port, for http::ServerConfig. \a context must outlive the server.
+http::SecondPort makePort(quint16 port, Context &context);
 
 /// The connection of one Redis client. It passes commands from the socket to a Session, in turns,
 /// and sends the replies. It stays open while it is idle, and ends with the client's token.
 ///
-/// Thread: the front door's. It deletes itself after leave().
+/// Thread: the worker's. It deletes itself after close().
 class Connection final : public QObject, public http::Client, private SessionHost
 {
 public:
-    Connection(qintptr descriptor, http::FrontDoor &door, Context &context, Store::Post post);
+    Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post);
 
     void sweep(qint64 nowMs) override;
     [[nodiscard]] qint64 idleMs(qint64) const override { return 0; }
     /// Replies to each command that has arrived, and closes. Those that have not begun are refused.
     void drain() override;
-    void leave() override;
+    void close() override;
 
 private:
     [[nodiscard]] bool isProtected() const override;
@@ -46,12 +46,12 @@ private:
     [[nodiscard]] bool isBackedUp() const;
     [[nodiscard]] qsizetype aheadBytesMax() const;
     [[nodiscard]] bool hasLostToken() const;
-    [[nodiscard]] bool becomeKnown();
+    [[nodiscard]] bool authenticate();
     [[nodiscard]] bool isAbandoned(const Args &args);
     void finish();
 
     CommandReader m_reader = CommandReader();
-    std::optional<Session> m_session; ///< Nothing after leave().
+    std::optional<Session> m_session; ///< Nothing after close().
     Context &m_context;
     QByteArray m_password = {};
     std::shared_ptr<const security::Rights> m_rights = {};

@@ -27,7 +27,7 @@ namespace dynakv::rest {
 
 class PrefixDeletions;
 
-/// Settings of the REST API. Those of the HTTP server are in http::FrontDoorConfig.
+/// Settings of the REST API. Those of the HTTP server are in http::ServerConfig.
 struct ApiSettings
 {
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;

@@ -30,10 +30,10 @@ void runOnThread(base::TaskThread &thread, const FileWork &work,
 
 } // namespace
 
-ApiService::ApiService(ApiContext context, http::FrontDoor &door,
+ApiService::ApiService(ApiContext context, http::Worker &worker,
                        std::shared_ptr<base::ReturnPath> returnPath)
     : m_context(std::move(context))
-    , m_door(door)
+    , m_worker(worker)
     , m_log(*m_context.metrics, m_context.settings.process.slowRequestMs)
     , m_returnPath(std::move(returnPath))
     , m_watches(m_context, m_context.settings.watchBeatMs,
@@ -69,7 +69,7 @@ void ApiService::serve(const HttpRequest &request, std::optional<std::size_t> ru
         trace.audit =
             http::AuditLog::lineFor(route->loggedPath(request.path), request, client.peerAddress());
     if (made.hasForbiddenLines)
-        m_door.audit().refused(client.peerAddress(), request.rights.get(), 403, m_door.nowMs());
+        m_worker.audit().refused(client.peerAddress(), request.rights.get(), 403, m_worker.nowMs());
     carryOut(std::move(made), &client, trace);
 }
 
@@ -134,7 +134,7 @@ void ApiService::answer(http::Connection *client, const RequestTrace &trace, Htt
     const int sent = client ? client->answer(std::move(reply)) : status;
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
         http::AuditLog::operated(trace.audit, status);
-    m_log.answered(trace, sent, m_door.nowUs());
+    m_log.answered(trace, sent, m_worker.nowUs());
 }
 
 } // namespace dynakv::rest

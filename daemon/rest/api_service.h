@@ -19,7 +19,7 @@ namespace dynakv::rest {
 class ApiService final : public http::Service, public std::enable_shared_from_this<ApiService>
 {
 public:
-    ApiService(ApiContext context, http::FrontDoor &door,
+    ApiService(ApiContext context, http::Worker &worker,
                std::shared_ptr<base::ReturnPath> returnPath);
     ~ApiService() override;
 
@@ -36,7 +36,7 @@ private:
     void answer(http::Connection *client, const RequestTrace &trace, HttpReply reply);
 
     const ApiContext m_context;
-    http::FrontDoor &m_door;
+    http::Worker &m_worker;
     RequestLog m_log;
     QByteArrayList m_openOperations; ///< Audit lines that wait for their result.
     std::shared_ptr<base::ReturnPath> m_returnPath;

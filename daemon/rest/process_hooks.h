@@ -22,10 +22,10 @@ struct ProcessStats
     std::optional<double> startedSeconds = {}; ///< Unix time.
 };
 
-/// Figures about the Redis door.
+/// Figures about the Redis port.
 struct RedisStats
 {
-    quint16 port = 0; ///< 0: the door is closed.
+    quint16 port = 0; ///< 0: the port is closed.
     qint64 clients = 0;
     qint64 refusals = 0;
     qint64 unknownOutcomes = 0;

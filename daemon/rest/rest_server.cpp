@@ -30,29 +30,29 @@ bool mayHaveWrongClock(const core::ClusterView &view)
            view.ownProblem(core::ProblemKind::ClockWrong) != nullptr;
 }
 
-http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
-                                   const core::Coordinator &coordinator)
+http::ServerConfig serverConfigOf(const RestServerConfig &config,
+                                  const core::Coordinator &coordinator)
 {
-    http::FrontDoorConfig door = config.door;
-    door.hosts.names.push_back(QSysInfo::machineHostName().toUtf8());
-    door.openPaths = {"/livez", "/readyz"}; // For load balancers.
+    http::ServerConfig server = config.server;
+    server.hosts.names.push_back(QSysInfo::machineHostName().toUtf8());
+    server.openPaths = {"/livez", "/readyz"}; // For load balancers.
     if (!config.secrets.empty()) {
-        door.tls = std::make_shared<http::TlsIdentity>(
+        server.tls = std::make_shared<http::TlsIdentity>(
             config.secrets.front(), config.certificateNames, [] { return currentWallMs() / 1000; },
             config.certificate);
-        (void)door.tls->context(); // Makes the certificate now, so that no client waits for it.
-        door.isRevoked = [&coordinator](quint64 token) {
+        (void)server.tls->context(); // Makes the certificate now, so that no client waits for it.
+        server.isRevoked = [&coordinator](quint64 token) {
             return token != 0 && core::isRevoked(coordinator.clusterView()->revokedTokens, token);
         };
-        door.wallMs = clockOf(coordinator);
-        door.rightsOf = [verifier = security::TokenVerifier(config.secrets),
-                         isRevoked = door.isRevoked,
-                         wallMs = door.wallMs](QByteArrayView token) mutable {
+        server.wallMs = clockOf(coordinator);
+        server.rightsOf = [verifier = security::TokenVerifier(config.secrets),
+                           isRevoked = server.isRevoked,
+                           wallMs = server.wallMs](QByteArrayView token) mutable {
             auto rights = verifier.rightsOf(token, wallMs() / 1000);
             return rights && isRevoked(rights->id) ? nullptr : rights;
         };
-        door.mayBeValid = [&coordinator, verifier = security::TokenVerifier(config.secrets),
-                           isRevoked = door.isRevoked](QByteArrayView token) mutable {
+        server.mayBeValid = [&coordinator, verifier = security::TokenVerifier(config.secrets),
+                             isRevoked = server.isRevoked](QByteArrayView token) mutable {
             const auto rights = !token.isEmpty() && mayHaveWrongClock(*coordinator.clusterView())
                                     ? verifier.rightsOf(token, 0)
                                     : nullptr;
@@ -60,22 +60,22 @@ http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
         };
         // The token protects better than the host check: another web site can make a browser send
         // requests, but not with the token.
-        door.hosts.isOff = true;
+        server.hosts.isOff = true;
     }
     const qsizetype valueBytesMax = config.api.valueBytesMax;
-    door.body = {valueBytesMax + kEnvelopeBytesMax, valueTooLargeText(valueBytesMax)};
-    door.bodyOf = {{"/v1/batch",
-                    {base::limits::kBatchBytesMax,
-                     "A batch has at most " + QByteArray::number(base::limits::kBatchBytesMax) +
-                         " bytes; send several."}}};
-    return door;
+    server.body = {valueBytesMax + kEnvelopeBytesMax, valueTooLargeText(valueBytesMax)};
+    server.bodyOf = {{"/v1/batch",
+                      {base::limits::kBatchBytesMax,
+                       "A batch has at most " + QByteArray::number(base::limits::kBatchBytesMax) +
+                           " bytes; send several."}}};
+    return server;
 }
 
 /// Watches never end, so they must leave connections for other requests and for health checks.
 ApiSettings settingsOf(const RestServerConfig &config)
 {
     ApiSettings settings = config.api;
-    settings.watchesMax = std::max<qint64>(qint64{config.door.connectionsMax} * 7 / 8, 1);
+    settings.watchesMax = std::max<qint64>(qint64{config.server.connectionsMax} * 7 / 8, 1);
     return settings;
 }
 
@@ -92,7 +92,7 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
                        core::Coordinator &coordinator, storage::FileKeeper &file)
     : m_listen(config.listen)
     , m_deletions(table, coordinator, clockOf(coordinator))
-    , m_server(doorConfigOf(config, coordinator))
+    , m_server(serverConfigOf(config, coordinator))
 {
     for (int i = 0; i < std::max(config.threads, 1); ++i)
         m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
@@ -105,9 +105,9 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
                                  settingsOf(config),
                                  metrics,
                                  m_metrics,
-                                 config.door.memory};
-        m_server.addThread(metrics->door, [context](http::FrontDoor &door, auto path) {
-            return std::make_shared<ApiService>(context, door, std::move(path));
+                                 config.server.memory};
+        m_server.addThread(metrics->connections, [context](http::Worker &worker, auto path) {
+            return std::make_shared<ApiService>(context, worker, std::move(path));
         });
     }
 }

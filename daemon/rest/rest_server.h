@@ -23,7 +23,7 @@ struct RestServerConfig
     int threads = 1;
     ApiSettings api = {};
     /// RestServer adds the limits of bodies, and with `secrets` also TLS and the check of tokens.
-    http::FrontDoorConfig door = {};
+    http::ServerConfig server = {};
     /// Secrets of the cluster. With them the API uses HTTPS and requires a token. Without them, any
     /// client may do everything.
     security::ClusterSecrets secrets = {};

@@ -38,8 +38,8 @@ check "apt accepts the new list" update
 check "unattended-upgrades runs" inside unattended-upgrade
 check "the server is upgraded" prints -2 inside dpkg-query -W dynakv-server
 
-new_key stranger
-echo 'default-key stranger' >"$GNUPGHOME/gpg.conf"
+new_key other
+echo 'default-key other' >"$GNUPGHOME/gpg.conf"
 installer/linux/apt-repository.sh "$root/srv" file:/srv
 check "apt refuses the signature of another key" not update
 summary

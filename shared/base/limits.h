@@ -39,8 +39,9 @@ inline constexpr int kConnectionsMax = 100'000;
 inline constexpr int kHttpThreadsMax = 64;
 inline constexpr quint16 kApiPortDefault = 6660;
 
-/// What a stranger may send in a TLS handshake. A browser needs 2 KiB. OpenSSL 3.0 takes 160 ms for
-/// a crafted ClientHello of 64 KiB, and that time grows with the square of the size.
+/// What an unauthenticated client may send in a TLS handshake. A browser needs 2 KiB. OpenSSL 3.0
+/// takes 160 ms for a crafted ClientHello of 64 KiB, and that time grows with the square of the
+/// size.
 inline constexpr qsizetype kHandshakeBytesMax = 8 * 1024;
 
 } // namespace dynakv::base::limits

@@ -54,7 +54,7 @@ Failure failureFromResponse(const Exchange &exchange)
 
 /// Returns whether the answer comes from a web server, or from a cluster that needs TLS. The usual
 /// errors of a proxy do not count, because the cluster may be behind it.
-bool isFromStranger(const Exchange &exchange)
+bool isFromWrongServer(const Exchange &exchange)
 {
     constexpr std::array kStatuses{301, 302, 303, 307, 308, 400, 404, 405, 501};
     const QByteArray &code = exchange.failure.problem.code;
@@ -231,7 +231,7 @@ Call::Verdict Call::takeAnswer(Exchange &exchange)
         return Verdict::Passing;
     }
     // The address of a node that is gone can be given to any other server.
-    if (!m_request.cluster.isEmpty() && isFromStranger(exchange)) {
+    if (!m_request.cluster.isEmpty() && isFromWrongServer(exchange)) {
         noNode(code.isEmpty() ? "it is not a DynaKV node" : "it needs a secret or an access file");
         return Verdict::Lasting;
     }

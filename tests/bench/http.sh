@@ -6,7 +6,8 @@
 #
 # Needs two cores and nginx (nginx-light), wrk and curl. Takes about five minutes.
 #
-#   tests/bench/http.sh [PAIRS [BUILD_DIR [PART...]]]      7 build/release get tls strangers replicas batch crowd flood
+#   tests/bench/http.sh [PAIRS [BUILD_DIR [PART...]]]  7 build/release get tls unauthenticated replicas
+#                                                      batch crowd flood
 #
 # DYNAKV_BENCH_PORT     first of ten ports (17600)
 # DYNAKV_BENCH_SECONDS  duration of a run (2)
@@ -17,7 +18,7 @@ pairs=${1:-7}
 build=${2:-build/release}
 shift $(($# < 2 ? $# : 2))
 parts=("${@:-get}")
-(($# > 0)) || parts=(get tls strangers replicas batch crowd flood)
+(($# > 0)) || parts=(get tls unauthenticated replicas batch crowd flood)
 export PATH=$PATH:/usr/sbin
 for tool in nginx wrk curl taskset; do
     command -v "$tool" >/dev/null || { echo "$tool is not installed" >&2; exit 1; }
@@ -171,7 +172,7 @@ tls() {
     echo "  with a new connection for each request:"
     ratio 1 new-dynakv new-nginx
 }
-strangers() {
+unauthenticated() {
     local kind
     echo "== GET, 3,000 a second over TLS, while 32 clients send wrong tokens as fast as they can"
     start_protected
@@ -273,7 +274,7 @@ all_cores=0-$(($(nproc) - 1))
 echo "== $(nproc) cores, $pairs pairs of $seconds s, nginx $(nginx -v 2>&1 | cut -d/ -f2)"
 for part in "${parts[@]}"; do
     case $part in
-    get | tls | strangers | replicas | batch | crowd | flood) "$part" ;;
+    get | tls | unauthenticated | replicas | batch | crowd | flood) "$part" ;;
     *) echo "unknown part: $part" >&2; exit 2 ;;
     esac
 done

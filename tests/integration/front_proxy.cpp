@@ -67,7 +67,7 @@ defaults
     timeout client 1s
     timeout http-request 1s
     timeout server 3s
-listen door
+listen dynakv
     bind @ADDRESS@
     @LENIENT@
     server backend @BACKEND@
@@ -164,7 +164,7 @@ QByteArray FrontProxy::configurationFor(const std::vector<base::Endpoint> &backe
 {
     if (m_kind == Kind::RequestBalancer || m_kind == Kind::ConnectionBalancer) {
         QByteArray text =
-            "global\nnbthread 1\nmaxconn 200\nlisten door\nbalance roundrobin\nbind " +
+            "global\nnbthread 1\nmaxconn 200\nlisten dynakv\nbalance roundrobin\nbind " +
             m_address.toString();
         text += m_kind == Kind::RequestBalancer ? "\nmode http\n" : "\nmode tcp\n";
         for (const base::Endpoint &backend : backends)

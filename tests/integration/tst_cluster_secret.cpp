@@ -33,7 +33,7 @@ private Q_SLOTS:
     void joiningNodeBringsItsRevokedTokens();
     void revocationWithoutDiskHasWarning();
     void forbiddenLineOfBatchIsAudited();
-    void strangerLearnsNoClusterId();
+    void clientWithoutTokenLearnsNoClusterId();
     void cutOffNodeDoubtsThatTokenHasExpired();
     void secretChangesWithoutPause();
     void invalidSecretFilePreventsStart();
@@ -98,19 +98,19 @@ void TestClusterSecret::clientsNeedTheToken()
     cluster.node(0).protect();
     QVERIFY(cluster.start());
     QCOMPARE(cluster.rest(0).put("/key/k", R"({"value":1})").status, 200);
-    const RestProbe stranger(cluster.node(0).address(), token);
+    const RestProbe intruder(cluster.node(0).address(), token);
     for (const char *target : {"/key/k", "/v1/keys", "/v1/cluster", "/v1/watch", "/metrics", "/",
                                "/nothing", "/readyz/", "//readyz"})
-        QCOMPARE(stranger.get(target).status, 401);
-    QCOMPARE(stranger.put("/key/k", R"({"value":2})").status, 401);
-    QCOMPARE(stranger.del("/key/k").status, 401);
-    QCOMPARE(stranger.del("/v1/keys?all=true").status, 401);
-    QCOMPARE(stranger.batch("{\"op\":\"delete\",\"key\":\"k\"}\n").status, 401);
+        QCOMPARE(intruder.get(target).status, 401);
+    QCOMPARE(intruder.put("/key/k", R"({"value":2})").status, 401);
+    QCOMPARE(intruder.del("/key/k").status, 401);
+    QCOMPARE(intruder.del("/v1/keys?all=true").status, 401);
+    QCOMPARE(intruder.batch("{\"op\":\"delete\",\"key\":\"k\"}\n").status, 401);
     QCOMPARE(cluster.rest(0).value("k"), QByteArray("1"));
     // Load balancers have no token. They can only see whether the node is alive and ready.
-    QCOMPARE(stranger.get("/livez").status, 200);
-    QCOMPARE(stranger.get("/readyz?verbose").body, QByteArray("ok\n"));
-    QCOMPARE(stranger.put("/livez", "x").status, 413); // Without a token, a body is refused.
+    QCOMPARE(intruder.get("/livez").status, 200);
+    QCOMPARE(intruder.get("/readyz?verbose").body, QByteArray("ok\n"));
+    QCOMPARE(intruder.put("/livez", "x").status, 413); // Without a token, a body is refused.
     // Plain HTTP gets an explanation.
     const auto plain = RestProbe(cluster.node(0).address()).get("/key/k");
     QCOMPARE(plain.status, 400);
@@ -494,7 +494,7 @@ void TestClusterSecret::forbiddenLineOfBatchIsAudited()
         [&] { return cluster.node(0).log().contains(id + " (batch) was refused: 403"); }, 60'000));
 }
 
-void TestClusterSecret::strangerLearnsNoClusterId()
+void TestClusterSecret::clientWithoutTokenLearnsNoClusterId()
 {
     Cluster cluster(1);
     cluster.node(0).protect();

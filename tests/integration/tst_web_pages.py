@@ -54,7 +54,7 @@ class WebPages(real_nodes.NodeTest):
             self.assertEqual(result.returncode, 2)
             self.assertIn(b"is not an origin", result.stderr)
 
-    def test_start_page_hides_version_from_strangers(self):
+    def test_start_page_hides_version_without_a_token(self):
         self.start_with_token()
         real_nodes.wait_for(lambda: "<b>ready</b>" in self.ask("GET", "/", Accept="text/html,*/*")[2])
         self.assertNotIn("version", self.ask("GET", "/", Accept="text/html")[2])

@@ -88,7 +88,7 @@ struct ClusterFacts
 {
     std::vector<base::Endpoint> nodes = {}; ///< Those of the user, and those that the members list.
     qint64 nowMs = 0;                       ///< The clock that decides when a token expires.
-    std::optional<base::Endpoint> redis = {}; ///< The Redis door of one member.
+    std::optional<base::Endpoint> redis = {}; ///< The Redis port of one member.
 };
 
 /// Takes addresses from both lists in turn. A client that reaches only those of one list must find
@@ -133,7 +133,7 @@ ClusterFacts factsOf(Session &session)
 
 /// Says how a Redis client uses the token in \a file. The token itself stays off the screen.
 QByteArray redisHelp(const QByteArray &file, const security::Rights &rights,
-                     const base::Endpoint &door)
+                     const base::Endpoint &redis)
 {
     const auto isForRedis = [](const QByteArray &prefix) { return prefix.startsWith("redis/"); };
     if (!rights.mayRead("redis/") && std::ranges::none_of(rights.readPrefixes, isForRedis) &&
@@ -145,10 +145,10 @@ QByteArray redisHelp(const QByteArray &file, const security::Rights &rights,
            file +
            ")\n"
            "  REDIS_URL=rediss://default:$TOKEN@" +
-           door.toString() +
+           redis.toString() +
            "\n"
            "  REDISCLI_AUTH=$TOKEN redis-cli --tls --cacert " +
-           file + " -h " + door.host + " -p " + QByteArray::number(door.port) + " ping";
+           file + " -h " + redis.host + " -p " + QByteArray::number(redis.port) + " ping";
 }
 
 ExitCode runToken(Session &session, TokenOptions options)

@@ -37,7 +37,7 @@ struct ApiState
     quint32 requestsPerSecond = 0;      ///< For keys, batches and Redis, in the last second.
     quint32 meanLatencyUs = 0;          ///< Their mean time until the answer.
     bool isImporting = false;           ///< See ProblemKind::Importing.
-    quint16 redisPort = 0;              ///< 0: the node has no Redis door.
+    quint16 redisPort = 0;              ///< 0: the node has no Redis port.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

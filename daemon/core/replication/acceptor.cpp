@@ -63,7 +63,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     if (newer.empty())
         return send(link, ack, turn);
     for (const Record &record : newer)
-        enter(record);
+        beginStoring(record);
     turn.out.push_back(Append{++m_node.ids, newer, true});
     const qsizetype bytes = waitingBytesOf(newer);
     m_receivedBytes += bytes;
@@ -95,7 +95,7 @@ bool Acceptor::committed(const Committed &event, const Turn &turn)
     if (push.link)
         send(*push.link, push.ack, turn);
     for (const Record &record : push.records)
-        leave(record, turn);
+        endStoring(record, turn);
     return true;
 }
 
@@ -188,7 +188,7 @@ void Acceptor::linkLost(LinkId link)
     }
 }
 
-void Acceptor::enter(const Record &record)
+void Acceptor::beginStoring(const Record &record)
 {
     InFlight &flight = m_inFlight[record.key];
     const qint64 growth = std::max(flight.growthBytes, m_ownMemory.growthOf(record));
@@ -200,7 +200,7 @@ void Acceptor::enter(const Record &record)
     }
 }
 
-void Acceptor::leave(const Record &record, const Turn &turn)
+void Acceptor::endStoring(const Record &record, const Turn &turn)
 {
     if (const auto at = m_inFlight.find(record.key); --at->second.count == 0) {
         m_ownMemory.expect(-at->second.growthBytes);

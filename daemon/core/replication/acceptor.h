@@ -57,9 +57,9 @@ public:
     void reviewPromises(const Turn &turn);
     void linkLost(LinkId link);
 
-    /// Counts \a record as on its way to the table, until leave().
-    void enter(const Record &record);
-    void leave(const Record &record, const Turn &turn);
+    /// Counts \a record as on its way to the table, until endStoring().
+    void beginStoring(const Record &record);
+    void endStoring(const Record &record, const Turn &turn);
     /// Notes an Append that has its own durability.
     void appended(Ticket ticket, Durability durability);
     /// Returns the newest state of \a key, in the table or on its way there.

@@ -51,7 +51,7 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
             record.contentType = written->contentType;
             record.value = written->kind == RecordKind::Value ? written->value : "null";
         }
-        m_acceptor.enter(records.emplace_back(std::move(record)));
+        m_acceptor.beginStoring(records.emplace_back(std::move(record)));
     }
 }
 

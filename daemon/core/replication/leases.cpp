@@ -193,7 +193,7 @@ void Leases::receive(const Link &link, const LeaseRequest &request, const Turn &
     const NodeId reader = link.theirs->node;
     m_peers.at(reader).hasAsked = true;
     LeaseStatus status = m_status;
-    if (mayGrant() && !isBlamed(reader) && !m_node.links.isStranger(reader)) {
+    if (mayGrant() && !isBlamed(reader) && !m_node.links.isNonMember(reader)) {
         DYNAKV_INVARIANT(!isAmong(status.excluded, reader));
         m_grantedUntilMs[reader] = turn.now.monoMs + kLeaseMs;
         status.grantedMs = request.sentMs;

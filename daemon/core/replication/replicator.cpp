@@ -96,7 +96,7 @@ bool Replicator::propose(Job<WriteRequest> write, Record record,
         group != m_proposals.end() ? *group : m_proposals.emplace_back(std::move(next));
     pending.deadlineMs = std::max(pending.deadlineMs, deadlineMs);
     pending.proposers.push_back(std::move(write.answer));
-    m_acceptor.enter(pending.records.emplace_back(std::move(record)));
+    m_acceptor.beginStoring(pending.records.emplace_back(std::move(record)));
     if (!revisions.empty())
         m_history.add(revisions, judged ? &*judged : nullptr, pending.history, turn);
     return true;
@@ -188,7 +188,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
     record.isCopy = asOfClock && !m_acceptor.accepts(record.key, record.version);
     if (record.isCopy)
         pending.outbidAt[pending.records.size() - 1].insert(m_node.state.node);
-    m_acceptor.enter(record);
+    m_acceptor.beginStoring(record);
     if (keepOf(m_node.placement.layout().history, record.key) == 0)
         return;
     // Deletes of nothing must not push the values out of the history. Only with the lease does this
@@ -230,7 +230,7 @@ std::optional<std::vector<SentPush>> Replicator::committed(const Committed &even
         return std::nullopt;
     Pending &pending = write->second;
     for (const Record &record : pending.records)
-        m_acceptor.leave(record, turn);
+        m_acceptor.endStoring(record, turn);
     const bool isDone = event.result == Committed::Result::Done;
     auto pushes = isDone ? push(write, recipients, turn) : std::vector<SentPush>();
     if (pending.state == State::Abandoned) {

@@ -40,13 +40,13 @@ Link &Links::open(const LinkOpened &opened, qint64 nowMs)
                                    .openedMs = nowMs};
 }
 
-void Links::establish(Link &link, bool isStranger, qint64 nowMs)
+void Links::establish(Link &link, bool isNonMember, qint64 nowMs)
 {
     link.isEstablished = true;
     m_monitors.clear();
     m_byPeer[link.theirs->node] = &link;
-    if (isStranger)
-        m_strangers[link.theirs->node] = nowMs;
+    if (isNonMember)
+        m_nonMembers[link.theirs->node] = nowMs;
 }
 
 std::optional<Link> Links::close(LinkId id)
@@ -57,7 +57,7 @@ std::optional<Link> Links::close(LinkId id)
     if (const Link &link = at->second; link.isEstablished) {
         if (to(link.theirs->node) == &link) {
             m_byPeer.erase(link.theirs->node);
-            m_strangers.erase(link.theirs->node);
+            m_nonMembers.erase(link.theirs->node);
         }
         m_beats.erase({link.heartbeatDueMs, id});
         m_monitors.clear();
@@ -91,10 +91,10 @@ bool Links::needsRoom() const
     return std::ranges::any_of(m_byPeer, [](auto &each) { return each.second->unstoredId != 0; });
 }
 
-std::optional<qint64> Links::strangerSinceMs(NodeId peer) const
+std::optional<qint64> Links::nonMemberSinceMs(NodeId peer) const
 {
-    const auto at = m_strangers.find(peer);
-    return at == m_strangers.end() ? std::nullopt : std::optional(at->second);
+    const auto at = m_nonMembers.find(peer);
+    return at == m_nonMembers.end() ? std::nullopt : std::optional(at->second);
 }
 
 void Links::beatAt(Link &link, qint64 dueMs)

@@ -92,7 +92,7 @@ public:
 
     Link &open(const LinkOpened &opened, qint64 nowMs);
     /// The link is the one with its peer from now on.
-    void establish(Link &link, bool isStranger, qint64 nowMs);
+    void establish(Link &link, bool isNonMember, qint64 nowMs);
     /// Takes the link out. Returns nothing if it is not known.
     std::optional<Link> close(LinkId id);
 
@@ -112,13 +112,13 @@ public:
     /// Whether this node lacks records of a peer because it could not store them.
     [[nodiscard]] bool needsRoom() const;
 
-    /// @name Strangers: linked peers that are not in the member table
+    /// @name Non-members: linked peers that are not in the member table
     /// @{
-    void markMember(NodeId peer) { m_strangers.erase(peer); }
-    [[nodiscard]] bool isStranger(NodeId peer) const { return m_strangers.contains(peer); }
-    [[nodiscard]] std::size_t strangerCount() const { return m_strangers.size(); }
+    void markMember(NodeId peer) { m_nonMembers.erase(peer); }
+    [[nodiscard]] bool isNonMember(NodeId peer) const { return m_nonMembers.contains(peer); }
+    [[nodiscard]] std::size_t nonMemberCount() const { return m_nonMembers.size(); }
     /// Returns since when \a peer has been one.
-    [[nodiscard]] std::optional<qint64> strangerSinceMs(NodeId peer) const;
+    [[nodiscard]] std::optional<qint64> nonMemberSinceMs(NodeId peer) const;
     /// @}
 
     /// @name Heartbeats
@@ -148,7 +148,7 @@ public:
 private:
     std::map<LinkId, Link> m_links = {};
     std::map<NodeId, Link *> m_byPeer = {};
-    std::map<NodeId, qint64> m_strangers = {};
+    std::map<NodeId, qint64> m_nonMembers = {};
     std::set<std::pair<qint64, LinkId>> m_beats = {};
     std::vector<NodeId> m_monitors = {}; ///< Of this node. Empty: they have to be found.
     std::optional<quint64> m_idleTable = {};

@@ -47,9 +47,9 @@ qint64 AllMetrics::of(base::Counter HttpMetrics::*counter) const
     return sum([counter](const HttpMetrics &each) { return (each.*counter).value(); });
 }
 
-qint64 AllMetrics::of(base::Counter http::DoorMetrics::*counter) const
+qint64 AllMetrics::of(base::Counter http::ConnectionMetrics::*counter) const
 {
-    return sum([counter](const HttpMetrics &each) { return (each.door.*counter).value(); });
+    return sum([counter](const HttpMetrics &each) { return (each.connections.*counter).value(); });
 }
 
 qint64 AllMetrics::answers(std::size_t endpoint, int status) const

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/door_metrics.h"
+#include "daemon/http/connection_metrics.h"
 #include "shared/base/histogram.h"
 
 #include <array>
@@ -33,7 +33,7 @@ struct HttpMetrics
 {
     HttpMetrics();
 
-    http::DoorMetrics door;
+    http::ConnectionMetrics connections;
     std::vector<EndpointMetrics> endpoints; ///< See endpointIndexOf().
     base::Counter waitingRequests;          ///< Requests that wait for the node thread now.
     base::Counter watchers;                 ///< Open event streams.
@@ -49,7 +49,7 @@ struct AllMetrics
 
     [[nodiscard]] qint64 sum(const std::function<qint64(const HttpMetrics &)> &value) const;
     [[nodiscard]] qint64 of(base::Counter HttpMetrics::*counter) const;
-    [[nodiscard]] qint64 of(base::Counter http::DoorMetrics::*counter) const;
+    [[nodiscard]] qint64 of(base::Counter http::ConnectionMetrics::*counter) const;
     [[nodiscard]] qint64 answers(std::size_t endpoint, int status) const;
     [[nodiscard]] base::HistogramCounts tookUs(std::size_t endpoint) const;
 };

@@ -90,41 +90,43 @@ void addHttpFamilies(MetricsText &text, const AllMetrics &metrics)
     addRequests(text, metrics);
     addWatches(text, metrics);
     text.family("http_rejected_total", Type::Counter,
-                "Requests that the front door refused before any handler, by the answer's code.");
-    for (std::size_t i = 0; i < http::DoorMetrics::kRefusals.size(); ++i)
-        text.sample({{"reason", http::DoorMetrics::kRefusals[i]}},
-                    metrics.sum([i](const auto &each) { return each.door.refusals[i].value(); }));
+                "Requests that the HTTP server refused before any handler, by the answer's code.");
+    for (std::size_t i = 0; i < http::ConnectionMetrics::kRefusals.size(); ++i)
+        text.sample(
+            {{"reason", http::ConnectionMetrics::kRefusals[i]}},
+            metrics.sum([i](const auto &each) { return each.connections.refusals[i].value(); }));
     text.family("http_timeouts_total", Type::Counter, "Connections ended by a time-out, by phase.");
     for (std::size_t i = 0; i < http::kCutNames.size(); ++i)
-        text.sample({{"phase", http::kCutNames[i]}},
-                    metrics.sum([i](const auto &each) { return each.door.cuts[i].value(); }));
+        text.sample({{"phase", http::kCutNames[i]}}, metrics.sum([i](const auto &each) {
+            return each.connections.cuts[i].value();
+        }));
     text.counter("http_connections_accepted_total", "Connections of clients.",
-                 metrics.of(&http::DoorMetrics::accepted));
+                 metrics.of(&http::ConnectionMetrics::accepted));
     text.gauge("http_connections", "Connections of clients that are open now.",
-               metrics.of(&http::DoorMetrics::open));
+               metrics.of(&http::ConnectionMetrics::open));
     text.counter("http_connection_limit_reached_total",
                  "How often the connection limit was reached.",
-                 metrics.of(&http::DoorMetrics::atConnectionLimit));
+                 metrics.of(&http::ConnectionMetrics::atConnectionLimit));
     text.counter("http_descriptor_limit_reached_total",
                  "How often no further connection was accepted because too few descriptors were "
                  "left.",
-                 metrics.of(&http::DoorMetrics::descriptorPauses));
+                 metrics.of(&http::ConnectionMetrics::descriptorPauses));
     text.counter("http_accept_failures_total",
                  "Connections that the system refused, for example for lack of descriptors.",
-                 metrics.of(&http::DoorMetrics::acceptFailures));
+                 metrics.of(&http::ConnectionMetrics::acceptFailures));
     text.counter("http_heads_total", "Whole and well-formed request heads.",
-                 metrics.of(&http::DoorMetrics::heads));
+                 metrics.of(&http::ConnectionMetrics::heads));
     text.counter("http_backlog_pauses_total",
                  "How often nothing was read from a client because it did not read its answers.",
-                 metrics.of(&http::DoorMetrics::backlogPauses));
+                 metrics.of(&http::ConnectionMetrics::backlogPauses));
     text.gauge("http_body_bytes", "Bytes of request bodies held now.",
-               metrics.of(&http::DoorMetrics::bodyBytes));
+               metrics.of(&http::ConnectionMetrics::bodyBytes));
     text.gauge("http_unsent_bytes", "Bytes of answers that clients have not taken yet.",
-               metrics.of(&http::DoorMetrics::unsentBytes));
+               metrics.of(&http::ConnectionMetrics::unsentBytes));
     text.counter("http_received_bytes_total", "Bytes received from clients.",
-                 metrics.of(&http::DoorMetrics::bytesReceived));
+                 metrics.of(&http::ConnectionMetrics::bytesReceived));
     text.counter("http_sent_bytes_total", "Bytes of answers to clients.",
-                 metrics.of(&http::DoorMetrics::bytesSent));
+                 metrics.of(&http::ConnectionMetrics::bytesSent));
 }
 
 void addRedis(MetricsText &text, const RedisStats &stats)

@@ -75,11 +75,11 @@ QJsonObject connections(const AllMetrics &metrics)
 {
     qint64 refused = 0;
     for (const auto &thread : metrics.threads) {
-        for (const base::Counter &each : thread->door.refusals)
+        for (const base::Counter &each : thread->connections.refusals)
             refused += each.value();
     }
-    return {{QStringLiteral("open"), metrics.of(&http::DoorMetrics::open)},
-            {QStringLiteral("accepted"), metrics.of(&http::DoorMetrics::accepted)},
+    return {{QStringLiteral("open"), metrics.of(&http::ConnectionMetrics::open)},
+            {QStringLiteral("accepted"), metrics.of(&http::ConnectionMetrics::accepted)},
             {QStringLiteral("requests_refused"), refused}};
 }
 
@@ -142,12 +142,12 @@ HttpReply startPage(const HttpRequest &request, const ApiContext &context)
 }
 
 HttpReply readinessReply(const core::ClusterView &view, bool isVerbose, bool isForReads,
-                         bool isStranger)
+                         bool isUnauthenticated)
 {
     const core::Problem *const noReads = view.readRefusal();
     const core::Problem *const refusal = noReads || isForReads ? noReads : view.writeRefusal();
     const QJsonArray checks = checksOf(view);
-    if (isStranger) { // The details name other nodes.
+    if (isUnauthenticated) { // The details name other nodes.
         return view.readiness == core::Readiness::Ready && refusal == nullptr
                    ? okReply()
                    : unavailableReply("not_ready", "This node is not ready.");
@@ -185,9 +185,9 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
     if (!isCurrent)
         return problemReply(400, "bad_parameter", isCurrent.error().message);
     const auto reply = [&context, isVerbose = *isVerbose, isForReads = *isForReads,
-                        isStranger = !request.rights] {
+                        isUnauthenticated = !request.rights] {
         return readinessReply(*context.coordinator.clusterView(), isVerbose, isForReads,
-                              isStranger);
+                              isUnauthenticated);
     };
     const auto needsCopies = query.flag("copies");
     if (!needsCopies)
@@ -201,13 +201,15 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
         return reply();
     // A node that is cut off cannot know which writes it lacks.
     const auto refusedIfCutOff = [&context, isForReads = *isForReads,
-                                  isStranger = !request.rights]() -> std::optional<HttpReply> {
+                                  isUnauthenticated =
+                                      !request.rights]() -> std::optional<HttpReply> {
         const auto view = context.coordinator.clusterView();
         const core::Problem *const cut =
             isForReads ? nullptr : view->ownProblem(core::ProblemKind::NoMajority);
         if (cut == nullptr)
             return std::nullopt;
-        return unavailableReply("not_ready", isStranger ? "This node is not ready." : cut->text);
+        return unavailableReply("not_ready",
+                                isUnauthenticated ? "This node is not ready." : cut->text);
     };
     if (auto refused = refusedIfCutOff())
         return *std::move(refused);

@@ -60,7 +60,7 @@ struct MemberStatus
     qint64 meanLatencyUs = 0;                     ///< Of these requests.
     QByteArrayList unreached = {}; ///< Ids of members that are up, but have no connection to it.
     QByteArrayList slow = {};      ///< Ids of members to which its connection is slow.
-    qint64 redisPort = 0;          ///< 0: it has no Redis door, or is not reached.
+    qint64 redisPort = 0;          ///< 0: it has no Redis port, or is not reached.
     std::optional<MemoryUse> memory = {}; ///< Empty if it is not reached.
 
     /// Returns whether one of its problems has \a code.

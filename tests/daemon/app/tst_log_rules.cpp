@@ -94,7 +94,8 @@ void TestLogRules::rulesCanBeParsedFromTheirText()
         QCOMPARE(rules->toText(), text);
         QCOMPARE(*LogRules::parse(rules->toText()), *rules);
     }
-    QCOMPARE(LogRules::parse("info, dynakv.http.door=ERROR")->toText(), "info,http.door=error");
+    QCOMPARE(LogRules::parse("info, dynakv.http.listener=ERROR")->toText(),
+             "info,http.listener=error");
 }
 
 QTEST_APPLESS_MAIN(TestLogRules)

@@ -8,6 +8,6 @@ dynakv_tests(core_tests
         tst_acceptor tst_replicator_stamps
         tst_sync_hostile tst_sync_responder tst_sync_session
         tst_node tst_node_answers tst_node_clock tst_node_gossip tst_node_leave tst_node_problems tst_node_repairing
-        tst_node_room tst_node_strangers tst_node_verdicts
+        tst_node_room tst_node_non_members tst_node_verdicts
     LINK dynakv_map_records)
 dynakv_slow_tests(SANITIZED tst_dialer tst_hints tst_member_table tst_node_clock tst_planner tst_sync_session)

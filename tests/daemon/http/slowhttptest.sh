@@ -8,8 +8,8 @@
 #
 #   tests/daemon/http/slowhttptest.sh [BUILD_DIR [PART...]]      build/release head body range read
 #
-# DYNAKV_DOOR_PORT    port of the node (17700)
-# DYNAKV_DOOR_P99_MS  highest allowed p99 latency of the other clients (500)
+# DYNAKV_SLOWHTTP_PORT    port of the node (17700)
+# DYNAKV_SLOWHTTP_P99_MS  highest allowed p99 latency of the other clients (500)
 set -euo pipefail
 
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -28,10 +28,10 @@ dynakvd=$PWD/$build/daemon/dynakvd
     echo "$build/daemon/dynakvd does not exist: build it first" >&2
     exit 2
 }
-node=http://127.0.0.1:${DYNAKV_DOOR_PORT:-17700}
-p99_max_ms=${DYNAKV_DOOR_P99_MS:-500}
+node=http://127.0.0.1:${DYNAKV_SLOWHTTP_PORT:-17700}
+p99_max_ms=${DYNAKV_SLOWHTTP_P99_MS:-500}
 connections=500
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/dynakv-door.XXXXXX")
+work=$(mktemp -d "${TMPDIR:-/var/tmp}/dynakv-slowhttp.XXXXXX")
 daemon=
 readers=
 stop_all() {

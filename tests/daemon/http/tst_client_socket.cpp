@@ -2,7 +2,7 @@
 #include "daemon/http/client_socket.h"
 
 #include "daemon/http/connection.h"
-#include "daemon/http/front_door.h"
+#include "daemon/http/worker.h"
 #include "shared/base/mailbox.h"
 
 #include <QDeadlineTimer>
@@ -27,7 +27,7 @@ struct CountingSocket final : PolledSocket
     int turns = 0;
 };
 
-/// Accepts connections and returns their descriptors, like the front door.
+/// Accepts connections and returns their descriptors, like the HTTP server.
 class Listener : public QTcpServer
 {
 public:
@@ -293,7 +293,7 @@ void TestClientSocket::clientsGoBeforeHandshakes()
         int sent = 0;
         dynakv::base::EndOfTurn send{[this] { sent = turns; }};
     } client;
-    struct Stranger final : PolledSocket
+    struct Unauthenticated final : PolledSocket
     {
         void onReady(SocketEvents) override
         {
@@ -303,20 +303,20 @@ void TestClientSocket::clientsGoBeforeHandshakes()
         const Answering *other = nullptr;
         int turns = 0;
         bool hasDelayedAnswer = false;
-    } stranger;
-    stranger.other = &client;
+    } intruder;
+    intruder.other = &client;
     const auto poller = makeSocketPoller();
     QVERIFY(poller->await(ends.client.socketDescriptor(), client, {false, true}));
-    QVERIFY(poller->await(others.client.socketDescriptor(), stranger, {false, true, true}));
-    QTRY_VERIFY(stranger.turns >= 3);
-    QVERIFY2(client.turns >= 4 * stranger.turns, QByteArray::number(client.turns).constData());
-    QVERIFY(!stranger.hasDelayedAnswer);
+    QVERIFY(poller->await(others.client.socketDescriptor(), intruder, {false, true, true}));
+    QTRY_VERIFY(intruder.turns >= 3);
+    QVERIFY2(client.turns >= 4 * intruder.turns, QByteArray::number(client.turns).constData());
+    QVERIFY(!intruder.hasDelayedAnswer);
     // Without other clients, handshakes need not wait.
     const int before = client.turns;
     QVERIFY(poller->await(ends.client.socketDescriptor(), client, {}));
-    QTRY_VERIFY(stranger.turns > 10);
+    QTRY_VERIFY(intruder.turns > 10);
     QCOMPARE(client.turns, before);
-    QVERIFY(poller->await(others.client.socketDescriptor(), stranger, {}));
+    QVERIFY(poller->await(others.client.socketDescriptor(), intruder, {}));
 }
 
 /// Some clients always have something to read. They must not keep others from a handshake.
@@ -357,23 +357,23 @@ void TestClientSocket::busySocketLetsTimersAndTasksRun()
     QVERIFY(!giveUp.hasExpired());
 }
 
-/// A busy node must not take a client for a stranger because it has not read its token yet.
+/// A busy node must not take a client for unauthenticated because it has not read its token yet.
 void TestClientSocket::newClientMayWaitForThisNode()
 {
     constexpr qint64 laterMs = 5000;
-    DoorMetrics metrics;
-    DoorCommons commons;
-    FrontDoor door({}, metrics, commons);
+    ConnectionMetrics metrics;
+    SharedLimits commons;
+    Worker worker({}, metrics, commons);
     Listener listener;
     QTcpSocket client;
     client.connectToHost(QHostAddress::LocalHost, listener.serverPort());
-    const Connection connection(listener.take(), door);
-    QVERIFY(connection.strangerMs(door.nowMs() + laterMs) >= laterMs);
+    const Connection connection(listener.take(), worker);
+    QVERIFY(connection.unauthenticatedMs(worker.nowMs() + laterMs) >= laterMs);
     client.write("GET /key/a HTTP/1.1\r\n");
     QVERIFY(client.waitForBytesWritten(5000));
-    QCOMPARE(connection.strangerMs(door.nowMs() + laterMs), 0);
+    QCOMPARE(connection.unauthenticatedMs(worker.nowMs() + laterMs), 0);
     // From now on, this node waits for the client.
-    QTRY_VERIFY(connection.strangerMs(door.nowMs() + laterMs) >= laterMs);
+    QTRY_VERIFY(connection.unauthenticatedMs(worker.nowMs() + laterMs) >= laterMs);
 }
 
 QTEST_GUILESS_MAIN(TestClientSocket)

@@ -96,9 +96,9 @@ void TestCommandReader::onlyInlineCommandsRefuseControlBytes()
 void TestCommandReader::wordsOfOneCommandShareTheLimit()
 {
     const QByteArray word = "$9000\r\n" + QByteArray(9000, 'a') + "\r\n";
-    QVERIFY(CommandReader("*1\r\n" + word).next(CommandReader::kStrangerBytesMax));
+    QVERIFY(CommandReader("*1\r\n" + word).next(CommandReader::kUnauthenticatedBytesMax));
     CommandReader reader("*2\r\n" + word + "$9000\r\n");
-    QVERIFY(!reader.next(CommandReader::kStrangerBytesMax));
+    QVERIFY(!reader.next(CommandReader::kUnauthenticatedBytesMax));
     QVERIFY(!reader.fault().isEmpty());
 }
 

@@ -13,10 +13,10 @@
 
 namespace dynakv::test {
 
-inline rest::RestServerConfig withDoor(const std::function<void(http::FrontDoorConfig &)> &change)
+inline rest::RestServerConfig withServer(const std::function<void(http::ServerConfig &)> &change)
 {
     rest::RestServerConfig config;
-    change(config.door);
+    change(config.server);
     return config;
 }
 
@@ -24,7 +24,7 @@ inline rest::RestServerConfig withDoor(const std::function<void(http::FrontDoorC
 inline rest::RestServerConfig encrypted(rest::RestServerConfig config,
                                         std::shared_ptr<http::CertificateFiles> files = {})
 {
-    config.door.tls = std::make_shared<http::TlsIdentity>(
+    config.server.tls = std::make_shared<http::TlsIdentity>(
         security::ClusterSecret::generate(), [] { return std::vector<QByteArray>{"localhost"}; },
         [] { return QDateTime::currentSecsSinceEpoch(); }, std::move(files));
     return config;

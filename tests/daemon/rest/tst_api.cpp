@@ -241,13 +241,13 @@ void TestApi::nodeThatIsBehindIsNotCurrent()
     QCOMPARE(get("/readyz?reads&current").status, 503);
     m_api->coordinator.setBehind(true); // It is only slow.
     QCOMPARE(get("/readyz?reads&current").status, 200);
-    HttpRequest ofStranger = request(Method::Get, "/readyz?current");
-    ofStranger.rights.reset();
-    QCOMPARE(reply(ofStranger).status, 503);
-    ofStranger.query = "node=00000000000000ff";
-    QCOMPARE(reply(ofStranger).status, 409);
+    HttpRequest withoutToken = request(Method::Get, "/readyz?current");
+    withoutToken.rights.reset();
+    QCOMPARE(reply(withoutToken).status, 503);
+    withoutToken.query = "node=00000000000000ff";
+    QCOMPARE(reply(withoutToken).status, 409);
     QVERIFY(
-        !reply(ofStranger).body.contains(core::toHex16(m_api->coordinator.clusterView()->self)));
+        !reply(withoutToken).body.contains(core::toHex16(m_api->coordinator.clusterView()->self)));
 }
 
 QTEST_GUILESS_MAIN(TestApi)

@@ -79,7 +79,7 @@ private:
 void TestConformance::initTestCase()
 {
     dynakv::rest::RestServerConfig config;
-    config.door.lingerMs = 500;
+    config.server.lingerMs = 500;
     m_fixture = std::make_unique<ServerFixture>(config);
     QVERIFY(m_fixture->isUp);
     m_fixture->put("k", "1");

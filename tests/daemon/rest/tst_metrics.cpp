@@ -200,9 +200,9 @@ private Q_SLOTS:
     void limitsHaveCounters()
     {
         rest::RestServerConfig config;
-        config.door.headTimeoutMs = 100;
-        config.door.bodyGraceMs = 100;
-        config.door.connectionsMax = 3;
+        config.server.headTimeoutMs = 100;
+        config.server.bodyGraceMs = 100;
+        config.server.connectionsMax = 3;
         config.api.valueBytesMax = 1000;
         test::ServerFixture fixture(config);
         QCOMPARE(ask(fixture, "GET /\r\n\r\n"), 400);

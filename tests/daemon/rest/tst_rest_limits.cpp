@@ -20,7 +20,7 @@ using test::getRequest;
 using test::putRequest;
 using test::RawClient;
 using test::ServerFixture;
-using test::withDoor;
+using test::withServer;
 
 namespace {
 
@@ -72,8 +72,8 @@ bool hasTimedOut(const ServerFixture &fixture, const QByteArray &phase)
 
 auto withBudget(qsizetype bytesMax)
 {
-    return withDoor(
-        [=](auto &door) { door.memory = std::make_shared<base::MemoryBudget>(bytesMax); });
+    return withServer(
+        [=](auto &server) { server.memory = std::make_shared<base::MemoryBudget>(bytesMax); });
 }
 
 } // namespace
@@ -121,8 +121,8 @@ void TestRestLimits::stopsAcceptingWithoutDescriptors()
     ::close(lowest);
     // Leave descriptors for the server and a few clients. Both ends of a connection are in this
     // process.
-    ServerFixture fixture(withDoor([&](auto &door) {
-        door.descriptorsSpare = static_cast<int>(limit.rlim_cur) - (lowest + 24);
+    ServerFixture fixture(withServer([&](auto &server) {
+        server.descriptorsSpare = static_cast<int>(limit.rlim_cur) - (lowest + 24);
     }));
     std::vector<std::unique_ptr<RawClient>> clients;
     const auto isServed = [&fixture, &clients](int timeoutMs) {
@@ -185,13 +185,13 @@ void TestRestLimits::refusesValueOverLimit()
 
 void TestRestLimits::slowHeadTimesOut()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.headTimeoutMs = 100; }));
+    ServerFixture fixture(withServer([](auto &server) { server.headTimeoutMs = 100; }));
     expectAnswerAndClose(fixture, "GET /livez HTTP/1.1\r\nHost:", 408);
 }
 
 void TestRestLimits::slowBodyTimesOut()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.bodyGraceMs = 100; }));
+    ServerFixture fixture(withServer([](auto &server) { server.bodyGraceMs = 100; }));
     RawClient client(fixture.server.port());
     client.send("PUT /key/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 11\r\n\r\n{\"val");
     QCOMPARE(client.answer().status, 408);
@@ -202,9 +202,9 @@ void TestRestLimits::slowBodyTimesOut()
 void TestRestLimits::steadyBodyMayTakeLonger()
 {
     // At the required rate, this body may take 10 seconds, a hundred times the grace time.
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.bodyGraceMs = 100;
-        door.bodyBytesPerSecondMin = 100;
+    ServerFixture fixture(withServer([](auto &server) {
+        server.bodyGraceMs = 100;
+        server.bodyBytesPerSecondMin = 100;
     }));
     RawClient client(fixture.server.port());
     const QByteArray body = "{\"value\":\"" + QByteArray(1000, 'x') + "\"}";
@@ -216,9 +216,9 @@ void TestRestLimits::steadyBodyMayTakeLonger()
 
 void TestRestLimits::fastBodyMayNotPauseForLong()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.bodyGraceMs = 100;
-        door.bodyPauseMsMax = 200;
+    ServerFixture fixture(withServer([](auto &server) {
+        server.bodyGraceMs = 100;
+        server.bodyPauseMsMax = 200;
     }));
     RawClient client(fixture.server.port());
     // At the required rate, this body could take 100 seconds.
@@ -228,7 +228,7 @@ void TestRestLimits::fastBodyMayNotPauseForLong()
 void TestRestLimits::closesIdleConnection()
 {
     ServerFixture fixture(
-        withDoor([](auto &door) { door.idleTimeoutMs = door.headTimeoutMs = 100; }));
+        withServer([](auto &server) { server.idleTimeoutMs = server.headTimeoutMs = 100; }));
     RawClient fresh(fixture.server.port());
     QVERIFY(fresh.isClosedByServer());
     expectAnswerAndClose(fixture, getRequest("/livez"), 200);
@@ -236,9 +236,9 @@ void TestRestLimits::closesIdleConnection()
 
 void TestRestLimits::cutsClientThatDoesNotRead()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.writeStallMs = 300;
-        door.backlogBytesMax = 100'000;
+    ServerFixture fixture(withServer([](auto &server) {
+        server.writeStallMs = 300;
+        server.backlogBytesMax = 100'000;
     }));
     fixture.put("big", '"' + QByteArray(1'000'000, 'x') + '"');
     RawClient client(fixture.server.port());
@@ -264,7 +264,7 @@ void TestRestLimits::cutClientGetsNoMoreData()
 #ifdef Q_OS_WIN
     QSKIP("uses POSIX socket calls");
 #else
-    ServerFixture fixture(withDoor([](auto &door) { door.writeStallMs = 100; }));
+    ServerFixture fixture(withServer([](auto &server) { server.writeStallMs = 100; }));
     fixture.put("big", '"' + QByteArray(1'000'000, 'x') + '"');
     RawClient client(fixture.server.port());
     client.setReadBufferSize(1);
@@ -287,7 +287,7 @@ void TestRestLimits::cutClientGetsNoMoreData()
 
 void TestRestLimits::answersWhenNodeThreadDoesNot()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.answerTimeoutMs = 100; }));
+    ServerFixture fixture(withServer([](auto &server) { server.answerTimeoutMs = 100; }));
     fixture.coordinator.hold();
     RawClient client(fixture.server.port());
     client.send(putRequest("/key/k", "{\"value\":1}"));
@@ -355,7 +355,7 @@ void TestRestLimits::limitsUnsentAnswers()
 
 void TestRestLimits::endlessHeadTakesNoMemory()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.lingerMs = 60'000; }));
+    ServerFixture fixture(withServer([](auto &server) { server.lingerMs = 60'000; }));
     const qint64 before = residentBytes();
     if (before < 0)
         QSKIP("cannot measure the memory of the server here");
@@ -370,7 +370,7 @@ void TestRestLimits::endlessHeadTakesNoMemory()
 
 void TestRestLimits::endlessBodyTakesNoMemory()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.lingerMs = 60'000; }));
+    ServerFixture fixture(withServer([](auto &server) { server.lingerMs = 60'000; }));
     const qint64 before = residentBytes();
     if (before < 0)
         QSKIP("cannot measure the memory of the server here");
@@ -395,9 +395,9 @@ void TestRestLimits::keepsConnectionLimit()
     QFETCH(int, threads);
     if (test::isEncrypted())
         QSKIP(kNoHandshake);
-    rest::RestServerConfig config = withDoor([](auto &door) {
-        door.connectionsMax = 3;
-        door.crowdedIdleMs = door.idleTimeoutMs;
+    rest::RestServerConfig config = withServer([](auto &server) {
+        server.connectionsMax = 3;
+        server.crowdedIdleMs = server.idleTimeoutMs;
     });
     config.threads = threads;
     QTest::ignoreMessage(QtWarningMsg,
@@ -424,9 +424,9 @@ void TestRestLimits::keepsConnectionLimit()
 /// Programs keep pools of connections that they seldom use.
 void TestRestLimits::idleConnectionsMakeRoomForOthers()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.connectionsMax = 3;
-        door.crowdedIdleMs = 50;
+    ServerFixture fixture(withServer([](auto &server) {
+        server.connectionsMax = 3;
+        server.crowdedIdleMs = 50;
     }));
     std::vector<std::unique_ptr<RawClient>> clients;
     for (int i = 0; i < 2; ++i) {
@@ -442,7 +442,7 @@ void TestRestLimits::idleConnectionsMakeRoomForOthers()
 void TestRestLimits::lastAnswerMayTakeLong()
 {
     constexpr qsizetype valueBytes = 12 << 20; // More than the socket buffers of both ends.
-    ServerFixture fixture(withDoor([](auto &door) { door.lingerMs = 20; }));
+    ServerFixture fixture(withServer([](auto &server) { server.lingerMs = 20; }));
     fixture.put("large", QByteArray(valueBytes, 'x'), "application/octet-stream");
     RawClient slow(fixture.server.port());
     slow.setReadBufferSize(1);

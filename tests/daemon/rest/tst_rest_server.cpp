@@ -88,7 +88,7 @@ void TestRestServer::readsAgainAfterLongPipeline()
 /// answer.
 void TestRestServer::answersHalfClosedClient()
 {
-    ServerFixture fixture(test::withDoor([](auto &door) { door.abandonedMs = 600'000; }));
+    ServerFixture fixture(test::withServer([](auto &server) { server.abandonedMs = 600'000; }));
     fixture.coordinator.hold();
     RawClient client(fixture.server.port());
     client.send(putRequest("/key/a", "{\"value\":1}") + putRequest("/key/b", "{\"value\":2}") +
@@ -104,7 +104,7 @@ void TestRestServer::answersHalfClosedClient()
 void TestRestServer::refusesWriteWhoseClientHasGivenUp()
 {
 #ifdef Q_OS_LINUX
-    ServerFixture fixture(test::withDoor([](auto &door) { door.abandonedMs = 0; }));
+    ServerFixture fixture(test::withServer([](auto &server) { server.abandonedMs = 0; }));
     const auto statusAfterClose = [&](const QByteArray &requests, int answers) {
         RawClient client(fixture.server.port());
         const int on = 1; // The requests and the end of the connection come in one packet.
@@ -301,11 +301,11 @@ void TestRestServer::answersAllowedHostNames()
     rest::RestServerConfig config;
     QCOMPARE(statusUnder(config, "kv.example.org"), 421);
     QCOMPARE(statusUnder(config, QSysInfo::machineHostName().toUtf8()), 200);
-    config.door.hosts.names = {"KV.example.org"};
+    config.server.hosts.names = {"KV.example.org"};
     QCOMPARE(statusUnder(config, "kv.EXAMPLE.org:80"), 200);
     QCOMPARE(statusUnder(config, "example.org"), 421);
-    config.door.hosts.names = {};
-    config.door.hosts.isOff = true;
+    config.server.hosts.names = {};
+    config.server.hosts.isOff = true;
     QCOMPARE(statusUnder(config, "anything"), 200);
 }
 

@@ -113,7 +113,7 @@ void TestRestStop::stopsWithClientsOnAllThreads()
 
 void TestRestStop::answersRequestThatMeetsTheStop()
 {
-    ServerFixture fixture(test::withDoor([](auto &door) { door.lastRequestMs = 3'600'000; }));
+    ServerFixture fixture(test::withServer([](auto &server) { server.lastRequestMs = 3'600'000; }));
     const quint16 port = fixture.server.port();
     RawClient client(port);
     QCOMPARE(client.ask(getRequest("/livez")).status, 200);

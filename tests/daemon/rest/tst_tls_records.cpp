@@ -195,7 +195,7 @@ void TestTlsRecords::cutRequestIsNotServed()
 
 void TestTlsRecords::halfOpenHandshakeIsCut()
 {
-    ServerFixture fixture(encrypted(withDoor([](auto &door) { door.headTimeoutMs = 100; })));
+    ServerFixture fixture(encrypted(withServer([](auto &server) { server.headTimeoutMs = 100; })));
     RecordClient silent(fixture.server.port());
     RecordClient half(fixture.server.port());
     const QByteArray hello = half.hello();
@@ -252,33 +252,34 @@ void TestTlsRecords::announcedLargeHelloIsCut()
     QFETCH(const QByteArray, groups);
     QFETCH(const QByteArray, hex);
     const ServerFixture fixture(
-        encrypted(withDoor([](auto &door) { door.headTimeoutMs = 600'000; })));
+        encrypted(withServer([](auto &server) { server.headTimeoutMs = 600'000; })));
     RecordClient usual(fixture.server.port(), groups);
     QVERIFY(usual.connect());
-    RecordClient stranger(fixture.server.port(), groups);
-    stranger.send((groups.isEmpty() ? QByteArray() : stranger.hello()) + QByteArray::fromHex(hex));
-    QVERIFY(stranger.isClosedByServer());
+    RecordClient intruder(fixture.server.port(), groups);
+    intruder.send((groups.isEmpty() ? QByteArray() : intruder.hello()) + QByteArray::fromHex(hex));
+    QVERIFY(intruder.isClosedByServer());
 }
 
 void TestTlsRecords::unfinishedRenegotiationIsCut()
 {
     const ServerFixture fixture(
-        encrypted(withDoor([](auto &door) { door.headTimeoutMs = 600'000; })));
-    RecordClient stranger(fixture.server.port());
-    stranger.useTls12();
-    QVERIFY(stranger.connect());
-    const QByteArray hello = stranger.renegotiate(40'000);
+        encrypted(withServer([](auto &server) { server.headTimeoutMs = 600'000; })));
+    RecordClient intruder(fixture.server.port());
+    intruder.useTls12();
+    QVERIFY(intruder.connect());
+    const QByteArray hello = intruder.renegotiate(40'000);
     QVERIFY(hello.size() > 40'000);
-    stranger.send(hello.first(20'000));
-    QVERIFY(stranger.isClosedByServer());
+    intruder.send(hello.first(20'000));
+    QVERIFY(intruder.isClosedByServer());
 }
 
-/// Strangers send handshakes faster than the node computes them, so all places are in use.
+/// Unauthenticated clients send handshakes faster than the node computes them, so all places are in
+/// use.
 void TestTlsRecords::waitingHandshakesCostNoKeptConnection()
 {
-    auto config = encrypted(withDoor([](auto &door) {
-        door.connectionsMax = 32;
-        door.lingerMs = 20; // So the door looks at its connections often.
+    auto config = encrypted(withServer([](auto &server) {
+        server.connectionsMax = 32;
+        server.lingerMs = 20; // So the worker looks at its connections often.
     }));
     config.threads = 1;
     const ServerFixture fixture(config);
@@ -288,11 +289,11 @@ void TestTlsRecords::waitingHandshakesCostNoKeptConnection()
     QVERIFY(kept.receive().startsWith("HTTP/1.1 200"));
     const QByteArray hello = RecordClient(fixture.server.port(), "P-384").hello();
     for (int i = 0; i < 150; ++i) { // The backlog of macOS holds 128.
-        QTcpSocket stranger;
-        stranger.connectToHost(QHostAddress::LocalHost, fixture.server.port());
-        QVERIFY(stranger.waitForConnected(30'000));
-        stranger.write(hello);
-        stranger.flush();
+        QTcpSocket intruder;
+        intruder.connectToHost(QHostAddress::LocalHost, fixture.server.port());
+        QVERIFY(intruder.waitForConnected(30'000));
+        intruder.write(hello);
+        intruder.flush();
     }
     for (int i = 0; i < 100; ++i) {
         kept.send(kept.encrypt(getRequest("/livez")));
@@ -313,7 +314,7 @@ void TestTlsRecords::oldHelloIsAnsweredOnlyIfClientWaits()
         QVERIFY(server.waitForNewConnection(30'000));
         const qintptr descriptor = server.nextPendingConnection()->socketDescriptor();
         QTest::qSleep(1000); // Without an event loop, Qt does not read the hello.
-        http::TlsSession session(encrypted({}).door.tls->context(), descriptor);
+        http::TlsSession session(encrypted({}).server.tls->context(), descriptor);
         char byte = 0;
         QCOMPARE(session.receive(&byte, 1).outcome == net::Outcome::Failed, hasLeft);
         const bool isHelloUnread = net::receive(descriptor, &byte, 1).bytes == 1;

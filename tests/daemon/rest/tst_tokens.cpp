@@ -15,7 +15,7 @@ using test::getRequest;
 using test::putRequest;
 using test::RawClient;
 using test::ServerFixture;
-using test::withDoor;
+using test::withServer;
 
 namespace {
 
@@ -30,10 +30,10 @@ std::shared_ptr<const security::Rights> rightsOfOneToken(QByteArrayView token)
         .id = 7, .isUnlimited = true, .untilSeconds = QDateTime::currentSecsSinceEpoch() + 1000});
 }
 
-void acceptOneToken(http::FrontDoorConfig &door)
+void acceptOneToken(http::ServerConfig &server)
 {
-    door.rightsOf = rightsOfOneToken;
-    door.isRevoked = [](quint64) { return false; };
+    server.rightsOf = rightsOfOneToken;
+    server.isRevoked = [](quint64) { return false; };
 }
 
 QByteArray requestWith(const QByteArray &token)
@@ -56,9 +56,9 @@ struct HeldFixture
     std::latch isReleased{1};
     std::mutex mutex = {};
     QByteArrayList order = {};
-    ServerFixture fixture{withDoor([this](auto &door) {
-        door.isRevoked = [](quint64) { return false; };
-        door.rightsOf = [this](QByteArrayView token) {
+    ServerFixture fixture{withServer([this](auto &server) {
+        server.isRevoked = [](quint64) { return false; };
+        server.rightsOf = [this](QByteArrayView token) {
             if (token == "hold") {
                 isHeld.count_down();
                 isReleased.wait();
@@ -72,7 +72,7 @@ struct HeldFixture
 
 } // namespace
 
-/// Tests what clients may do with a token, and without a valid one (strangers).
+/// Tests what clients may do with a token, and without a valid one.
 class TestTokens : public QObject
 {
     Q_OBJECT
@@ -81,13 +81,13 @@ private Q_SLOTS:
     void watchEndsWithToken();
     void tokenIsCheckedAgainAfterTheBody();
     void tokenExpiresByClockOfCluster();
-    void strangerMustNotSendBody();
+    void clientWithoutTokenMustNotSendBody();
     void wrongTokenKeepsConnection();
     void validTokensAreCheckedFirst();
-    void strangersTakeTurns();
-    void slowStrangersAreDisconnected();
-    void strangersWithUnreadAnswersAreDisconnected();
-    void clientKeepsItsConnectionAmongStrangers();
+    void clientsWithoutTokenTakeTurns();
+    void slowClientsWithoutTokenAreDisconnected();
+    void clientsWithoutTokenMustReadTheirResponses();
+    void clientKeepsItsConnectionAmongUnauthenticatedOnes();
     void newClientsStayWhileThereIsRoom();
     void idleConnectionsOfTokenLockNobodyOut();
     void tokenGetsHalfOfAllConnections();
@@ -95,8 +95,8 @@ private Q_SLOTS:
 
 void TestTokens::watchEndsWithToken()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.rightsOf = [](QByteArrayView) {
+    ServerFixture fixture(withServer([](auto &server) {
+        server.rightsOf = [](QByteArrayView) {
             return std::make_shared<const security::Rights>(security::Rights{
                 .readPrefixes = {""}, .untilSeconds = QDateTime::currentSecsSinceEpoch() + 1});
         };
@@ -110,9 +110,9 @@ void TestTokens::watchEndsWithToken()
 void TestTokens::tokenIsCheckedAgainAfterTheBody()
 {
     const auto isRevoked = std::make_shared<std::atomic<bool>>(false);
-    ServerFixture fixture(withDoor([&](auto &door) {
-        door.rightsOf = rightsOfOneToken;
-        door.isRevoked = [isRevoked](quint64) { return isRevoked->load(); };
+    ServerFixture fixture(withServer([&](auto &server) {
+        server.rightsOf = rightsOfOneToken;
+        server.isRevoked = [isRevoked](quint64) { return isRevoked->load(); };
     }));
     const QByteArray body = R"({"value":1})";
     const QByteArray request = putRequest("/key/a", body, kAuthorization);
@@ -128,22 +128,22 @@ void TestTokens::tokenIsCheckedAgainAfterTheBody()
 
 void TestTokens::tokenExpiresByClockOfCluster()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.rightsOf = [](QByteArrayView) {
+    ServerFixture fixture(withServer([](auto &server) {
+        server.rightsOf = [](QByteArrayView) {
             return std::make_shared<const security::Rights>(
                 security::Rights{.id = 7, .isUnlimited = true, .untilSeconds = 2000});
         };
-        door.isRevoked = [](quint64) { return false; };
-        door.wallMs = [] { return 1'000'000; }; // The clock of this machine is decades ahead.
+        server.isRevoked = [](quint64) { return false; };
+        server.wallMs = [] { return 1'000'000; }; // The clock of this machine is decades ahead.
     }));
     QCOMPARE(fixture.ask(putRequest("/key/a", R"({"value":1})", kAuthorization)).status, 200);
 }
 
-/// A stranger could occupy a connection for as long as it sends a body.
-void TestTokens::strangerMustNotSendBody()
+/// An unauthenticated client could occupy a connection for as long as it sends a body.
+void TestTokens::clientWithoutTokenMustNotSendBody()
 {
     ServerFixture fixture(
-        withDoor([](auto &door) { door.rightsOf = [](QByteArrayView) { return nullptr; }; }));
+        withServer([](auto &server) { server.rightsOf = [](QByteArrayView) { return nullptr; }; }));
     RawClient client(fixture.server.port());
     client.send("GET /livez HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n");
     QCOMPARE(client.answer().status, 413);
@@ -153,7 +153,7 @@ void TestTokens::strangerMustNotSendBody()
 /// another handshake.
 void TestTokens::wrongTokenKeepsConnection()
 {
-    ServerFixture fixture(withDoor(acceptOneToken));
+    ServerFixture fixture(withServer(acceptOneToken));
     RawClient client(fixture.server.port());
     QCOMPARE(client.ask(getRequest("/key/a") + getRequest("/key/a")).status, 401);
     QCOMPARE(client.answer().status, 401);
@@ -168,17 +168,17 @@ void TestTokens::validTokensAreCheckedFirst()
 {
 #ifdef Q_OS_LINUX
     HeldFixture server;
-    RawClient stranger(server.port());
+    RawClient intruder(server.port());
     RawClient client(server.port());
-    QCOMPARE(stranger.ask(requestWith("wrong")).status, 401);
+    QCOMPARE(intruder.ask(requestWith("wrong")).status, 401);
     QCOMPARE(client.ask(requestWith("x")).status, 404);
     RawClient holder(server.port());
     holder.send(requestWith("hold"));
     server.isHeld.wait();
-    stranger.send(requestWith("wrong"));
+    intruder.send(requestWith("wrong"));
     client.send(requestWith("x"));
     server.isReleased.count_down();
-    QVERIFY(stranger.receive());
+    QVERIFY(intruder.receive());
     QCOMPARE(server.checked(), QByteArrayList({"wrong", "x", "hold", "x", "wrong"}));
 #else
     QSKIP("only on Linux the server chooses which client is next");
@@ -186,14 +186,14 @@ void TestTokens::validTokensAreCheckedFirst()
 }
 
 /// A client that sends many requests at once must not keep others waiting.
-void TestTokens::strangersTakeTurns()
+void TestTokens::clientsWithoutTokenTakeTurns()
 {
 #ifdef Q_OS_LINUX
     HeldFixture server;
     RawClient busy(server.port());
     RawClient other(server.port());
-    for (RawClient *stranger : {&busy, &other}) {
-        QCOMPARE(stranger->ask(requestWith("wrong")).status, 401);
+    for (RawClient *intruder : {&busy, &other}) {
+        QCOMPARE(intruder->ask(requestWith("wrong")).status, 401);
     }
     RawClient holder(server.port());
     holder.send(requestWith("hold"));
@@ -210,11 +210,11 @@ void TestTokens::strangersTakeTurns()
 #endif
 }
 
-void TestTokens::slowStrangersAreDisconnected()
+void TestTokens::slowClientsWithoutTokenAreDisconnected()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.connectionsMax = 5;
-        door.firstRequestMs = 250;
+    ServerFixture fixture(withServer([](auto &server) {
+        server.connectionsMax = 5;
+        server.firstRequestMs = 250;
     }));
     RawClient known(fixture.server.port());
     QCOMPARE(known.ask(getRequest("/livez")).status, 200);
@@ -234,39 +234,39 @@ void TestTokens::slowStrangersAreDisconnected()
 }
 
 /// Unread answers keep a connection open, even when the client has closed its side of it.
-void TestTokens::strangersWithUnreadAnswersAreDisconnected()
+void TestTokens::clientsWithoutTokenMustReadTheirResponses()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.connectionsMax = 4;
-        door.strangerMsMax = 100;
-        acceptOneToken(door);
+    ServerFixture fixture(withServer([](auto &server) {
+        server.connectionsMax = 4;
+        server.authTimeoutMs = 100;
+        acceptOneToken(server);
     }));
-    std::vector<std::unique_ptr<RawClient>> strangers;
+    std::vector<std::unique_ptr<RawClient>> intruders;
     for (int i = 0; i < 4; ++i) {
-        strangers.push_back(std::make_unique<RawClient>(fixture.server.port()));
-        strangers.back()->setReadBufferSize(1);
+        intruders.push_back(std::make_unique<RawClient>(fixture.server.port()));
+        intruders.back()->setReadBufferSize(1);
         // The answers are larger than the socket buffers.
-        strangers.back()->send(getRequest("/key/a").repeated(30'000));
-        strangers.back()->closeWriting();
+        intruders.back()->send(getRequest("/key/a").repeated(30'000));
+        intruders.back()->closeWriting();
     }
     QCOMPARE(fixture.ask(putRequest("/key/a", R"({"value":1})", kAuthorization)).status, 200);
 }
 
-void TestTokens::clientKeepsItsConnectionAmongStrangers()
+void TestTokens::clientKeepsItsConnectionAmongUnauthenticatedOnes()
 {
     std::atomic<int> fullSweeps = 0;
-    ServerFixture fixture(withDoor([&fullSweeps](auto &door) {
-        door.whenFull = [&fullSweeps] { ++fullSweeps; };
-        door.connectionsMax = 8;
-        door.strangerMsMax = door.headTimeoutMs = 600'000;
-        acceptOneToken(door);
+    ServerFixture fixture(withServer([&fullSweeps](auto &server) {
+        server.whenFull = [&fullSweeps] { ++fullSweeps; };
+        server.connectionsMax = 8;
+        server.authTimeoutMs = server.headTimeoutMs = 600'000;
+        acceptOneToken(server);
     }));
     const QByteArray put = putRequest("/key/a", R"({"value":1})", kAuthorization);
     RawClient client(fixture.server.port());
     QCOMPARE(client.ask(put).status, 200);
-    std::vector<std::unique_ptr<RawClient>> strangers;
+    std::vector<std::unique_ptr<RawClient>> intruders;
     for (int i = 0; i < 7; ++i)
-        strangers.push_back(std::make_unique<RawClient>(fixture.server.port()));
+        intruders.push_back(std::make_unique<RawClient>(fixture.server.port()));
     QTRY_VERIFY_WITH_TIMEOUT(fullSweeps >= 3, 30'000);
     for (int i = 0; i < 3; ++i)
         QCOMPARE(client.ask(put).status, 200);
@@ -275,12 +275,12 @@ void TestTokens::clientKeepsItsConnectionAmongStrangers()
 void TestTokens::newClientsStayWhileThereIsRoom()
 {
     std::atomic<int> checks = 0;
-    ServerFixture fixture(withDoor([&checks](auto &door) {
-        door.connectionsMax = 8;
-        door.strangerMsMax = 4;
-        door.headTimeoutMs = 600'000;
-        door.rightsOf = rightsOfOneToken;
-        door.isRevoked = [&checks](quint64) {
+    ServerFixture fixture(withServer([&checks](auto &server) {
+        server.connectionsMax = 8;
+        server.authTimeoutMs = 4;
+        server.headTimeoutMs = 600'000;
+        server.rightsOf = rightsOfOneToken;
+        server.isRevoked = [&checks](quint64) {
             ++checks;
             return false;
         };
@@ -298,9 +298,9 @@ void TestTokens::newClientsStayWhileThereIsRoom()
 
 void TestTokens::idleConnectionsOfTokenLockNobodyOut()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.connectionsMax = 8;
-        acceptOneToken(door);
+    ServerFixture fixture(withServer([](auto &server) {
+        server.connectionsMax = 8;
+        acceptOneToken(server);
     }));
     std::vector<std::unique_ptr<RawClient>> idle(4);
     for (auto &client : idle) {
@@ -317,10 +317,10 @@ void TestTokens::idleConnectionsOfTokenLockNobodyOut()
 void TestTokens::tokenGetsHalfOfAllConnections()
 {
     std::atomic<bool> wasFull = false;
-    ServerFixture fixture(withDoor([&wasFull](auto &door) {
-        door.whenFull = [&wasFull] { wasFull = true; };
-        door.connectionsMax = 6;
-        acceptOneToken(door);
+    ServerFixture fixture(withServer([&wasFull](auto &server) {
+        server.whenFull = [&wasFull] { wasFull = true; };
+        server.connectionsMax = 6;
+        acceptOneToken(server);
     }));
     std::vector<std::unique_ptr<RawClient>> watching;
     for (int i = 0; i < 3; ++i) {

@@ -450,8 +450,8 @@ void TestWatch::requestAfterWatchIsNotAnswered()
 void TestWatch::firstEventFollowsSlowAnswerAtOnce()
 {
     rest::RestServerConfig config;
-    config.api.watchBeatMs = config.door.writeStallMs = 3'600'000;
-    config.door.backlogBytesMax = qsizetype{64} << 20;
+    config.api.watchBeatMs = config.server.writeStallMs = 3'600'000;
+    config.server.backlogBytesMax = qsizetype{64} << 20;
     Watched node(config);
     // This does not fit into the buffers on the way.
     node.put("large", '"' + QByteArray(16'000'000, 'v') + '"');
@@ -469,7 +469,7 @@ void TestWatch::firstEventFollowsSlowAnswerAtOnce()
 void TestWatch::slowReaderGetsMissedChanges()
 {
     // The client reads nothing until all changes are made, however long that takes.
-    Watched node(withDoor([](auto &door) { door.writeStallMs = 3'600'000; }));
+    Watched node(withServer([](auto &server) { server.writeStallMs = 3'600'000; }));
     EventStream slow = node.watch();
     slow.socket().setReadBufferSize(1024);
     QVERIFY(!slow.head().isEmpty());
@@ -593,7 +593,7 @@ void TestWatch::nodeThatCannotStoreChangesEndsStream()
 
 void TestWatch::watchesLeaveConnectionsForOtherRequests()
 {
-    Watched node(test::withDoor([](auto &door) { door.connectionsMax = 16; }));
+    Watched node(test::withServer([](auto &server) { server.connectionsMax = 16; }));
     std::vector<EventStream> streams;
     streams.reserve(14);
     while (streams.size() < 14)

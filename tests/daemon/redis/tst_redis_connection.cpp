@@ -15,9 +15,9 @@ namespace {
 constexpr int kPatienceMs = 20'000;
 
 /// A real server with both ports.
-struct DoorFixture
+struct PortFixture
 {
-    explicit DoorFixture(rest::RestServerConfig config = {})
+    explicit PortFixture(rest::RestServerConfig config = {})
     {
         config.listen = {"127.0.0.1", 0};
         // Another test may take the port in between.
@@ -26,7 +26,7 @@ struct DoorFixture
             probe.listen(QHostAddress::LocalHost);
             port = probe.serverPort();
             probe.close();
-            config.door.secondPort = redis::makeDoor(port, node.context);
+            config.server.secondPort = redis::makePort(port, node.context);
             server.emplace(config, node.table, node, file);
         } while (!server->start());
     }
@@ -39,9 +39,9 @@ struct DoorFixture
 
 struct RedisClient
 {
-    explicit RedisClient(const DoorFixture &door)
+    explicit RedisClient(const PortFixture &fixture)
     {
-        socket.connectToHost(QHostAddress::LocalHost, door.port);
+        socket.connectToHost(QHostAddress::LocalHost, fixture.port);
         socket.waitForConnected(kPatienceMs);
     }
     void send(const QByteArray &input)
@@ -70,9 +70,9 @@ struct RedisClient
 /// Accepts the token "x" while \a isValid is set.
 rest::RestServerConfig withToken(const std::atomic<bool> &isValid)
 {
-    return test::withDoor([&isValid](http::FrontDoorConfig &door) {
-        door.isRevoked = [](quint64) { return false; };
-        door.rightsOf = [&isValid](QByteArrayView token) {
+    return test::withServer([&isValid](http::ServerConfig &server) {
+        server.isRevoked = [](quint64) { return false; };
+        server.rightsOf = [&isValid](QByteArrayView token) {
             return token == "x" && isValid ? security::unlimitedRights() : nullptr;
         };
     });
@@ -81,14 +81,14 @@ rest::RestServerConfig withToken(const std::atomic<bool> &isValid)
 /// With these settings a stop waits until the clients have closed their connections.
 rest::RestServerConfig withPatientStop()
 {
-    return test::withDoor([](http::FrontDoorConfig &config) {
+    return test::withServer([](http::ServerConfig &config) {
         config.stopGraceMs = config.lastRequestMs = config.lingerMs = 3'600'000;
     });
 }
 
 } // namespace
 
-class TestRedisDoor : public QObject
+class TestRedisConnection : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
@@ -99,7 +99,7 @@ private Q_SLOTS:
     void pipelineGoesOnAfterLargeReplies();
     void endlessPipelineWaitsForTheNode();
     void idleClientsStayButLeaveRoomForRest();
-    void strangerCanOnlyLogIn();
+    void clientWithoutTokenCanOnlyLogIn();
     void oneTokenGetsHalfOfTheConnections();
     void connectionEndsWithItsToken();
     void newConnectionWaitsForNodeThatCatchesUp();
@@ -110,10 +110,10 @@ private Q_SLOTS:
     void stopEndsThoughAClientNeverReads();
 };
 
-void TestRedisDoor::longPipelineIsAnsweredAfterTheClientHasClosedItsSide()
+void TestRedisConnection::longPipelineIsAnsweredAfterTheClientHasClosedItsSide()
 {
-    DoorFixture door(test::withDoor([](auto &config) { config.abandonedMs = kPatienceMs; }));
-    RedisClient client(door);
+    PortFixture fixture(test::withServer([](auto &config) { config.abandonedMs = kPatienceMs; }));
+    RedisClient client(fixture);
     constexpr int kCommands = 20'000;
     client.send(QByteArray("incr a\r\n").repeated(kCommands));
     net::closeWriting(client.socket.socketDescriptor());
@@ -122,45 +122,45 @@ void TestRedisDoor::longPipelineIsAnsweredAfterTheClientHasClosedItsSide()
     QVERIFY(client.isClosed());
 }
 
-void TestRedisDoor::protocolErrorComesAfterEarlierReplies()
+void TestRedisConnection::protocolErrorComesAfterEarlierReplies()
 {
-    DoorFixture door;
-    RedisClient client(door);
+    PortFixture fixture;
+    RedisClient client(fixture);
     QCOMPARE(client.ask("incr a\r\n*1\r\n$99999999999\r\nincr a"), ":1");
     QCOMPARE(client.line(), "-ERR Protocol error: invalid bulk length");
     QVERIFY(client.isClosed());
-    QCOMPARE(RedisClient(door).ask("incr a"), ":2");
+    QCOMPARE(RedisClient(fixture).ask("incr a"), ":2");
 }
 
-void TestRedisDoor::tlsHandshakeRunsNoCommand()
+void TestRedisConnection::tlsHandshakeRunsNoCommand()
 {
-    DoorFixture door;
-    RedisClient page(door);
+    PortFixture fixture;
+    RedisClient page(fixture);
     QCOMPARE(page.ask("\x16\x03\x01\r\nincr a"),
              "-ERR Protocol error: control byte in inline request");
     QVERIFY(page.isClosed());
-    QCOMPARE(RedisClient(door).ask("incr a"), ":1");
+    QCOMPARE(RedisClient(fixture).ask("incr a"), ":1");
 }
 
-void TestRedisDoor::clientThatNeverReadsIsCutAndOthersGoOn()
+void TestRedisConnection::clientThatNeverReadsIsCutAndOthersGoOn()
 {
-    DoorFixture door(test::withDoor([](auto &config) { config.writeStallMs = 200; }));
-    RedisClient other(door);
+    PortFixture fixture(test::withServer([](auto &config) { config.writeStallMs = 200; }));
+    RedisClient other(fixture);
     QCOMPARE(other.ask("setrange a 999999 x"), ":1000000");
-    RedisClient client(door);
+    RedisClient client(fixture);
     client.socket.setReadBufferSize(1);
     client.send(QByteArray("get a\r\n").repeated(5000));
-    const auto &gets = door.node.context.calls.at(
+    const auto &gets = fixture.node.context.calls.at(
         static_cast<std::size_t>(redis::findCommand("get") - redis::commands().data()));
-    QTRY_VERIFY_WITH_TIMEOUT(gets > 0 && door.node.context.clients == 1, kPatienceMs);
+    QTRY_VERIFY_WITH_TIMEOUT(gets > 0 && fixture.node.context.clients == 1, kPatienceMs);
     QVERIFY(gets < 100);
     QCOMPARE(other.ask("ping"), "+PONG");
 }
 
-void TestRedisDoor::pipelineGoesOnAfterLargeReplies()
+void TestRedisConnection::pipelineGoesOnAfterLargeReplies()
 {
-    DoorFixture door(test::withDoor([](auto &config) { config.backlogBytesMax = 100; }));
-    RedisClient client(door);
+    PortFixture fixture(test::withServer([](auto &config) { config.backlogBytesMax = 100; }));
+    RedisClient client(fixture);
     QCOMPARE(client.ask("setrange a 999 x"), ":1000");
     client.send("getex a\r\ndbsize\r\n");
     QCOMPARE(client.line(), "$1000");
@@ -168,45 +168,45 @@ void TestRedisDoor::pipelineGoesOnAfterLargeReplies()
     QCOMPARE(client.line(), ":1");
 }
 
-void TestRedisDoor::endlessPipelineWaitsForTheNode()
+void TestRedisConnection::endlessPipelineWaitsForTheNode()
 {
-    DoorFixture door;
-    door.node.hold();
-    RedisClient client(door);
+    PortFixture fixture;
+    fixture.node.hold();
+    RedisClient client(fixture);
     QByteArray input;
     for (int i = 0; i < 2000; ++i)
         input += "incr " + QByteArray::number(i) + "\r\n";
     client.send(input);
-    QTRY_COMPARE_WITH_TIMEOUT(door.node.waiting(), 64, kPatienceMs);
-    QCOMPARE(RedisClient(door).ask("ping"), "+PONG");
-    QCOMPARE(door.node.waiting(), 64);
-    door.node.hold(false);
-    while (door.node.waiting() > 0)
-        door.node.finish();
+    QTRY_COMPARE_WITH_TIMEOUT(fixture.node.waiting(), 64, kPatienceMs);
+    QCOMPARE(RedisClient(fixture).ask("ping"), "+PONG");
+    QCOMPARE(fixture.node.waiting(), 64);
+    fixture.node.hold(false);
+    while (fixture.node.waiting() > 0)
+        fixture.node.finish();
     for (int i = 0; i < 2000; ++i)
         QCOMPARE(client.line(), ":1");
 }
 
-void TestRedisDoor::idleClientsStayButLeaveRoomForRest()
+void TestRedisConnection::idleClientsStayButLeaveRoomForRest()
 {
-    DoorFixture door(test::withDoor([](auto &config) {
+    PortFixture fixture(test::withServer([](auto &config) {
         config.connectionsMax = 8;
         config.idleTimeoutMs = 500;
     }));
     std::deque<RedisClient> clients;
     for (int i = 0; i < 6; ++i)
-        QCOMPARE(clients.emplace_back(door).ask("ping"), "+PONG");
-    QVERIFY(RedisClient(door).ask("ping").startsWith("-ERR max number of clients reached"));
-    QVERIFY(test::RawClient(door.server->port()).isClosedByServer(kPatienceMs));
+        QCOMPARE(clients.emplace_back(fixture).ask("ping"), "+PONG");
+    QVERIFY(RedisClient(fixture).ask("ping").startsWith("-ERR max number of clients reached"));
+    QVERIFY(test::RawClient(fixture.server->port()).isClosedByServer(kPatienceMs));
     for (RedisClient &client : clients)
         QCOMPARE(client.ask("ping"), "+PONG");
 }
 
-void TestRedisDoor::strangerCanOnlyLogIn()
+void TestRedisConnection::clientWithoutTokenCanOnlyLogIn()
 {
     const std::atomic<bool> isValid = true;
-    DoorFixture door(withToken(isValid));
-    RedisClient client(door);
+    PortFixture fixture(withToken(isValid));
+    RedisClient client(fixture);
     for (const redis::Command &command : redis::commands()) {
         const QByteArray words = QByteArray(" 1").repeated(std::abs(command.arity) - 1);
         if (!command.has(redis::Command::NeedsNoToken))
@@ -221,9 +221,9 @@ void TestRedisDoor::strangerCanOnlyLogIn()
     QCOMPARE(client.ask("*2\r\n$4\r\nauth\r\n$99999"), "-ERR Protocol error: invalid bulk length");
 }
 
-void TestRedisDoor::oneTokenGetsHalfOfTheConnections()
+void TestRedisConnection::oneTokenGetsHalfOfTheConnections()
 {
-    DoorFixture door(test::withDoor([](http::FrontDoorConfig &config) {
+    PortFixture fixture(test::withServer([](http::ServerConfig &config) {
         config.connectionsMax = 8;
         config.rightsOf = [](QByteArrayView token) {
             return std::make_shared<const security::Rights>(
@@ -232,65 +232,65 @@ void TestRedisDoor::oneTokenGetsHalfOfTheConnections()
     }));
     std::deque<RedisClient> clients;
     for (int i = 0; i < 4; ++i)
-        QCOMPARE(clients.emplace_back(door).ask("auth x"), "+OK");
-    QVERIFY(RedisClient(door).ask("auth x").startsWith("-ERR max number of clients reached"));
-    QCOMPARE(RedisClient(door).ask("auth other"), "+OK");
+        QCOMPARE(clients.emplace_back(fixture).ask("auth x"), "+OK");
+    QVERIFY(RedisClient(fixture).ask("auth x").startsWith("-ERR max number of clients reached"));
+    QCOMPARE(RedisClient(fixture).ask("auth other"), "+OK");
 }
 
-void TestRedisDoor::connectionEndsWithItsToken()
+void TestRedisConnection::connectionEndsWithItsToken()
 {
     std::atomic<bool> isValid = true;
-    DoorFixture door(withToken(isValid));
-    RedisClient busy(door);
-    RedisClient idle(door);
+    PortFixture fixture(withToken(isValid));
+    RedisClient busy(fixture);
+    RedisClient idle(fixture);
     QCOMPARE(busy.ask("auth x"), "+OK");
     QCOMPARE(idle.ask("auth anybody x"), "+OK");
     isValid = false;
     QCOMPARE(busy.ask("incr a"), "");
     QVERIFY(idle.isClosed());
-    QVERIFY(!door.node.table.find("redis/0/a"));
+    QVERIFY(!fixture.node.table.find("redis/0/a"));
 }
 
-void TestRedisDoor::newConnectionWaitsForNodeThatCatchesUp()
+void TestRedisConnection::newConnectionWaitsForNodeThatCatchesUp()
 {
-    DoorFixture door;
-    door.node.endLease(false, core::Readiness::CatchingUp);
+    PortFixture fixture;
+    fixture.node.endLease(false, core::Readiness::CatchingUp);
     QElapsedTimer waited;
     waited.start();
-    QVERIFY(RedisClient(door).ask("get a").startsWith("-TRYAGAIN"));
+    QVERIFY(RedisClient(fixture).ask("get a").startsWith("-TRYAGAIN"));
     QVERIFY(waited.elapsed() >= base::limits::kRequestTimeoutMsDefault - 10);
 }
 
-void TestRedisDoor::plainClientIsToldToUseTls()
+void TestRedisConnection::plainClientIsToldToUseTls()
 {
-    DoorFixture door(test::encrypted({}));
-    QVERIFY(RedisClient(door).ask("*1\r\n$4\r\nping").contains("rediss://"));
+    PortFixture fixture(test::encrypted({}));
+    QVERIFY(RedisClient(fixture).ask("*1\r\n$4\r\nping").contains("rediss://"));
 }
 
-void TestRedisDoor::stopAnswersTheCommandsThatHaveBegun()
+void TestRedisConnection::stopAnswersTheCommandsThatHaveBegun()
 {
-    DoorFixture door;
-    door.node.hold();
-    RedisClient idle(door);
-    RedisClient busy(door);
+    PortFixture fixture;
+    fixture.node.hold();
+    RedisClient idle(fixture);
+    RedisClient busy(fixture);
     QCOMPARE(idle.ask("ping"), "+PONG");
     busy.send("incr a\r\n");
-    QTRY_COMPARE_WITH_TIMEOUT(door.node.waiting(), 1, kPatienceMs);
-    std::thread stopper([&door] { door.server->stop(); });
+    QTRY_COMPARE_WITH_TIMEOUT(fixture.node.waiting(), 1, kPatienceMs);
+    std::thread stopper([&fixture] { fixture.server->stop(); });
     const bool isIdleClosed = idle.isClosed();
-    door.node.finish();
+    fixture.node.finish();
     stopper.join();
     QVERIFY(isIdleClosed);
     QCOMPARE(busy.line(), ":1");
 }
 
-void TestRedisDoor::stopRepliesToTheWholePipeline()
+void TestRedisConnection::stopRepliesToTheWholePipeline()
 {
-    DoorFixture door(withPatientStop());
+    PortFixture fixture(withPatientStop());
     std::future<void> stopped; // It waits for the stop after the clients have closed.
-    door.node.hold();
-    RedisClient idle(door);
-    RedisClient busy(door);
+    fixture.node.hold();
+    RedisClient idle(fixture);
+    RedisClient busy(fixture);
     QCOMPARE(idle.ask("ping"), "+PONG");
     constexpr int kCommands = 2000;
     constexpr int kBegun = 64;
@@ -298,30 +298,30 @@ void TestRedisDoor::stopRepliesToTheWholePipeline()
     for (int i = 0; i < kCommands; ++i)
         input += "incr " + QByteArray::number(i) + "\r\n";
     busy.send(input + "incr incomplete");
-    QTRY_COMPARE_WITH_TIMEOUT(door.node.waiting(), kBegun, kPatienceMs);
-    stopped = std::async(std::launch::async, [&door] { door.server->stop(); });
+    QTRY_COMPARE_WITH_TIMEOUT(fixture.node.waiting(), kBegun, kPatienceMs);
+    stopped = std::async(std::launch::async, [&fixture] { fixture.server->stop(); });
     const bool isIdleClosed = idle.isClosed();
-    door.node.hold(false);
-    while (door.node.waiting() > 0)
-        door.node.finish();
+    fixture.node.hold(false);
+    while (fixture.node.waiting() > 0)
+        fixture.node.finish();
     QVERIFY(isIdleClosed);
     for (int i = 0; i < kCommands; ++i)
         QCOMPARE(busy.line(), i < kBegun ? ":1" : '-' + QByteArray(redis::kStopping));
     QVERIFY(busy.isClosed());
-    QCOMPARE(door.node.table.liveCount(), kBegun);
+    QCOMPARE(fixture.node.table.liveCount(), kBegun);
 }
 
-void TestRedisDoor::stopKeepsRepliesOfClientThatStillSends()
+void TestRedisConnection::stopKeepsRepliesOfClientThatStillSends()
 {
-    DoorFixture door(withPatientStop());
+    PortFixture fixture(withPatientStop());
     std::future<void> stopped;
-    RedisClient idle(door);
+    RedisClient idle(fixture);
     QCOMPARE(idle.ask("setrange a 299999 x"), ":300000");
-    RedisClient slow(door);
+    RedisClient slow(fixture);
     slow.socket.setReadBufferSize(1);
     slow.send("get a\r\n");
     QVERIFY(slow.socket.bytesAvailable() > 0 || slow.socket.waitForReadyRead(kPatienceMs));
-    stopped = std::async(std::launch::async, [&door] { door.server->stop(); });
+    stopped = std::async(std::launch::async, [&fixture] { fixture.server->stop(); });
     QVERIFY(idle.isClosed());
     // This does not fit into the system's buffers, so the client would notice a reset.
     QByteArray large;
@@ -331,23 +331,23 @@ void TestRedisDoor::stopKeepsRepliesOfClientThatStillSends()
     slow.socket.setReadBufferSize(0);
     QCOMPARE(slow.line(), "$300000");
     QCOMPARE(slow.line().size(), 300'000);
-    QVERIFY(!door.node.table.find("redis/0/b"));
+    QVERIFY(!fixture.node.table.find("redis/0/b"));
 }
 
-void TestRedisDoor::stopEndsThoughAClientNeverReads()
+void TestRedisConnection::stopEndsThoughAClientNeverReads()
 {
-    DoorFixture door(test::withDoor([](auto &config) {
+    PortFixture fixture(test::withServer([](auto &config) {
         config.stopGraceMs = 1;
         config.writeStallMs = 3'600'000;
     }));
-    RedisClient client(door);
+    RedisClient client(fixture);
     QCOMPARE(client.ask("setrange a 999999 x"), ":1000000");
     client.socket.setReadBufferSize(1);
     client.send(QByteArray("get a\r\n").repeated(100));
     QVERIFY(client.socket.bytesAvailable() > 0 || client.socket.waitForReadyRead(kPatienceMs));
-    door.server->stop();
-    QCOMPARE(door.node.context.clients, 0);
+    fixture.server->stop();
+    QCOMPARE(fixture.node.context.clients, 0);
 }
 
-QTEST_GUILESS_MAIN(TestRedisDoor)
-#include "tst_redis_door.moc"
+QTEST_GUILESS_MAIN(TestRedisConnection)
+#include "tst_redis_connection.moc"

@@ -15,7 +15,7 @@ constexpr qint64 kIntroductionMs = 10'000;
 } // namespace
 
 /// Connected nodes that are not members have no influence, and are disconnected.
-class TestNodeStrangers : public QObject
+class TestNodeNonMembers : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
@@ -25,7 +25,7 @@ private Q_SLOTS:
     void watermarkOfNonMemberIsIgnored();
 };
 
-void TestNodeStrangers::addressIsLearnedAfterHello()
+void TestNodeNonMembers::addressIsLearnedAfterHello()
 {
     Bench bench;
     bench.config.api = {"0.0.0.0", 6660};
@@ -37,7 +37,7 @@ void TestNodeStrangers::addressIsLearnedAfterHello()
     QCOMPARE(bench.row(kSelf).address, "10.0.0.10:6660");
 }
 
-void TestNodeStrangers::nodeWithoutMemberRecordIsDisconnected()
+void TestNodeNonMembers::nodeWithoutMemberRecordIsDisconnected()
 {
     Bench bench;
     bench.start();
@@ -50,7 +50,7 @@ void TestNodeStrangers::nodeWithoutMemberRecordIsDisconnected()
     QVERIFY(bench.isClosed(peer));
 }
 
-void TestNodeStrangers::nodeWithMemberRecordStaysConnected()
+void TestNodeNonMembers::nodeWithMemberRecordStaysConnected()
 {
     Bench bench;
     bench.start();
@@ -64,20 +64,20 @@ void TestNodeStrangers::nodeWithMemberRecordStaysConnected()
 }
 
 /// It could move the versions of this node far ahead, or make it distrust its own directory.
-void TestNodeStrangers::watermarkOfNonMemberIsIgnored()
+void TestNodeNonMembers::watermarkOfNonMemberIsIgnored()
 {
     Bench bench;
     bench.start();
-    const Bench::Peer stranger = bench.connect(20, 0, 0);
+    const Bench::Peer nonMember = bench.connect(20, 0, 0);
     const Holdings ahead{.watermark = quint64{2 * testing::kWallMs} << 16};
-    bench.receive(stranger,
+    bench.receive(nonMember,
                   Heartbeat{.sequence = 1, .wallMs = bench.now.wallMs, .holdings = ahead});
-    bench.receive(stranger, RootsReply{.id = 1, .holdings = ahead});
-    bench.receive(stranger, StampsReply{.id = 1, .watermark = ahead.watermark});
+    bench.receive(nonMember, RootsReply{.id = 1, .holdings = ahead});
+    bench.receive(nonMember, StampsReply{.id = 1, .watermark = ahead.watermark});
     QCOMPARE(bench.write("k").status, WriteOutcome::Status::Done);
     QVERIFY(bench.write("k").version.clock < ahead.watermark);
     QCOMPARE(bench.logged(Log::Level::Warning, "an older state"), 0);
 }
 
-QTEST_GUILESS_MAIN(TestNodeStrangers)
-#include "tst_node_strangers.moc"
+QTEST_GUILESS_MAIN(TestNodeNonMembers)
+#include "tst_node_non_members.moc"

@@ -10,22 +10,22 @@
 
 namespace dynakv::http {
 
-/// Time-outs and limits for which the front door ends a connection.
+/// Time-outs and limits for which the HTTP server ends a connection.
 enum class Cut : quint8 {
-    HeadTimeout,   ///< The head did not arrive in time (408).
-    BodyTimeout,   ///< The body did not arrive in time (408).
-    AnswerTimeout, ///< The handler did not answer in time (503).
-    WriteTimeout,  ///< The client did not read its answer.
-    Idle,          ///< No further request; the usual end of a connection.
-    Linger,        ///< The client kept sending after the last answer.
-    Unsent,        ///< The unsent part of a stream had no room in the memory budget.
-    Stranger,      ///< The client had no valid token, and all connections were in use.
+    HeadTimeout,     ///< The head did not arrive in time (408).
+    BodyTimeout,     ///< The body did not arrive in time (408).
+    AnswerTimeout,   ///< The handler did not answer in time (503).
+    WriteTimeout,    ///< The client did not read its answer.
+    Idle,            ///< No further request; the usual end of a connection.
+    Linger,          ///< The client kept sending after the last answer.
+    Unsent,          ///< The unsent part of a stream had no room in the memory budget.
+    Unauthenticated, ///< The client had no valid token, and all connections were in use.
 };
 inline constexpr std::array kCutNames{"head", "body",   "answer", "write",
-                                      "idle", "linger", "unsent", "stranger"};
+                                      "idle", "linger", "unsent", "unauthenticated"};
 
-/// Counters of the front door.
-struct DoorMetrics
+/// Counters of the HTTP server.
+struct ConnectionMetrics
 {
     base::Counter accepted;
     base::Counter open;
@@ -41,7 +41,7 @@ struct DoorMetrics
     std::array<base::Counter, kCutNames.size()> cuts;
     void addCut(Cut cut) { cuts.at(static_cast<std::size_t>(cut)).add(); }
 
-    /// Requests that the front door refused, by the code in the answer.
+    /// Requests that the HTTP server refused, by the code in the answer.
     static constexpr std::array kRefusals{"bad_request",     "bad_target",      "bad_host",
                                           "bad_framing",     "cross_origin",    "wrong_host",
                                           "too_large",       "target_too_long", "head_too_large",

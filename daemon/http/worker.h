@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/front_door_config.h"
-#include "daemon/http/door_metrics.h"
+#include "daemon/http/server_config.h"
+#include "daemon/http/connection_metrics.h"
 #include "daemon/http/audit_log.h"
 #include "daemon/http/service.h"
 #include "daemon/http/socket_poller.h"
@@ -28,21 +28,21 @@ class Client;
 /// The port at which a client has arrived.
 enum class Port : quint8 { Http, Second };
 
-/// The common limits of the front doors of all HTTP threads, and functions to reach another door.
-/// One door listens and hands out the clients in turn.
+/// The common limits of the workers of all HTTP threads, and functions to reach another worker.
+/// One worker listens and hands out the clients in turn.
 ///
 /// Thread: any. The functions are set before the first client connects and do not change.
-struct DoorCommons
+struct SharedLimits
 {
     /// Counts a connection for the token \a to instead of \a from. 0: no token. Returns how many
     /// connections \a to has now.
     int changeToken(quint64 from, quint64 to);
 
-    std::atomic<int> connections = 0; ///< Accepted and not closed yet.
-    std::atomic<int> known = 0;       ///< Those whose client has sent a valid token, if needed.
-    /// Passes a client to the adopt() of the next door.
+    std::atomic<int> connections = 0;   ///< Accepted and not closed yet.
+    std::atomic<int> authenticated = 0; ///< Those whose client has sent a valid token, if needed.
+    /// Passes a client to the adopt() of the next worker.
     std::function<void(qintptr descriptor, Port port)> handOver = {};
-    /// Makes the listening door accept again.
+    /// Makes the listening worker accept again.
     std::function<void()> resume = {};
 
 private:
@@ -50,46 +50,47 @@ private:
     QHash<quint64, int> m_byToken = {};
 };
 
-/// Owns the connections of one HTTP thread, and passes their requests to its Service. The door of
+/// Owns the connections of one HTTP thread, and passes their requests to its Service. The worker of
 /// the first thread listens for all. At the connection limit it stops accepting, and further
 /// clients wait in the system's queue.
 ///
 /// Thread: the one it lives in.
-class FrontDoor final : public QTcpServer
+class Worker final : public QTcpServer
 {
     Q_OBJECT
 public:
-    /// \a metrics and \a commons outlive the door.
-    FrontDoor(FrontDoorConfig config, DoorMetrics &metrics, DoorCommons &commons,
-              QObject *parent = nullptr);
-    ~FrontDoor() override;
+    /// \a metrics and \a shared outlive the worker.
+    Worker(ServerConfig config, ConnectionMetrics &metrics, SharedLimits &shared,
+           QObject *parent = nullptr);
+    ~Worker() override;
 
-    [[nodiscard]] const FrontDoorConfig &config() const { return m_config; }
-    [[nodiscard]] DoorMetrics &metrics() { return m_metrics; }
+    [[nodiscard]] const ServerConfig &config() const { return m_config; }
+    [[nodiscard]] ConnectionMetrics &metrics() { return m_metrics; }
     [[nodiscard]] int connectionCount() const { return static_cast<int>(m_connections.size()); }
     /// Whether a connection may stay open after its answer. While all are in use, each answer makes
-    /// room for a client that waits. Clients with a token do not make room for strangers.
+    /// room for a client that waits. Clients with a token do not make room for unauthenticated
+    /// clients.
     [[nodiscard]] bool keepsConnection(bool hasToken) const
     {
-        return !m_isDraining && (m_commons.connections < m_config.connectionsMax ||
-                                 (hasToken && (m_hasManyStrangers || hasManyUnknown())));
+        return !m_isDraining && (m_shared.connections < m_config.connectionsMax ||
+                                 (hasToken && (m_hasManyUnauthenticated || hasManyWithoutToken())));
     }
-    /// Call it with 1 when a connection becomes known, and with -1 when that ends.
-    void countKnown(int change) { m_commons.known += change; }
+    /// Call it with 1 when a connection becomes authenticated, and with -1 when that ends.
+    void countAuthenticated(int change) { m_shared.authenticated += change; }
 
-    /// Call it before the first client is adopted. \a service outlives the door. Returns false if
+    /// Call it before the first client is adopted. \a service outlives the worker. Returns false if
     /// the system has no socket left.
     [[nodiscard]] bool setService(Service &service);
-    /// Makes this the listening door. If that fails, serverError() says why.
+    /// Makes this the listening worker. If that fails, serverError() says why.
     [[nodiscard]] bool open(const QHostAddress &address, quint16 port);
-    /// Makes the listening door accept clients at FrontDoorConfig::secondPort too. If that fails,
+    /// Makes the listening worker accept clients at ServerConfig::secondPort too. If that fails,
     /// the server that it returns does not listen, and says why.
     [[nodiscard]] const QTcpServer &openSecond();
-    /// Serves an HTTP client that the listening door has accepted.
+    /// Serves an HTTP client that the listening worker has accepted.
     void adopt(qintptr descriptor);
     /// Counts a new \a client. Returns false if the client cannot be served.
     [[nodiscard]] bool admit(Client &client);
-    /// Accepts again after the connection limit was reached. Only for the listening door.
+    /// Accepts again after the connection limit was reached. Only for the listening worker.
     void resume();
 
     /// Stops listening. Each connection closes as Connection::drain() says.
@@ -97,7 +98,7 @@ public:
     [[nodiscard]] bool isDraining() const { return m_isDraining; }
     void abortAll();
 
-    // For the connections of this door.
+    // For the connections of this worker.
     [[nodiscard]] qint64 nowMs() const { return m_clock.elapsed(); }
     [[nodiscard]] Service &service() { return *m_service; }
     [[nodiscard]] Router &router() { return *m_router; }
@@ -108,8 +109,8 @@ public:
     [[nodiscard]] std::vector<char> &readBuffer() { return m_readBuffer; }
     [[nodiscard]] QByteArrayView httpDate();
     QByteArray nextRequestId();
-    /// See DoorCommons::changeToken().
-    int changeToken(quint64 from, quint64 to) { return m_commons.changeToken(from, to); }
+    /// See SharedLimits::changeToken().
+    int changeToken(quint64 from, quint64 to) { return m_shared.changeToken(from, to); }
     void forget(Client *client);
 Q_SIGNALS:
     /// The last connection closed after drain().
@@ -129,10 +130,10 @@ private:
     {
         return {m_connections.begin(), m_connections.end()};
     }
-    /// Also counts those that wait for their handshake, which are no strangers yet.
-    [[nodiscard]] bool hasManyUnknown() const
+    /// Also counts those that wait for their handshake, and so could not send a token yet.
+    [[nodiscard]] bool hasManyWithoutToken() const
     {
-        return m_commons.connections - m_commons.known > m_config.connectionsMax / 8 + 1;
+        return m_shared.connections - m_shared.authenticated > m_config.connectionsMax / 8 + 1;
     }
     void sweep();
     using Age = std::function<qint64(const Client &)>;
@@ -140,13 +141,13 @@ private:
     void makeRoom(qint64 nowMs);
     void releaseSlot();
 
-    FrontDoorConfig m_config;
-    DoorMetrics &m_metrics;
-    DoorCommons &m_commons;
+    ServerConfig m_config;
+    ConnectionMetrics &m_metrics;
+    SharedLimits &m_shared;
     AuditLog m_audit = {};
     base::LogThrottle m_limitLines{60'000};
     const std::unique_ptr<SocketPoller> m_poller = makeSocketPoller();
-    std::vector<QTcpServer *> m_listeners = {}; ///< This door, and the child for the second port.
+    std::vector<QTcpServer *> m_listeners = {}; ///< This worker, and the child for the second port.
     std::set<Client *> m_connections = {};
     std::vector<char> m_readBuffer = std::vector<char>(64 * 1024);
     Service *m_service = nullptr;
@@ -155,7 +156,7 @@ private:
     QTimer m_sweepTimer;
     QTimer m_acceptTimer;
     bool m_isDraining = false;
-    bool m_hasManyStrangers = false; ///< At the last sweep.
+    bool m_hasManyUnauthenticated = false; ///< At the last sweep.
     qint64 m_dateSeconds = -1;
     QByteArray m_date = {};
     std::size_t m_requestIdSeed = 0;

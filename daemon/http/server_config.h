@@ -25,21 +25,21 @@ struct BodyLimit
     QByteArray excess = "The body is too large."; ///< What a client with a larger one is told.
 };
 
-class FrontDoor;
+class Worker;
 
 /// A port for another protocol. Its clients share threads, TLS, tokens and limits with HTTP.
 struct SecondPort
 {
     quint16 port = 0; ///< 0: there is none.
-    /// Makes a Client of \a door for \a descriptor, and passes it to FrontDoor::admit(). \a path
-    /// posts tasks to the thread of that door.
-    std::function<void(qintptr descriptor, FrontDoor &door, std::shared_ptr<base::ReturnPath> path)>
+    /// Makes a Client of \a worker for \a descriptor, and passes it to Worker::admit(). \a path
+    /// posts tasks to the thread of that worker.
+    std::function<void(qintptr descriptor, Worker &worker, std::shared_ptr<base::ReturnPath> path)>
         serve = {};
 };
 
-/// The limits of a front door. Everything that a client can make this node store or wait for has
+/// The limits of the HTTP server. Everything that a client can make this node store or wait for has
 /// one.
-struct FrontDoorConfig
+struct ServerConfig
 {
     SecondPort secondPort = {};
     HeadLimits head = {};
@@ -73,10 +73,10 @@ struct FrontDoorConfig
     int stopGraceMs = 2000; ///< Time after which a stop closes all remaining connections.
     int connectionsMax = 1024;
     /// A client without a valid token keeps its connection for at least this time, or a quarter of
-    /// it while strangers fill all connections. The time in which a new client waits for this node
-    /// does not count.
-    int strangerMsMax = 1000;
-    /// Replaces strangerMsMax if no token is needed. A program that opens thousands of connections
+    /// it while unauthenticated clients fill all connections. The time in which a new client waits
+    /// for this node does not count.
+    int authTimeoutMs = 1000;
+    /// Replaces authTimeoutMs if no token is needed. A program that opens thousands of connections
     /// at once needs seconds until it sends its requests.
     int firstRequestMs = 4000;
     int descriptorsSpare = 64; ///< Reserved for the rest of the process.

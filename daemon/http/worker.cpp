@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/front_door.h"
+#include "daemon/http/worker.h"
 
 #include "daemon/http/connection.h"
 #include "daemon/http/http_message.h"
@@ -19,12 +19,12 @@
 namespace dynakv::http {
 namespace {
 
-Q_LOGGING_CATEGORY(lcDoor, "dynakv.http.door", QtInfoMsg)
+Q_LOGGING_CATEGORY(lcListener, "dynakv.http.listener", QtInfoMsg)
 
 constexpr int kPendingMax = 64;
 constexpr int kAcceptRetryMs = 250;
 
-int sweepIntervalMs(const FrontDoorConfig &config)
+int sweepIntervalMs(const ServerConfig &config)
 {
     const int shortest = std::min({config.headTimeoutMs, config.bodyGraceMs, config.idleTimeoutMs,
                                    config.writeStallMs, config.answerTimeoutMs, config.lingerMs});
@@ -33,26 +33,26 @@ int sweepIntervalMs(const FrontDoorConfig &config)
 
 } // namespace
 
-class FrontDoor::SecondListener final : public QTcpServer
+class Worker::SecondListener final : public QTcpServer
 {
 public:
-    explicit SecondListener(FrontDoor &door)
-        : QTcpServer(&door)
-        , m_door(door)
+    explicit SecondListener(Worker &worker)
+        : QTcpServer(&worker)
+        , m_worker(worker)
     {
-        setListenBacklogSize(door.listenBacklogSize());
+        setListenBacklogSize(worker.listenBacklogSize());
     }
 
 private:
     void incomingConnection(qintptr descriptor) override
     {
-        m_door.accept(descriptor, Port::Second);
+        m_worker.accept(descriptor, Port::Second);
     }
 
-    FrontDoor &m_door;
+    Worker &m_worker;
 };
 
-int DoorCommons::changeToken(quint64 from, quint64 to)
+int SharedLimits::changeToken(quint64 from, quint64 to)
 {
     const std::scoped_lock lock(m_mutex);
     if (const auto old = m_byToken.find(from); old != m_byToken.end() && --*old == 0)
@@ -60,51 +60,52 @@ int DoorCommons::changeToken(quint64 from, quint64 to)
     return to == 0 ? 0 : ++m_byToken[to];
 }
 
-FrontDoor::FrontDoor(FrontDoorConfig config, DoorMetrics &metrics, DoorCommons &commons,
-                     QObject *parent)
+Worker::Worker(ServerConfig config, ConnectionMetrics &metrics, SharedLimits &shared,
+               QObject *parent)
     : QTcpServer(parent)
     , m_config(std::move(config))
     , m_metrics(metrics)
-    , m_commons(commons)
+    , m_shared(shared)
 {
     m_clock.start();
     m_requestIdSeed = static_cast<std::size_t>(QRandomGenerator::system()->generate64()) | 1;
     setMaxPendingConnections(kPendingMax);
     setListenBacklogSize(1024);
-    connect(&m_sweepTimer, &QTimer::timeout, this, &FrontDoor::sweep);
+    connect(&m_sweepTimer, &QTimer::timeout, this, &Worker::sweep);
     m_sweepTimer.start(sweepIntervalMs(m_config));
     m_acceptTimer.setSingleShot(true);
-    connect(&m_acceptTimer, &QTimer::timeout, this, &FrontDoor::resume);
+    connect(&m_acceptTimer, &QTimer::timeout, this, &Worker::resume);
 }
 
-FrontDoor::~FrontDoor()
+Worker::~Worker()
 {
     abortAll();
 }
 
-void FrontDoor::accept(qintptr descriptor, Port port)
+void Worker::accept(qintptr descriptor, Port port)
 {
-    const int count = ++m_commons.connections;
-    m_commons.handOver(descriptor, port);
+    const int count = ++m_shared.connections;
+    m_shared.handOver(descriptor, port);
     if (count >= m_config.connectionsMax) {
         m_metrics.atConnectionLimit.add();
         if (m_limitLines.admit(nowMs()))
-            qCWarning(lcDoor,
+            qCWarning(lcListener,
                       "all %d connections are in use, so new clients have to wait; raise "
                       "--max-connections and the limit on open files if this persists",
                       m_config.connectionsMax);
         setAccepting(false);
     } else if (net::isShortOfDescriptors(descriptor, m_config.descriptorsSpare)) {
         m_metrics.descriptorPauses.add();
-        qCWarning(lcDoor) << "fewer than" << m_config.descriptorsSpare
-                          << "descriptors are left: no further connection is accepted until there "
-                             "are more; raise the limit on open files if this persists";
+        qCWarning(lcListener)
+            << "fewer than" << m_config.descriptorsSpare
+            << "descriptors are left: no further connection is accepted until there "
+               "are more; raise the limit on open files if this persists";
         setAccepting(false);
         m_acceptTimer.start(kAcceptRetryMs);
     }
 }
 
-bool FrontDoor::admit(Client &client)
+bool Worker::admit(Client &client)
 {
     if (!client.hasSocket()) {
         releaseSlot();
@@ -116,48 +117,48 @@ bool FrontDoor::admit(Client &client)
     return !m_isDraining;
 }
 
-void FrontDoor::adopt(qintptr descriptor)
+void Worker::adopt(qintptr descriptor)
 {
     auto *const connection = new Connection(descriptor, *this);
     if (!admit(*connection))
-        connection->leave();
+        connection->close();
 }
 
-bool FrontDoor::setService(Service &service)
+bool Worker::setService(Service &service)
 {
     m_service = &service;
     m_router = Router::make(service.rules());
     return m_router != nullptr;
 }
 
-void FrontDoor::forget(Client *client)
+void Worker::forget(Client *client)
 {
     if (m_connections.erase(client) == 0)
         return;
     m_metrics.open.add(-1);
-    if (client->isKnown())
-        countKnown(-1);
+    if (client->isAuthenticated())
+        countAuthenticated(-1);
     releaseSlot();
     if (m_isDraining && m_connections.empty())
         Q_EMIT drained();
 }
 
-void FrontDoor::releaseSlot()
+void Worker::releaseSlot()
 {
-    if (m_commons.connections-- == m_config.connectionsMax)
-        m_commons.resume();
+    if (m_shared.connections-- == m_config.connectionsMax)
+        m_shared.resume();
 }
 
-void FrontDoor::resume()
+void Worker::resume()
 {
-    if (!isListening() || m_commons.connections >= m_config.connectionsMax)
+    if (!isListening() || m_shared.connections >= m_config.connectionsMax)
         return;
     if (net::isShortOfDescriptors(m_config.descriptorsSpare))
         return m_acceptTimer.start(kAcceptRetryMs);
     setAccepting(true);
 }
 
-void FrontDoor::setAccepting(bool isOn)
+void Worker::setAccepting(bool isOn)
 {
     // pauseAccepting() does not work here: QTcpServer resumes as soon as nextPendingConnection() is
     // called. It does respect a maximum of 0.
@@ -168,7 +169,7 @@ void FrontDoor::setAccepting(bool isOn)
     }
 }
 
-bool FrontDoor::open(const QHostAddress &address, quint16 port)
+bool Worker::open(const QHostAddress &address, quint16 port)
 {
     if (!listen(address, port))
         return false;
@@ -176,7 +177,7 @@ bool FrontDoor::open(const QHostAddress &address, quint16 port)
     return true;
 }
 
-const QTcpServer &FrontDoor::openSecond()
+const QTcpServer &Worker::openSecond()
 {
     auto *const listener = new SecondListener(*this);
     if (listener->listen(serverAddress(), m_config.secondPort.port))
@@ -184,28 +185,31 @@ const QTcpServer &FrontDoor::openSecond()
     return *listener;
 }
 
-void FrontDoor::addListener(QTcpServer &listener)
+void Worker::addListener(QTcpServer &listener)
 {
     m_listeners.push_back(&listener);
     base::AcceptErrors::watch(listener, [this] {
         m_metrics.acceptFailures.add();
         if (m_limitLines.admit(nowMs()))
-            qCWarning(lcDoor, "the API port %s", base::AcceptErrors::kText);
+            qCWarning(lcListener, "the API port %s", base::AcceptErrors::kText);
         m_acceptTimer.start(kAcceptRetryMs);
     });
 }
 
-void FrontDoor::sweep()
+void Worker::sweep()
 {
     const qint64 now = nowMs();
-    if (m_commons.connections >= m_config.connectionsMax || m_acceptTimer.isActive())
+    if (m_shared.connections >= m_config.connectionsMax || m_acceptTimer.isActive())
         m_config.whenFull();
-    const auto isStranger = [now](const Client *each) { return each->strangerMs(now) > 0; };
-    m_hasManyStrangers =
-        std::ranges::count_if(m_connections, isStranger) > std::ssize(m_connections) / 8;
-    // In a flood, strangers have to lose their connections as fast as they come.
+    const auto isUnauthenticated = [now](const Client *each) {
+        return each->unauthenticatedMs(now) > 0;
+    };
+    m_hasManyUnauthenticated =
+        std::ranges::count_if(m_connections, isUnauthenticated) > std::ssize(m_connections) / 8;
+    // In a flood, unauthenticated clients have to lose their connections as fast as they come.
     constexpr int kFloodSweepMs = 50;
-    const bool isFlood = m_hasManyStrangers && m_commons.connections >= m_config.connectionsMax / 2;
+    const bool isFlood =
+        m_hasManyUnauthenticated && m_shared.connections >= m_config.connectionsMax / 2;
     m_sweepTimer.setInterval(
         std::min(sweepIntervalMs(m_config), isFlood ? kFloodSweepMs : INT_MAX));
     makeRoom(now);
@@ -215,7 +219,7 @@ void FrontDoor::sweep()
 }
 
 /// Returns up to \a count connections with an \a age of at least \a ageMin, the oldest first.
-std::vector<Client *> FrontDoor::oldest(int count, qint64 ageMin, const Age &age) const
+std::vector<Client *> Worker::oldest(int count, qint64 ageMin, const Age &age) const
 {
     std::vector<std::pair<qint64, Client *>> found;
     for (Client *connection : m_connections) {
@@ -231,29 +235,31 @@ std::vector<Client *> FrontDoor::oldest(int count, qint64 ageMin, const Age &age
 }
 
 /// Frees some connections for new clients, if all are in use.
-void FrontDoor::makeRoom(qint64 nowMs)
+void Worker::makeRoom(qint64 nowMs)
 {
     const int most = m_config.connectionsMax;
-    if (m_commons.connections < most)
+    if (m_shared.connections < most)
         return;
     // Clients without a token must not use up the connections, whatever they do. The oldest lose
     // theirs first. A new client has time to send its token.
-    const auto strangerAge = [nowMs](const Client &each) { return each.strangerMs(nowMs); };
-    const bool areThereStrangers = !oldest(1, 1, strangerAge).empty();
-    const int tokenWaitMs = m_config.strangerMsMax / (m_hasManyStrangers ? 4 : 1);
+    const auto unauthenticatedAge = [nowMs](const Client &each) {
+        return each.unauthenticatedMs(nowMs);
+    };
+    const bool hasUnauthenticated = !oldest(1, 1, unauthenticatedAge).empty();
+    const int tokenWaitMs = m_config.authTimeoutMs / (m_hasManyUnauthenticated ? 4 : 1);
     const int ageMin = m_config.rightsOf ? tokenWaitMs : m_config.firstRequestMs;
-    for (Client *connection : oldest(most / 4 + 1, ageMin, strangerAge))
-        connection->cutStranger();
+    for (Client *connection : oldest(most / 4 + 1, ageMin, unauthenticatedAge))
+        connection->cutUnauthenticated();
     // Clients with a pool of kept connections open a new one when they need it. They do not lose
-    // theirs to strangers.
-    if (areThereStrangers || hasManyUnknown())
+    // theirs to unauthenticated clients.
+    if (hasUnauthenticated || hasManyWithoutToken())
         return;
     const auto idleAge = [nowMs](const Client &each) { return each.idleMs(nowMs); };
     for (Client *connection : oldest(std::max(most / 16, 1), m_config.crowdedIdleMs, idleAge))
-        connection->leave();
+        connection->close();
 }
 
-void FrontDoor::drain()
+void Worker::drain()
 {
     m_isDraining = true;
     for (QTcpServer *const listener : std::exchange(m_listeners, {}))
@@ -262,13 +268,13 @@ void FrontDoor::drain()
         connection->drain();
 }
 
-void FrontDoor::abortAll()
+void Worker::abortAll()
 {
     for (Client *connection : connections())
-        connection->leave();
+        connection->close();
 }
 
-QByteArrayView FrontDoor::httpDate()
+QByteArrayView Worker::httpDate()
 {
     const auto seconds = static_cast<qint64>(std::time(nullptr));
     if (seconds != m_dateSeconds) {
@@ -278,8 +284,8 @@ QByteArrayView FrontDoor::httpDate()
     return m_date;
 }
 
-/// A plain counter would tell strangers how many requests this node gets.
-QByteArray FrontDoor::nextRequestId()
+/// A plain counter would tell unauthenticated clients how many requests this node gets.
+QByteArray Worker::nextRequestId()
 {
     ++m_requestCount;
     const quint64 hash = qHashBits(&m_requestCount, sizeof(m_requestCount), m_requestIdSeed);
