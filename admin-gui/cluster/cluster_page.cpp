@@ -124,7 +124,10 @@ void ClusterPage::connectParts()
         m_node->askToForget();
     });
     connect(m_picture, &NodePicture::powerRequested, this, [this](const QByteArray &address) {
-        m_sample.isRunning(address) ? m_sample.stopNode(address) : m_sample.startNode(address);
+        if (m_sample.isRunning(address))
+            m_sample.stopNode(address);
+        else
+            m_sample.startNode(address);
     });
     connect(m_data, &DataPanel::copiesChanged, this, [this] {
         if (!m_data->copies().isEmpty()) // A selected node would look like one that has the key.

@@ -46,7 +46,10 @@ void ask(QWidget *parent, const Question &question, std::function<void(int)> ans
                 dialog->done(i + 1); // QDialog reports 0 for Escape.
         };
         QObject::connect(button, &QPushButton::clicked, dialog, [=, check = question.check] {
-            i == 0 && check ? check(decide) : decide({});
+            if (i == 0 && check)
+                check(decide);
+            else
+                decide({});
         });
         buttons->insertWidget(i == 0 ? 1 : i, button); // The first choice is on the right.
         if (auto *field = qobject_cast<QLineEdit *>(question.input); field && i == 0) {

@@ -79,8 +79,12 @@ void KeyModel::fetchNextPage()
     fetch({prefix(), {}, m_nextCursor, kPageRows, {}, m_search}, [this](const KeyPage *page) {
         m_isFetchingNextPage = false;
         m_hasNextPageFailed = !page;
-        if (page)
-            isSearch() ? appendHits(*page) : appendPage(*page);
+        if (page) {
+            if (isSearch())
+                appendHits(*page);
+            else
+                appendPage(*page);
+        }
         Q_EMIT progressed();
     });
 }
@@ -162,8 +166,12 @@ void KeyModel::refresh(int firstRow, int lastRow)
 void KeyModel::refreshAround(const QByteArray &key)
 {
     const std::size_t index = segmentOfKey(key);
-    if (index < m_segments.size())
-        isSearch() ? refreshHit(key) : fetchSegment(index);
+    if (index < m_segments.size()) {
+        if (isSearch())
+            refreshHit(key);
+        else
+            fetchSegment(index);
+    }
 }
 
 void KeyModel::fetchSoon(std::size_t index) const

@@ -230,9 +230,12 @@ void KeyDocument::replace(const Value &value, const QByteArray &version)
             checkSave(value, version, answer.failure);
         else if (answer.hasStatus(kUnavailable) && !isLasting && mayRetry())
             replaceSoon(value, version, answer.failure);
-        else if (code == "not_ready")
-            m_isForced ? put(value) : reportConflict(Conflict::Unchecked);
-        else if (!isRefused)
+        else if (code == "not_ready") {
+            if (m_isForced)
+                put(value);
+            else
+                reportConflict(Conflict::Unchecked);
+        } else if (!isRefused)
             reportSaveFailure(answer.failure.message, false);
         else if (!stored.isEmpty() && stored < m_value.version && version == m_value.version)
             replace(value, stored); // The home of the key has not received the read version yet.

@@ -184,8 +184,12 @@ void SampleCluster::keepHistory(std::size_t index)
         return writeSamples();
     m_client->ask(client::keepRequest(prefixes[index], 10), m_client.get(),
                   [=, this, asked = m_client.get()](const client::Exchange &exchange) {
-                      if (asked == m_client.get())
-                          exchange.status == 200 ? keepHistory(index + 1) : m_waitTimer.start();
+                      if (asked == m_client.get()) {
+                          if (exchange.status == 200)
+                              keepHistory(index + 1);
+                          else
+                              m_waitTimer.start();
+                      }
                   });
 }
 
@@ -201,9 +205,12 @@ void SampleCluster::writeSamples()
     m_client->batch(
         kSamples, m_client.get(), [=, this, asked = m_client.get()](const auto &answer) {
             const auto isStored = [](const client::LineAnswer &line) { return line.status == 200; };
-            if (asked == m_client.get())
-                answer.ok() && std::ranges::all_of(*answer.value, isStored) ? finish()
-                                                                            : m_waitTimer.start();
+            if (asked == m_client.get()) {
+                if (answer.ok() && std::ranges::all_of(*answer.value, isStored))
+                    finish();
+                else
+                    m_waitTimer.start();
+            }
         });
 }
 

@@ -168,7 +168,10 @@ void BrowserPage::buildMenu()
     add(tr("&Where is this key?"), Key,
         [this](Ranges all) { Q_EMIT locateRequested(all[0].name); });
     add(tr("Show &history"), One, [this](Ranges all) {
-        all[0].isFolder() ? m_history->showFolder(all[0].name) : showHistoryOf(all[0].name);
+        if (all[0].isFolder())
+            m_history->showFolder(all[0].name);
+        else
+            showHistoryOf(all[0].name);
         m_history->show();
     });
     add(tr("Show as &list"), Folder, [this](Ranges all) { m_keys->showAsList(all[0].name); });
@@ -191,7 +194,10 @@ void BrowserPage::buildMenu()
     QAction *remove = add(tr("&Delete…\tDel"), Write, [this](Ranges all) {
         const bool isOpenKey =
             all.size() == 1 && !all[0].isFolder() && all[0].name == m_document.key();
-        isOpenKey ? m_value->askToDelete() : m_actions->remove(all);
+        if (isOpenKey)
+            m_value->askToDelete();
+        else
+            m_actions->remove(all);
     });
     connect(m_keys, &KeyPanel::copyRequested, copy, &QAction::trigger);
     connect(m_keys, &KeyPanel::deleteRequested, remove, &QAction::trigger);

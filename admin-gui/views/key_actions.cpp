@@ -243,7 +243,10 @@ void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray 
                 base::api::KeyEntry source = item.entry;
                 source.version = value.version;
                 createCopy(target, value, [=, this](const QByteArray &error) {
-                    error.isEmpty() && isMove ? removeKey(source, true, next) : next(error);
+                    if (error.isEmpty() && isMove)
+                        removeKey(source, true, next);
+                    else
+                        next(error);
                 });
             };
             if (!item.entry.expiresAtMs)
@@ -402,8 +405,12 @@ void KeyActions::importFrom(const QString &path)
                 if (choice != 2)
                     writeRecords(path, choice == 1);
             };
-            if (isComplete)
-                *existing == 0 ? answered(0) : ask(m_page, question, answered);
+            if (isComplete) {
+                if (*existing == 0)
+                    answered(0);
+                else
+                    ask(m_page, question, answered);
+            }
         },
         tr("Nothing was imported"));
 }

@@ -236,7 +236,10 @@ void KeyPanel::search()
 
 void KeyPanel::reload()
 {
-    m_listRows.isSearch() ? search() : refresh();
+    if (m_listRows.isSearch())
+        search();
+    else
+        refresh();
 }
 
 void KeyPanel::applyFilter()

@@ -96,7 +96,10 @@ void ValuePanel::save()
         return send(editedValue(), {});
     checkText();
     m_editor->goTo(fault->line, fault->column);
-    m_editor->isJson() ? cancelFollowUps() : askAboutFault(*fault);
+    if (m_editor->isJson())
+        cancelFollowUps();
+    else
+        askAboutFault(*fault);
 }
 
 /// A template for YAML is often no valid YAML, so the user may save it.
@@ -109,7 +112,10 @@ void ValuePanel::askAboutFault(const text::JsonFault &fault)
                  {{tr("Save anyway"), Question::Kind::Destructive}, {tr("Keep editing")}}},
                 [this](int choice) {
                     m_isAsking = false;
-                    choice == 0 ? send(editedValue(), {}) : cancelFollowUps();
+                    if (choice == 0)
+                        send(editedValue(), {});
+                    else
+                        cancelFollowUps();
                 });
 }
 

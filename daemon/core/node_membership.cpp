@@ -60,7 +60,10 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     m_node.history[update.id].sinceMs = m_now.monoMs;
     const QByteArray news = "member " + toHex16(update.id) + " at " + update.api.toString() +
                             " is " + toText(update.state);
-    update.state == MemberState::Down ? warn(news) : info(news);
+    if (update.state == MemberState::Down)
+        warn(news);
+    else
+        info(news);
 }
 
 /// Removes the member \a id for ever, and tells the others.

@@ -72,8 +72,12 @@ void Connection::onReadable()
         // No further request is answered, so the input is dropped.
         if (readMore())
             m_reader.clear();
-        else if (m_hasInputEnded)
-            m_phase == Phase::Lingering ? closeOnceSent() : close();
+        else if (m_hasInputEnded) {
+            if (m_phase == Phase::Lingering)
+                closeOnceSent();
+            else
+                close();
+        }
         return;
     case Phase::Closed:
         return;
@@ -284,7 +288,10 @@ void Connection::sendReply(const HttpReply &reply)
     if (isStream)
         return beginStream();
     m_stream.reset();
-    closes ? linger() : expectRequest();
+    if (closes)
+        linger();
+    else
+        expectRequest();
 }
 
 /// A request that has reached its handler may have changed something.
@@ -308,7 +315,10 @@ void Connection::refuse(const Refusal &refusal)
     if (refusal.isForToken && refusal.status != 401) // queueReply() logs each 401.
         m_worker.audit().refused(peerAddress(), m_rights.get(), refusal.status, m_worker.nowMs());
     queueReply(replyFor(refusal), id, closes);
-    closes ? linger() : expectRequest();
+    if (closes)
+        linger();
+    else
+        expectRequest();
 }
 
 /// Appends an answer to the send buffer. sendAnswers() sends it.

@@ -296,7 +296,10 @@ CertificateFiles::~CertificateFiles()
     const bool isIdle = m_shared->news.wait_for(lock, std::chrono::seconds(1),
                                                 [this] { return !m_shared->isReading; });
     lock.unlock();
-    isIdle ? m_thread.join() : m_thread.detach();
+    if (isIdle)
+        m_thread.join();
+    else
+        m_thread.detach();
 }
 
 base::Result<void> CertificateFiles::open()

@@ -62,7 +62,10 @@ void handlers::ping(const Args &args, Slot &, Reply &reply)
 {
     if (args.size() > 2)
         return reply.error(wrongArity("ping"));
-    args.size() == 2 ? reply.bulk(args[1]) : reply.status("PONG");
+    if (args.size() == 2)
+        reply.bulk(args[1]);
+    else
+        reply.status("PONG");
 }
 
 void handlers::echo(const Args &args, Slot &, Reply &reply)
@@ -153,9 +156,12 @@ void handlers::client(Args &args, Session &session)
         reply.error(wrongArity("client|" + what));
     else if (what == "id")
         reply.integer(session.id);
-    else if (what == "getname")
-        session.state.name.isEmpty() ? reply.null() : reply.bulk(session.state.name);
-    else if (what == "setinfo" || setName(args[2], session))
+    else if (what == "getname") {
+        if (session.state.name.isEmpty())
+            reply.null();
+        else
+            reply.bulk(session.state.name);
+    } else if (what == "setinfo" || setName(args[2], session))
         reply.ok();
 }
 
@@ -216,13 +222,20 @@ void handlers::command(Args &args, Session &session)
     const bool isList = args.size() == 2 && isWord(args[1], "list");
     if (args.size() == 1 || isList || (args.size() == 2 && isWord(args[1], "info"))) {
         reply.array(std::ssize(commands()));
-        for (const Command &each : commands())
-            isList ? reply.bulk(each.name) : describe(each, reply);
+        for (const Command &each : commands()) {
+            if (isList)
+                reply.bulk(each.name);
+            else
+                describe(each, reply);
+        }
     } else if (isWord(args[1], "info")) {
         reply.array(std::ssize(args) - 2);
         for (const QByteArray &name : std::span(args).subspan(2)) {
             const Command *const found = findCommand(name);
-            found ? describe(*found, reply) : reply.null();
+            if (found)
+                describe(*found, reply);
+            else
+                reply.null();
         }
     } else if (isWord(args[1], "count")) {
         reply.integer(std::ssize(commands()));

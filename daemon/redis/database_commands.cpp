@@ -176,7 +176,10 @@ void flushNextPage(Flush job, Session &session)
         }
         session.store.write(std::move(deletes), [job, &session](const auto &errors) {
             const auto failed = std::ranges::find_if_not(errors, &QByteArray::isEmpty);
-            failed == errors.end() ? flushNextPage(job, session) : endFlush(job, *failed, session);
+            if (failed == errors.end())
+                flushNextPage(job, session);
+            else
+                endFlush(job, *failed, session);
         });
     });
 }

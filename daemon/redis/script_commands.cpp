@@ -104,7 +104,10 @@ void loadNew(const QByteArray &source, Session &session)
         return session.reject(fault);
     session.pause();
     storeScript(source, true, session, [sha = shaOf(source), &session](auto &error) {
-        error.isEmpty() ? session.reply().bulk(sha) : session.reply().error(error);
+        if (error.isEmpty())
+            session.reply().bulk(sha);
+        else
+            session.reply().error(error);
         session.resume();
     });
 }
@@ -174,7 +177,10 @@ void handlers::prepareEvalsha(Args &args, Session &session)
             args[0] = "eval";
             args[1] = *source;
         }
-        error.isEmpty() ? runEval(args, session) : session.reject(error);
+        if (error.isEmpty())
+            runEval(args, session);
+        else
+            session.reject(error);
         session.resume();
     });
 }
@@ -182,7 +188,10 @@ void handlers::prepareEvalsha(Args &args, Session &session)
 void handlers::script(Args &args, Session &session)
 {
     if (isWord(args[1], "load")) {
-        args.size() == 3 ? loadNew(args[2], session) : session.reject(wrongArity("script|load"));
+        if (args.size() == 3)
+            loadNew(args[2], session);
+        else
+            session.reject(wrongArity("script|load"));
     } else if (isWord(args[1], "exists")) {
         if (args.size() < 3)
             return session.reject(wrongArity("script|exists"));

@@ -61,7 +61,10 @@ void handlers::watch(Args &args, Session &session)
     session.store.read(watched.key, [&](const Store::Found &found, const QByteArray &error) {
         if (error.isEmpty())
             watched.state = Slot::stateOf(found.live());
-        error.isEmpty() ? session.reply().ok() : session.reply().error(error);
+        if (error.isEmpty())
+            session.reply().ok();
+        else
+            session.reply().error(error);
         session.resume();
     });
 }

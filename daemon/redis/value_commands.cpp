@@ -55,7 +55,10 @@ std::optional<SetOptions> readSetOptions(const Args &args, bool isSet)
 
 void tellValue(const Slot &slot, Reply &reply)
 {
-    slot.exists() ? reply.bulk(slot.value()) : reply.null();
+    if (slot.exists())
+        reply.bulk(slot.value());
+    else
+        reply.null();
 }
 
 /// Does the work of SET. Returns whether the value was stored, or nothing after an error.
@@ -95,8 +98,12 @@ void handlers::set(const Args &args, Slot &slot, Reply &reply)
     if (!options)
         return reply.error(kSyntaxError);
     const auto isStored = store(args, args[2], *options, slot, reply);
-    if (isStored && !options->returnsOld)
-        *isStored ? reply.ok() : reply.null();
+    if (isStored && !options->returnsOld) {
+        if (*isStored)
+            reply.ok();
+        else
+            reply.null();
+    }
 }
 
 void handlers::setex(const Args &args, Slot &slot, Reply &reply)

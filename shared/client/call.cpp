@@ -275,8 +275,12 @@ void Call::tryNext()
     m_place = 0;
     m_mayPass = false;
     m_pauseMs = std::clamp(2 * m_pauseMs, kPauseMsMin, kPauseMsMax);
-    QTimer::singleShot(QRandomGenerator::global()->bounded(m_pauseMs / 2, m_pauseMs), this,
-                       [this] { isOver() ? giveUp() : attempt(); });
+    QTimer::singleShot(QRandomGenerator::global()->bounded(m_pauseMs / 2, m_pauseMs), this, [this] {
+        if (isOver())
+            giveUp();
+        else
+            attempt();
+    });
 }
 
 /// No attempt begins in the last step. The deadline would cut it off, and a write that all nodes

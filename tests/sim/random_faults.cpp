@@ -99,7 +99,10 @@ void RandomFaults::stop(int node, bool isMachineLost)
         return;
     if (m_leaving && m_leaving->node == node)
         m_leaving.reset(); // After the restart, proceed() finds out whether it has left.
-    isMachineLost ? m_cluster.powerOff(node) : m_cluster.crash(node);
+    if (isMachineLost)
+        m_cluster.powerOff(node);
+    else
+        m_cluster.crash(node);
     ++m_counts[isMachineLost ? "power off" : "crash"];
 }
 

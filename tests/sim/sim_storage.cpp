@@ -202,7 +202,10 @@ void SimCluster::append(Machine &machine, core::Append append)
         }
         for (const core::Record &record : append.records)
             apply(on, record);
-        append.dropped ? drop(on, *append.dropped) : writeDisk(on, append.records);
+        if (append.dropped)
+            drop(on, *append.dropped);
+        else
+            writeDisk(on, append.records);
         deliver(node, boot,
                 core::Committed{append.ticket, core::Committed::Result::Done,
                                 append.durability.value_or(on.config.durability)});

@@ -72,7 +72,10 @@ void TestCopies::copyIsTheMemberIfTheOriginalIsOff()
         SimCluster cluster(2);
         QVERIFY(cluster.form(3));
         cluster.run(1000);
-        isPaused ? cluster.setPaused(2, true) : cluster.crash(2);
+        if (isPaused)
+            cluster.setPaused(2, true);
+        else
+            cluster.crash(2);
         cluster.run(8000);
         const int copy = copyOf(cluster, 2, {0});
         cluster.start(copy);

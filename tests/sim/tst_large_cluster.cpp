@@ -42,7 +42,10 @@ void TestLargeCluster::lostAndReturningNodesAreNoticedInTime()
         const int victim = isMachineLost ? nodes / 2 : nodes - 1;
         cluster.run(700);
         const qint64 lostMs = cluster.nowMs();
-        isMachineLost ? cluster.powerOff(victim) : cluster.crash(victim);
+        if (isMachineLost)
+            cluster.powerOff(victim);
+        else
+            cluster.crash(victim);
         QVERIFY(cluster.runUntil(isMachineLost ? powerOffMsMax : 1500,
                                  [&] { return areStoppedNodesDown(cluster); }));
         qInfo("%s: down for all others after %.2f s", isMachineLost ? "a machine" : "a process",

@@ -62,7 +62,10 @@ void TestMonitors::failureIsKnownToAllInTime()
     QVERIFY(cluster.form(kNodes));
     for (int victim = 0; victim < kNodes; ++victim) {
         cluster.run(700);
-        isMachineLost ? cluster.powerOff(victim) : cluster.crash(victim);
+        if (isMachineLost)
+            cluster.powerOff(victim);
+        else
+            cluster.crash(victim);
         QVERIFY2(cluster.runUntil(maxMs, [&] { return areStoppedNodesDown(cluster); }),
                  QByteArray::number(victim).constData());
         cluster.start(victim);

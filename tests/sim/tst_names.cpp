@@ -80,8 +80,12 @@ bool loseBothSeeds(SimCluster &cluster, bool hasNames)
 {
     for (int node = 0; node < 5; ++node)
         cluster.addNode({}, true);
-    for (int node = 0; node < 5; ++node)
-        hasNames ? cluster.setJoinNames(node, {0, 1}) : cluster.setJoin(node, {0, 1});
+    for (int node = 0; node < 5; ++node) {
+        if (hasNames)
+            cluster.setJoinNames(node, {0, 1});
+        else
+            cluster.setJoin(node, {0, 1});
+    }
     cluster.startAll();
     const bool isFormed = cluster.runUntil(60'000, [&] { return cluster.isFormed(); });
     for (const int node : {0, 1}) {
@@ -206,7 +210,10 @@ void TestNames::newClusterMayReuseAddressOfLostMember()
         const std::vector list{size - 1, cluster.addNode({}, true)};
         cluster.resetSent();
         for (const int node : list) {
-            (seed & 4) != 0 ? cluster.setJoinNames(node, list) : cluster.setJoin(node, list);
+            if ((seed & 4) != 0)
+                cluster.setJoinNames(node, list);
+            else
+                cluster.setJoin(node, list);
             cluster.start(node);
             cluster.run(30'000);
         }

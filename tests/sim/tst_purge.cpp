@@ -198,7 +198,10 @@ void TestPurge::memberWithMoreDeletesThanFitNeedsMemory()
     SimCluster cluster(12);
     formWithSmallMember(cluster);
     QVERIFY(put(cluster, 0, "deleted", kAll));
-    restarts ? cluster.crash(2) : isolate(cluster, 2);
+    if (restarts)
+        cluster.crash(2);
+    else
+        isolate(cluster, 2);
     QVERIFY(waitForState(cluster, 0, cluster.idOf(2), MemberState::Down, 10'000));
     QVERIFY(remove(cluster, 0, "deleted", kQuorum));
     for (int i = 0; i < 400; ++i) {

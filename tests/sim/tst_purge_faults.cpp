@@ -109,7 +109,10 @@ void Run::injectFault()
     case 1:
         if (!m_cluster.isRunning(node))
             return;
-        random.below(2) == 0 ? m_cluster.crash(node) : m_cluster.powerOff(node);
+        if (random.below(2) == 0)
+            m_cluster.crash(node);
+        else
+            m_cluster.powerOff(node);
         return count("crash");
     case 2:
         m_cluster.setPaused(node, true);

@@ -101,7 +101,10 @@ void TestSlowMembers::memberThatWasAwayIsBehindWithoutHints()
     SimCluster cluster(9);
     QVERIFY(cluster.form(3));
     const auto setAway = [&](bool isAway) {
-        isPaused ? cluster.setPaused(2, isAway) : isolate(cluster, 2, isAway);
+        if (isPaused)
+            cluster.setPaused(2, isAway);
+        else
+            isolate(cluster, 2, isAway);
     };
     setAway(true);
     cluster.run(20'000);
@@ -143,7 +146,10 @@ void TestSlowMembers::slowMemberStaysBehindWhenWriterEnds()
     QVERIFY(succeeds(cluster, cluster.put(0, "k", "1", kDefaultWriteConcern)));
     cluster.run(1000);
     cluster.setSyncMs(2, 0);
-    returns ? (cluster.crash(0), cluster.start(0)) : cluster.powerOff(0);
+    if (returns)
+        (cluster.crash(0), cluster.start(0));
+    else
+        cluster.powerOff(0);
     int step = 0;
     for (; step < 1000 && valueOn(cluster, 2, "k") != "1"; ++step) {
         QVERIFY(cluster.view(2).isBehind);

@@ -407,7 +407,10 @@ void Importer::pump()
               countText(count, "record") +
               ". Members are down, slow or cut off, or --write-replicas is low. Keep the source "
               "until `dynakv status` shows all copies");
-    isStopped ? finishStopped() : finish();
+    if (isStopped)
+        finishStopped();
+    else
+        finish();
 }
 
 void Importer::saveProgress()

@@ -173,8 +173,10 @@ private Q_SLOTS:
             bench.reader.ask(bench.jobOf(read), {2, 3}, false, {{5000}, bench.out});
             bench.answer(2, copyOf(recordOf(10)));
             QVERIFY(bench.sent<FetchRequest>().empty());
-            isHolderLost ? bench.reader.linkLost(3, {{}, bench.out})
-                         : bench.answer(3, copyOf(recordOf(20)));
+            if (isHolderLost)
+                bench.reader.linkLost(3, {{}, bench.out});
+            else
+                bench.answer(3, copyOf(recordOf(20)));
             const Record expected = recordOf(isHolderLost ? 10 : 20);
             bench.deliver(isHolderLost ? 2 : 3, {expected});
             QCOMPARE(bench.outcome()->record, std::optional(expected));
