@@ -27,7 +27,7 @@ public:
     struct Copy
     {
         QString text = {};   ///< A few words.
-        QString detail = {}; ///< With the whole version.
+        QString detail = {}; ///< A longer text with the whole version.
     };
 
     /// Borrows the session, which must outlive the panel.

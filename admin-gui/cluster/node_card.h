@@ -26,7 +26,7 @@ struct NodeFace
     std::optional<qint64> memoryPermille = {};
     std::optional<qint64> requestsPerSecond = {};
     QString copy = {};   ///< Its version of the key that the user looks for. Replaces the load.
-    QString detail = {}; ///< For the tool tip.
+    QString detail = {}; ///< The text of the tool tip.
     bool isDimmed = false;
     bool mayForget = false;
     Process process = Process::Foreign;

@@ -40,7 +40,8 @@ public:
     }
 
 private:
-    QHash<QByteArray, QByteArray> m_states; ///< By id: `alive`, `down` or `left`.
+    /// The state of each member id: `alive`, `down` or `left`.
+    QHash<QByteArray, QByteArray> m_states;
     QHash<QByteArray, QList<Sample>> m_samples;
     bool m_isMoving = false;
 };

@@ -19,7 +19,7 @@ struct Connection
     QString name = {};
     QString colour = {}; ///< See ClusterColour; empty for none.
     bool isReadOnly = false;
-    std::vector<base::Endpoint> members = {}; ///< For the case that `address` does not answer.
+    std::vector<base::Endpoint> members = {}; ///< Other nodes to try if `address` does not answer.
     QString access = {};                      ///< See Session::accessText().
 
     [[nodiscard]] const QString &title() const { return name.isEmpty() ? address : name; }

@@ -124,7 +124,8 @@ private:
     QByteArray m_fallbackCluster;
     base::Endpoint m_failedNode; ///< The node of connectTo(), while the fallback is tried.
     qint64 m_clockOffsetMs = 0;
-    base::Endpoint m_chosenNode; ///< By the user. The session leaves it only if it fails.
+    /// The node that the user has chosen. The session leaves it only if it fails.
+    base::Endpoint m_chosenNode;
     std::unique_ptr<client::RestClient> m_probe; ///< Asks whether another node is better.
     std::size_t m_probeCount = 0;
 };

@@ -62,7 +62,7 @@ private:
 
     ValueFindBar *m_findBar;
     QStackedWidget *m_views;
-    ValueEditor *m_editor; ///< For JSON of moderate size.
+    ValueEditor *m_editor; ///< The editor for JSON of moderate size.
     ValueViewer *m_viewer;
     ValueImage *m_image;
     ValueView m_view;

@@ -19,7 +19,7 @@ public:
     struct Place
     {
         int line = 0;
-        int column = 0; ///< In UTF-16 units, as in the text of the line.
+        int column = 0; ///< The position in UTF-16 units, as in the text of the line.
         auto operator<=>(const Place &) const = default;
     };
 

@@ -31,7 +31,7 @@ public:
     /// The value of a key at one time.
     struct State
     {
-        QString text = {};                       ///< For the difference. Empty: it had none.
+        QString text = {}; ///< The value that the difference shows. Empty: it had none.
         std::optional<client::Value> value = {}; ///< Set if it can be restored.
     };
     struct Change

@@ -67,7 +67,7 @@ private:
     QTimer m_timer;
     client::HistoryQuery m_query = {.isPrefix = true};
     QByteArray m_folder;
-    Entries m_entries;    ///< Without values, the newest first.
+    Entries m_entries;    ///< The entries without their values, the newest first.
     QByteArray m_shownId; ///< Version and key of the entry in the difference.
     std::optional<client::Value> m_restorable;
     /// The contexts of the running requests. Deleting one discards its answer.

@@ -12,7 +12,7 @@ class KeyActions final : public QObject
 {
     Q_OBJECT
 public:
-    using Ranges = std::vector<KeyRange>; ///< In order, and at least one.
+    using Ranges = std::vector<KeyRange>; ///< At least one range, in order.
     enum class Text : quint8 { Name, Curl, Dynakv };
 
     KeyActions(Session &session, QWidget *parent);

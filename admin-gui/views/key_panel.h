@@ -95,7 +95,7 @@ private:
     QTimer m_refreshTimer;
     QString m_failure;
     QByteArray m_typed;
-    int m_rowCount = 0;            ///< After the last answer.
+    int m_rowCount = 0;            ///< The number of rows after the last response.
     bool m_maySearch = false;      ///< Search for the typed text if no key begins with it.
     bool m_isEnterPending = false; ///< Enter was pressed in the filter before its keys arrived.
 };

@@ -28,7 +28,7 @@ struct Tokens
     QColor goodTint; ///< Background for text in `good`. The other tints work likewise.
     QColor warningTint;
     QColor badTint;
-    QColor goodFill; ///< For areas and thick lines in pictures. So are the other fills.
+    QColor goodFill; ///< The colour of areas and thick lines in pictures. So are the other fills.
     QColor warningFill;
     QColor badFill;
     QColor jsonName;

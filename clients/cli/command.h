@@ -19,7 +19,7 @@ enum class Topic : quint8 { Data, Cluster, Operation, Security, Program };
 /// A command line that works, and what it does.
 struct Example
 {
-    QByteArray arguments = {}; ///< Without `dynakv`.
+    QByteArray arguments = {}; ///< The command line without `dynakv`.
     QByteArray meaning = {};
 };
 

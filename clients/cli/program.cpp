@@ -31,7 +31,7 @@ int wrong(const QByteArray &message)
     return static_cast<int>(ExitCode::Usage);
 }
 
-constexpr std::size_t kTargetOptions = 2; ///< At the end of each command's options.
+constexpr std::size_t kTargetOptions = 2; ///< The number of options that end each command's list.
 
 /// Moves `--node ADDR` from before the command to behind it: both places are usual.
 void moveLeadingOptions(std::vector<QByteArray> &arguments)

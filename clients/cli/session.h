@@ -24,7 +24,7 @@ struct Access
     /// Null if the cluster is not protected.
     std::shared_ptr<const client::Credentials> credentials = {};
     security::ClusterSecrets secrets = {};
-    QString file = {};          ///< With the secret or token, if there is one.
+    QString file = {};          ///< The file with the secret or token, if there is one.
     bool isFileNamed = false;   ///< The user named the file for this command.
     bool areNodesNamed = false; ///< The same for the nodes, which the file can name too.
     bool isInArguments = false; ///< The command line has --node or --access-file.

@@ -19,9 +19,10 @@ struct Target
     QByteArray cluster = {};    ///< The id that `dynakv use` has saved with the nodes.
     QString accessFile = {};    ///< Empty if the cluster is not protected.
     bool isFileNamed = false;   ///< The user named accessFile for this command.
-    bool areNodesNamed = false; ///< By --node, or by accessFile.
+    bool areNodesNamed = false; ///< Whether --node or accessFile names the nodes.
     bool isInArguments = false; ///< The command line has --node or --access-file.
-    QByteArray pipedText = {};  ///< Of accessFile, if that is a pipe and was read already.
+    /// The content of accessFile, if that is a pipe and was read already.
+    QByteArray pipedText = {};
 };
 
 /// Adds the addresses in \a list, which has commas or spaces between them.

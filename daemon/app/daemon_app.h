@@ -73,7 +73,7 @@ private:
     std::atomic<qint64> m_apiFullUntilMs = 0;              ///< See core::ApiState::wasFull.
     std::atomic<quint32> m_requestsPerSecond = 0;
     std::atomic<quint32> m_meanLatencyUs = 0;
-    base::HistogramCounts m_requestsUs; ///< At the last measureLoad().
+    base::HistogramCounts m_requestsUs; ///< The request times at the last measureLoad().
     qint64 m_measuredMs = 0;            ///< Time of that call, by the monotonic clock.
     base::Endpoint m_listen;            ///< The host is an IP address.
     console::StopSignals m_signals;

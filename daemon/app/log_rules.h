@@ -30,7 +30,7 @@ public:
 
 private:
     QByteArray m_text = "info";
-    QByteArray m_filter = {}; ///< For QLoggingCategory::setFilterRules().
+    QByteArray m_filter = {}; ///< The rules in the form of QLoggingCategory::setFilterRules().
 };
 
 } // namespace dynakv::app

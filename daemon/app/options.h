@@ -64,15 +64,16 @@ struct Options
     QByteArray zone = {};
     QString dataDir = {};
     quint16 clusterPort = 0;
-    quint16 advertisedClusterPort = 0; ///< As other nodes reach it. 0: the same as `clusterPort`.
-    quint16 redisPort = 0;             ///< 0: no Redis clients are served.
+    /// The cluster port that other nodes connect to. 0: the same as `clusterPort`.
+    quint16 advertisedClusterPort = 0;
+    quint16 redisPort = 0; ///< 0: no Redis clients are served.
     QString clusterSecretFile = {};
     QString tlsCertificate = {};
     QString tlsKey = {};
     base::Endpoint advertise = {}; ///< No host: detected. Port 0: that of `listen`.
     core::Durability durability = {};
-    core::WriteConcern writeConcern = {}; ///< For writes without `w`.
-    core::ReadConcern readConcern = {};   ///< For reads without `r`.
+    core::WriteConcern writeConcern = {}; ///< The default for writes without `w`.
+    core::ReadConcern readConcern = {};   ///< The default for reads without `r`.
     MemoryLimit memoryMax = {};
     LogRules logRules = {};
     LogFormat logFormat = {};
@@ -87,7 +88,7 @@ struct Options
     bool neverRetires = false; ///< See core::Retiring.
     bool exitsWithStdin = false;
 
-    FileOptions file = {}; ///< For all actions but Run.
+    FileOptions file = {}; ///< The options of all actions but Run.
 
     std::vector<QByteArray> remarks = {}; ///< Harmless mistakes, for the log.
     bool operator==(const Options &) const = default;
@@ -104,8 +105,8 @@ struct Task
 {
     Action action = Action::Run;
     console::Command command = {};
-    QByteArray usage = {};   ///< For the help: its arguments.
-    QByteArray summary = {}; ///< For the help: what it does.
+    QByteArray usage = {};   ///< Its arguments, as the help shows them.
+    QByteArray summary = {}; ///< What it does, as the help says it.
 };
 
 /// Returns all tasks, first that of running a node. They store their values in the arguments.

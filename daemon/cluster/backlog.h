@@ -26,7 +26,7 @@ struct BacklogPool
 class Backlog
 {
 public:
-    static constexpr qsizetype kBytesMax = qsizetype{64} << 20; ///< For one link.
+    static constexpr qsizetype kBytesMax = qsizetype{64} << 20; ///< The limit for one link.
     /// After this time, most requests have failed, and their messages only delay newer ones.
     static constexpr qint64 kWaitMsMax = base::limits::kRequestTimeoutMsDefault;
 
@@ -59,7 +59,7 @@ private:
     {
         core::Message message = {};
         qsizetype frameBytes = 0;
-        qsizetype bytes = 0; ///< In memory, about.
+        qsizetype bytes = 0; ///< The approximate size in memory.
         qint64 sinceMs = 0;
     };
 

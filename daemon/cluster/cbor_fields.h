@@ -115,7 +115,7 @@ struct Output
 };
 /// The major types of RFC 8949, section 3.1.
 enum class Major : quint8 { Unsigned, Negative, Bytes, Text, Array, Map, Tag, Simple };
-inline constexpr quint64 kFalse = 20; ///< Of the major type Simple.
+inline constexpr quint64 kFalse = 20; ///< The value of false in the major type Simple.
 inline constexpr quint64 kTrue = 21;
 /// Writes the head of an item in its shortest form. \a number is the value or the length.
 void putHead(Output &out, Major major, quint64 number);

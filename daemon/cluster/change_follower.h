@@ -50,7 +50,7 @@ private:
         qint64 untilNs = 0;
         quint64 number = 0;                ///< Differs from that of each earlier stream.
         core::ChangesRequest request = {}; ///< The one under way.
-        core::LinkId link = 0;             ///< On which it was sent. 0: it has to be sent.
+        core::LinkId link = 0;             ///< The link on which it was sent. 0: it has to be sent.
         qint64 askedNs = 0;
         qint64 sentNs = 0; ///< Later than `askedNs` if it was repeated.
         /// It lags so far that it may have added a change after a newer one of the same key.
@@ -65,7 +65,7 @@ private:
         bool isExpiry = false;
         qint64 atNs = 0;
     };
-    using AddedKeys = std::unordered_map<quint64, Added>; ///< By the hash of the key.
+    using AddedKeys = std::unordered_map<quint64, Added>; ///< The added keys by their hash.
 
     void setGroups(const core::Groups &groups);
     void ask(core::NodeId member, Stream &stream, bool mayWait);

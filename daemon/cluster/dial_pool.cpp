@@ -191,7 +191,8 @@ private:
     Result m_result = {};
     QTimer m_deadline;
     QTimer m_patience;
-    QList<QHostAddress> m_addresses = {}; ///< Of a name that may stand for several machines.
+    /// The addresses of a name that may stand for several machines.
+    QList<QHostAddress> m_addresses = {};
     QList<QHostAddress> m_untried = {};
     int m_tries = 0;
     int m_failures = 0;

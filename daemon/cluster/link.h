@@ -109,7 +109,7 @@ private:
     FrameParser m_parser;
     SendQueue m_queue;
     Backlog m_backlog;
-    QTimer m_deadline; ///< For the peer's Hello, and later for closeWhenFlushed().
+    QTimer m_deadline; ///< The time limit for the peer's Hello, and later for closeWhenFlushed().
 };
 
 } // namespace dynakv::cluster

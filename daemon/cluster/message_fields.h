@@ -11,8 +11,9 @@ namespace dynakv::cluster::cbor {
 
 inline constexpr qsizetype kVersionTextMax = 64;
 inline constexpr qsizetype kReasonTextMax = 1024;
-inline constexpr qint64 kMemoryBytesMax = qint64{1} << 60; ///< So that sums do not overflow.
-inline constexpr int kCountMax = 1'000'000;                ///< Limit for numbers of replicas.
+/// A limit that keeps sums from overflowing.
+inline constexpr qint64 kMemoryBytesMax = qint64{1} << 60;
+inline constexpr int kCountMax = 1'000'000; ///< Limit for numbers of replicas.
 
 void put(Output &out, const std::vector<core::Record> &records);
 void put(Output &out, const std::vector<core::KeyStamp> &stamps);

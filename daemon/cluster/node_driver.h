@@ -58,7 +58,7 @@ private:
     struct Waiting
     {
         core::Coordinator::Done<Request> done = {};
-        std::size_t size = 1; ///< Of a group.
+        std::size_t size = 1; ///< The number of requests in a group.
     };
 
     template <typename Request>
@@ -99,7 +99,7 @@ private:
     base::Mailbox &m_inbox;
     WriteWindow &m_window; ///< Gets the ticks.
     Publish m_publish;
-    core::ClusterView m_view = {}; ///< As published.
+    core::ClusterView m_view = {}; ///< The view that was published last.
     core::NodeConfig m_config;     ///< Moved into the node by start().
     const quint16 m_advertisedPort;
     core::PersistedState m_state; ///< Moved into the node by start().
@@ -110,7 +110,7 @@ private:
     qint64 m_lastTickUs = 0; ///< Time of the last tick.
     BackgroundPacer m_background;
     core::DriverCounts m_counts;
-    core::CommonClock m_clock = {}; ///< Of the last view.
+    core::CommonClock m_clock = {}; ///< The clock of the last view.
 
     std::vector<core::Event> m_events = {};
     bool m_isHandlingEvents = false;
@@ -122,7 +122,7 @@ private:
     std::optional<core::PurgeBound> m_purge = {}; ///< While a purge is running.
     std::optional<qint64> m_defragmentAtMs = 0;   ///< Empty while it is running.
     qsizetype m_peerBytes = 0;                 ///< Bytes of peers' records that are not stored yet.
-    std::optional<qint64> m_diskBehindMs = {}; ///< Since when they are too many.
+    std::optional<qint64> m_diskBehindMs = {}; ///< The time since which they are too many.
     bool m_arePeersPaused = false;
     int m_pendingCompletions = 0; ///< Calls to other threads that have not called back yet.
 

@@ -32,10 +32,11 @@ quint64 randomId();
 
 struct NodeServiceConfig
 {
-    core::NodeConfig node = {};      ///< Tests may set the cluster port to 0 to get a free one.
-    core::PersistedState state = {}; ///< As loaded. The service raises and saves the generation.
-    QByteArrayList linkKeys = {};    ///< Encrypt the links to peers; empty for none.
-    quint16 advertisedPort = 0;      ///< The cluster port as others reach it. 0: the same as here.
+    core::NodeConfig node = {}; ///< Tests may set the cluster port to 0 to get a free one.
+    /// The state as it was loaded. The service raises and saves the generation.
+    core::PersistedState state = {};
+    QByteArrayList linkKeys = {}; ///< Encrypt the links to peers; empty for none.
+    quint16 advertisedPort = 0;   ///< The cluster port as others reach it. 0: the same as here.
     BacklogPool backlogPool = {};
     /// The node thread calls this for each core::Tick.
     std::function<core::ApiState()> apiState = [] { return core::ApiState(); };

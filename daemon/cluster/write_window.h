@@ -23,7 +23,7 @@ public:
     static constexpr qsizetype kBytesAtStart = qsizetype{1} << 20;
     /// Small requests share the queues, and a conditional write passes them several times.
     static constexpr qint64 kQueueMs = 300;
-    static constexpr qint64 kTargetMsMax = 1000; ///< For a whole write.
+    static constexpr qint64 kTargetMsMax = 1000; ///< The longest target time for a whole write.
     /// If no link was busy for so long, the network is not the limit, and no write waits.
     static constexpr qint64 kIdleMs = 500;
     /// A write that takes longer probably waits for one slow member. It no longer counts.

@@ -229,8 +229,8 @@ private:
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
     qint64 m_syncPausedUntilMs = 0; ///< While the disk fails, no comparison begins before.
-    bool m_isMoveDue = false;       ///< At the end of this turn the Mover takes its next step.
-    bool m_isSyncUrgent = false;    ///< At the end of this turn the next comparison begins.
+    bool m_isMoveDue = false;       ///< The Mover takes its next step at the end of this turn.
+    bool m_isSyncUrgent = false;    ///< The next comparison begins at the end of this turn.
     Identity m_identity = Identity::Settled;
     quint64 m_chosenCluster = 0; ///< See Founding::clusterToJoin().
     QByteArray m_caller = {}; ///< The last node of another cluster that has missed a member here.
@@ -239,8 +239,9 @@ private:
     base::Endpoint m_homeAddress = {}; ///< Where this node may forget failed attempts to join.
     base::Endpoint m_firstName = {};   ///< Its name before the first change. Empty: no change.
     QByteArray m_joinRefusal = {};     ///< Why its own cluster does not let this node in.
-    bool m_awaitsPlaces = true; ///< Until Mover::awaitsPlaces() is false once, see readiness().
-    bool m_isFounding = false;  ///< This node made its cluster id, which is not stored yet.
+    /// True until Mover::awaitsPlaces() is false once, see readiness().
+    bool m_awaitsPlaces = true;
+    bool m_isFounding = false; ///< This node made its cluster id, which is not stored yet.
     /// The last members that have left since the start, so that an operator sees them go.
     std::deque<MemberView> m_left = {};
     bool m_isViewDirty = false;

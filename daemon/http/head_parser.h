@@ -20,7 +20,7 @@ struct HeadLimits
 struct HeadField
 {
     QByteArrayView name = {};
-    QByteArrayView value = {}; ///< Without the white space around it.
+    QByteArrayView value = {}; ///< The value without the white space around it.
 };
 
 enum class BodyFraming : quint8 { None, Length, Chunked };
@@ -31,14 +31,15 @@ struct RequestHead
     Method method = Method::Get;
     QByteArrayView path = {}; ///< `/...` without the query, or `*`.
     QByteArrayView query = {};
-    QByteArrayView authority = {}; ///< From the target or Host; may be empty on HTTP/1.0.
+    /// The host of the target or of Host. It may be empty on HTTP/1.0.
+    QByteArrayView authority = {};
     bool isHttp10 = false;
     bool keepsAlive = true;
     bool expectsContinue = false;
     BodyFraming framing = BodyFraming::None;
     qint64 contentLength = 0;
     std::vector<HeadField> fields = {};
-    qsizetype size = 0; ///< In bytes, with the empty line.
+    qsizetype size = 0; ///< The bytes of the head, with the empty line.
 
     /// Returns the value of the first field with this name, or a null view.
     [[nodiscard]] QByteArrayView value(QByteArrayView name) const;

@@ -24,7 +24,7 @@ struct HttpRequest
 {
     Method method = Method::Get; ///< HEAD arrives as Get; its answer is sent without the body.
     QByteArray path = {};        ///< Still percent-encoded; `*` means the whole server.
-    QByteArray query = {};       ///< After the `?`, still percent-encoded.
+    QByteArray query = {};       ///< The part after the `?`, still percent-encoded.
     QByteArray contentType = {};
     QByteArray contentEncoding = {};
     QByteArray accept = {};

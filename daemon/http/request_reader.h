@@ -70,7 +70,7 @@ private:
     bool m_hasHead = false;
     Exchange m_exchange = {};
     HttpRequest m_request = {};
-    const BodyLimit *m_bodyLimit = nullptr; ///< In m_config.
+    const BodyLimit *m_bodyLimit = nullptr; ///< It points into m_config.
     qint64 m_contentLength = 0;
     qint64 m_bodyWireBytes = 0;
     std::optional<text::ChunkedDecoder> m_chunks = {}; ///< Only for a chunked body.

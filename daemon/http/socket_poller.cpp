@@ -164,7 +164,8 @@ private:
     }
 
     const int m_epoll = ::epoll_create1(EPOLL_CLOEXEC);
-    const int m_waiting = ::epoll_create1(EPOLL_CLOEXEC); ///< For SocketEvents::areOthersFirst.
+    /// The sockets with SocketEvents::areOthersFirst.
+    const int m_waiting = ::epoll_create1(EPOLL_CLOEXEC);
     std::unique_ptr<QSocketNotifier> m_notifier = {};
     std::array<epoll_event, 128> m_ready = {};
     int m_readyCount = 0;

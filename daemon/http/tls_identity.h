@@ -78,7 +78,7 @@ private:
     std::mutex m_mutex;
     TlsContext m_context = {};
     qint64 m_issuedSeconds = 0;
-    std::vector<QByteArray> m_names = {}; ///< In the certificate.
+    std::vector<QByteArray> m_names = {}; ///< The names in the certificate.
     qint64 m_namesReadSeconds = 0;
 };
 

@@ -24,9 +24,9 @@ private:
     /// A record or a message. Its head begins with its type and ends with its length.
     struct Frame
     {
-        int headBytes = 0; ///< That have arrived.
+        int headBytes = 0; ///< The bytes of the head that have arrived.
         quint8 type = 0;
-        qsizetype left = 0; ///< Of the body.
+        qsizetype left = 0; ///< The bytes of the body that are missing.
 
         /// Returns whether \a byte belongs to the body.
         bool take(quint8 byte, int headSize, int lengthSize);
@@ -46,12 +46,13 @@ public:
     struct Wire
     {
         qintptr descriptor = -1;
-        qsizetype readBytes = 0;   ///< By this call of receive().
-        int handshakeMessages = 0; ///< That the client has sent.
+        qsizetype readBytes = 0;   ///< The bytes that this call of receive() has read.
+        int handshakeMessages = 0; ///< The number that the client has sent.
         /// The bytes that the client may still send until its handshake ends. Nothing: it has
         /// ended.
         std::optional<qsizetype> handshakeRoom = base::limits::kHandshakeBytesMax;
-        std::optional<HelloGuard> guard = HelloGuard(); ///< Until the server accepts a hello.
+        /// It exists until the server accepts a hello.
+        std::optional<HelloGuard> guard = HelloGuard();
     };
 
     /// A client that does not speak TLS gets \a plainRefusal, which must outlive the session. If

@@ -156,7 +156,7 @@ private:
     QTimer m_sweepTimer;
     QTimer m_acceptTimer;
     bool m_isDraining = false;
-    bool m_hasManyUnauthenticated = false; ///< At the last sweep.
+    bool m_hasManyUnauthenticated = false; ///< The result of the last sweep.
     qint64 m_dateSeconds = -1;
     QByteArray m_date = {};
     std::size_t m_requestIdSeed = 0;

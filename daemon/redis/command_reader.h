@@ -39,7 +39,7 @@ private:
 
     QByteArray m_input;
     qsizetype m_at = 0; ///< The input before this position has been read.
-    Args m_args = {};   ///< Of the command that is being read.
+    Args m_args = {};   ///< The words of the command that is being read.
     qsizetype m_argsBytes = 0;
     qint64 m_wordsLeft = 0;
     qint64 m_wordBytes = -1; ///< The announced size of the next word. -1: not read yet.

@@ -32,7 +32,7 @@ struct Command
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
     };
 
-    QByteArrayView name = {}; ///< In lower case.
+    QByteArrayView name = {}; ///< The name in lower case.
     int arity = 0;            ///< The number of words. Negative: at least so many.
     int flags = 0;
     int firstKey = 0;                    ///< Index of the first key. 0: there is none.

@@ -26,7 +26,7 @@ struct Search
 
     Kind kind = Kind::Keys;
     core::ListQuery query = {.limit = base::limits::kPageKeysMax};
-    QByteArray pattern = "*"; ///< For the part of a key behind the prefix of the query.
+    QByteArray pattern = "*"; ///< The pattern for the part of a key behind the prefix of the query.
     int first = 0;            ///< The partitions of this search.
     int end = core::kPartitionCount;
     qint64 count = 0;

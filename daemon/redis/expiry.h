@@ -10,7 +10,7 @@ namespace dynakv::redis {
 struct TimeForm
 {
     qint64 unitMs = 1;
-    bool isAbsolute = false; ///< Since 1970, and not from now.
+    bool isAbsolute = false; ///< The time counts from 1970, and not from now.
     bool operator==(const TimeForm &) const = default;
 };
 

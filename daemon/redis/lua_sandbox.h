@@ -25,9 +25,10 @@ struct ScriptBudget
     qint64 timeUsLeft = 0;
     /// One step counts for at most so long, because the system may have paused the thread in it.
     qint64 stepUsMax = 0;
-    double patternStepsMax = 0;  ///< For the worst case of one search, which nothing can interrupt.
-    qsizetype blockBytesMax = 0; ///< For one string or table.
-    qsizetype bytesLeft = 0;     ///< For all allocations together, so it also limits copying.
+    /// The limit for the worst case of one search, which nothing can interrupt.
+    double patternStepsMax = 0;
+    qsizetype blockBytesMax = 0; ///< The limit for one string or table.
+    qsizetype bytesLeft = 0; ///< The limit for all allocations together, so it also limits copying.
 };
 
 /// A new Lua 5.4 state for a hostile script. The script can compute, and call what the owner adds.

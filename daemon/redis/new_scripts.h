@@ -19,7 +19,8 @@ public:
     struct Entry
     {
         std::shared_ptr<qsizetype> bytes = {}; ///< The script counts while this pointer exists.
-        qsizetype otherBytes = 0; ///< Of the other scripts whose SHA-1 has the same first digit.
+        /// The size of the other scripts whose SHA-1 has the same first digit.
+        qsizetype otherBytes = 0;
     };
 
     Entry add(const QByteArray &sha, qsizetype bytes)

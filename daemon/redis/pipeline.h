@@ -81,14 +81,14 @@ private:
         std::vector<QByteArray> parts = {};
         std::size_t missing = 0;
         Join join = Join::Same;
-        qsizetype bytes = 0;   ///< Of the parts.
+        qsizetype bytes = 0;   ///< The size of the parts.
         QByteArray error = {}; ///< Replaces the parts.
     };
     struct Waiting : Task
     {
         Answer *answer = nullptr;
         std::size_t part = 0;
-        qsizetype neededBytes = 0; ///< For the replies, as an earlier run has found.
+        qsizetype neededBytes = 0; ///< The room for the replies that an earlier run has lacked.
     };
     using Lane = std::vector<Waiting>;
     /// The first tasks of a lane, which run as one program.

@@ -17,7 +17,7 @@ class Slot;
 struct Program
 {
     QByteArray key = {};
-    QByteArray commands = {}; ///< As a client sends them.
+    QByteArray commands = {}; ///< The commands in the form that a client sends.
     bool isResp3 = false;
     qsizetype valueBytesMax = 0;
     bool isTransaction = false;

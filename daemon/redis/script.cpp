@@ -28,7 +28,7 @@ struct ScriptRun
     Slot *slot = nullptr;   ///< Null: the script is only compiled.
     Reply *reply = nullptr; ///< Writes to `result`.
     QByteArray result = {};
-    QByteArrayView unread = source; ///< By the compiler.
+    QByteArrayView unread = source; ///< The part that the compiler has not read yet.
     bool isCompiled = false;
     Args call = {};
     QByteArray callReply = {};

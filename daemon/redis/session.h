@@ -38,7 +38,7 @@ public:
     {
         Pipeline::Task task = {}; ///< Its key is empty until a command has named one.
         int size = 0;
-        qsizetype bytes = 0;                     ///< By bytesOf().
+        qsizetype bytes = 0;                     ///< The memory of the commands, see bytesOf().
         std::optional<qint64> largeSinceMs = {}; ///< See sweep().
         const char *fault = nullptr;             ///< If set, EXEC answers with this error.
         bool hasSeveralKeys = false;
@@ -57,7 +57,7 @@ public:
     struct State
     {
         bool isResp3 = false;
-        QByteArray prefix = prefixOf(0); ///< Of the selected database.
+        QByteArray prefix = prefixOf(0); ///< The prefix of the selected database.
         QByteArray name = {};
         std::optional<Transaction> transaction = {};
         std::optional<Watch> watch = {};
@@ -121,10 +121,11 @@ private:
     void sendReply();
 
     Pipeline m_pipeline;
-    base::Reservation m_memory; ///< For commandBytes().
+    base::Reservation m_memory; ///< The reservation for commandBytes().
     QByteArray m_reply = {};
-    Args m_held = {};          ///< A command that waits until the pipeline is idle.
-    qsizetype m_lastBytes = 0; ///< Of the last command. Its handler keeps it during a pause.
+    Args m_held = {}; ///< A command that waits until the pipeline is idle.
+    /// The memory of the last command. Its handler keeps it during a pause.
+    qsizetype m_lastBytes = 0;
     bool m_isPaused = false;
     bool m_hasEnded = false;
 };

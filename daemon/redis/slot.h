@@ -53,7 +53,7 @@ public:
     bool needsMoreEffort = false;
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
-    ScriptBudget budget; ///< For all scripts that run on this slot.
+    ScriptBudget budget; ///< All scripts that run on this slot share this budget.
 
 private:
     QByteArrayView m_key;

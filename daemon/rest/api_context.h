@@ -51,7 +51,8 @@ struct ApiContext
     PrefixDeletions &deletions;
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     ApiSettings settings = {};
-    std::shared_ptr<HttpMetrics> metrics = std::make_shared<HttpMetrics>(); ///< Of this thread.
+    /// The metrics of this thread.
+    std::shared_ptr<HttpMetrics> metrics = std::make_shared<HttpMetrics>();
     AllMetrics allMetrics = {{metrics}};
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
 };

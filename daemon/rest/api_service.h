@@ -41,7 +41,7 @@ private:
     QByteArrayList m_openOperations; ///< Audit lines that wait for their result.
     std::shared_ptr<base::ReturnPath> m_returnPath;
     WatchHub m_watches;
-    base::TaskThread m_fileThread; ///< For FileWork.
+    base::TaskThread m_fileThread; ///< This thread runs FileWork.
 };
 
 } // namespace dynakv::rest

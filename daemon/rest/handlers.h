@@ -53,6 +53,7 @@ Handler postCompact; ///< 202 with the job that rewrites the file.
 Handler getJobs;
 Handler getJob;
 Handler deleteJob;
-Handler postLogLevel; ///< Until the next start. Without `level` it only returns the current one.
+/// The change lasts until the next start. Without `level` it only returns the current one.
+Handler postLogLevel;
 
 } // namespace dynakv::rest

@@ -26,7 +26,7 @@ struct OpenReport
     bool isNew = false;     ///< There was no storage.db; an empty one was created.
     qint64 records = 0;     ///< Records read, including superseded ones.
     qint64 baseRecords = 0; ///< Records read from the base section.
-    qint64 fileBytes = 0;   ///< Without the space reserved after the log.
+    qint64 fileBytes = 0;   ///< The size without the space reserved after the log.
     quint64 generation = 1;
     bool isSuperblockDamaged = false; ///< One of the two copies is damaged; the other one was used.
     bool mayLack = false;             ///< Writes that this node acknowledged may be missing.

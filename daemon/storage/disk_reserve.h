@@ -69,7 +69,7 @@ private:
     base::FileSystem &m_files;
     const table::Table &m_table;
     QString m_directory;
-    base::DiskSpace m_space = {}; ///< As last measured; `total` is 0 if it is not known.
+    base::DiskSpace m_space = {}; ///< The last measurement. Its `total` is 0 if that is not known.
     std::atomic<qint64> m_copiedBytes = -1;
     std::atomic<qint64> m_fileBytes = 0;
     qint64 m_reserveBytes = 0;

@@ -31,7 +31,7 @@ QByteArray toText(StorageJob::Kind kind);
 /// The state of the data file, for operators.
 struct FileStatus
 {
-    qint64 fileBytes = 0;   ///< Without the space reserved after the log.
+    qint64 fileBytes = 0;   ///< The size without the space reserved after the log.
     qint64 baseBytes = 0;   ///< Bytes before the log, see StorageEngine::baseBytes().
     quint64 generation = 0; ///< 1 for a new file, one more after each rewrite; 0 if there is none.
     QByteArray broken = {}; ///< Why writes are refused; empty if they are not.

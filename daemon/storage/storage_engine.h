@@ -130,7 +130,7 @@ private:
     OpenFile m_open;
     FrameBuilder m_frame;
     QByteArray m_lastHead;   ///< The first bytes of the last frame that was written to this file.
-    qint64 m_lastOffset = 0; ///< Of that frame.
+    qint64 m_lastOffset = 0; ///< The offset of that frame.
     QByteArray m_zeros;      ///< Allocated on first use.
     qint64 m_dataEnd = 0;    ///< End of the last frame with records or metas.
     qint64 m_ackedEnd = 0;   ///< End of the last frame with an acknowledged commit.

@@ -19,7 +19,7 @@ struct Header
     quint32 valueBytes;
     quint32 laterS;
     quint32 aheadS;
-    quint32 afterMs; ///< Since the start of its segment.
+    quint32 afterMs; ///< The time since the start of its segment.
     quint16 keyBytes;
     bool isForeign;
     ChangeKind kind;

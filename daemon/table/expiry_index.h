@@ -84,7 +84,7 @@ private:
     qint64 m_boundaryMs = 0; ///< The time for which m_expired is valid.
     qint64 m_expired = 0;    ///< Number of values that expire at or before m_boundaryMs.
     qint64 m_expiredBytes = 0;
-    std::array<Place, 2> m_places = {}; ///< By Reader.
+    std::array<Place, 2> m_places = {}; ///< The place of each Reader.
 };
 
 } // namespace dynakv::table

@@ -28,7 +28,7 @@ enum class Applied : quint8 {
 struct TableStats
 {
     qint64 records = 0;     ///< Including tombstones and expired records.
-    qint64 tombstones = 0;  ///< Without those that have an expiry: they count as expired.
+    qint64 tombstones = 0;  ///< Those with an expiry count as expired instead.
     qint64 bytes = 0;       ///< Keys and values of all records.
     qint64 memoryBytes = 0; ///< Memory that the table uses, or needs to delete its values.
     qint64 purged = 0;      ///< Records removed by purge() so far.

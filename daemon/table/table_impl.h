@@ -95,7 +95,7 @@ struct Table::Impl
     /// The state of defragment(). Only the writer uses it.
     struct
     {
-        qint64 removedBytes = 0;                       ///< Of records, since the last round began.
+        qint64 removedBytes = 0; ///< The bytes of the records removed since the last round began.
         std::size_t partition = core::kPartitionCount; ///< The greatest number: no round runs.
         QByteArray after = {};
     } defragmenting;

@@ -65,7 +65,7 @@ private:
 
     const std::function<void()> m_failed;
     int m_wakeUps = 0;
-    bool m_hasAccepted = false; ///< Since the last error.
+    bool m_hasAccepted = false; ///< Whether a client was accepted since the last error.
 };
 
 } // namespace dynakv::base

@@ -65,7 +65,7 @@ struct Value
     qint64 updatedAtMs = 0; ///< Time of the write, Unix ms; 0 if unknown.
     /// For a write with a version: the key keeps its expiry, and `ttlSeconds` is ignored.
     bool keepsExpiry = false;
-    qint64 expiresAtMs = 0; ///< For a write without a time to live: Unix ms; 0 for never.
+    qint64 expiresAtMs = 0; ///< The expiry of a write without a time to live, in Unix ms. 0: never.
     bool operator==(const Value &) const = default;
 };
 
@@ -80,7 +80,7 @@ struct ListQuery
     /// prefix become one entry of KeyPage::prefixes. Empty: no groups.
     QByteArray delimiter = {};
     QByteArray search = {};  ///< Only keys that contain this text. Pages may be empty then.
-    bool hasHistory = false; ///< For a backup: the records of history entries are listed too.
+    bool hasHistory = false; ///< Whether history entries are listed too, as for a backup.
 };
 
 struct ListedValue
@@ -96,7 +96,7 @@ struct ValuePage
     std::vector<ListedValue> keys = {};
     qint64 totalEstimate = 0;
     QByteArray next = {};
-    transfer::Coverage coverage = {}; ///< Of a page that was read from a majority.
+    transfer::Coverage coverage = {}; ///< The coverage of a page that was read from a majority.
     bool operator==(const ValuePage &) const = default;
 };
 

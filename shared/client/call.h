@@ -63,11 +63,11 @@ private:
     const int m_deadlineMs;
     Done m_done;
 
-    std::size_t m_place = 0;     ///< In the route.
+    std::size_t m_place = 0;     ///< The index in the route.
     RoundTrip *m_trip = nullptr; ///< The current attempt. Null during a pause.
     QTimer m_clock;
     QTimer m_silence;
-    qint64 m_usedMs = 0; ///< As m_clock has counted.
+    qint64 m_usedMs = 0; ///< The time that m_clock has counted.
     qint64 m_silentMs = 0;
     int m_pauseMs = 0;
     QElapsedTimer m_latency;

@@ -63,7 +63,7 @@ private:
     transfer::Coverage m_coverage = {};
     qint64 m_total = 0;
     qint64 m_entries = 0;
-    bool m_avoidsGaps = true; ///< Until no node has had a majority.
+    bool m_avoidsGaps = true; ///< True until no node has had a majority.
     bool m_hasBegun = false;
     bool m_isOver = false;
 };

@@ -41,7 +41,7 @@ public:
 
 private:
     std::vector<base::Endpoint> m_given;
-    std::vector<base::Endpoint> m_members = {}; ///< Without the given addresses.
+    std::vector<base::Endpoint> m_members = {}; ///< The members besides the given addresses.
     base::Endpoint m_inUse;
 };
 

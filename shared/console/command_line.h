@@ -31,8 +31,8 @@ struct Option
     Store store = {};
     bool isRequired = false;
     bool canBeEmpty = false;
-    QByteArray value = {}; ///< For the help: what the value is, for example `FILE`.
-    QByteArray help = {};  ///< For the help: what the option does.
+    QByteArray value = {}; ///< The name of the value in the help, for example `FILE`.
+    QByteArray help = {};  ///< What the option does, for the help.
     /// The value if no source sets one, as a user would write it. See defaultsOf().
     QByteArray defaultValue = {};
 
@@ -102,7 +102,7 @@ auto always(T value)
 /// A program or one of its commands, with the options that it knows.
 struct Command
 {
-    QByteArray name = {};    ///< As typed: `dynakvd` or `dynakvd export`.
+    QByteArray name = {};    ///< The name as a user types it: `dynakvd` or `dynakvd export`.
     QByteArray example = {}; ///< Arguments that work, for error messages.
     std::vector<Option> options = {};
     /// Whether the options can also be set in the environment and in a file. The command line can

@@ -8,7 +8,7 @@
 namespace dynakv::net {
 
 enum class Outcome : quint8 {
-    Done,       ///< At least one byte.
+    Done,       ///< At least one byte was transferred.
     WouldBlock, ///< Nothing can be transferred now.
     Ended,      ///< The peer sends no more (only from receive()).
     Failed,     ///< The connection is broken.

@@ -16,7 +16,7 @@ inline constexpr char kSecretName[] = "secret";
 /// What a client may do.
 struct Rights
 {
-    quint64 id = 0; ///< Of the token, for revoking it. 0: the secret itself, or no token.
+    quint64 id = 0; ///< The id of the token, for revoking it. 0: the secret itself, or no token.
     bool isUnlimited = false;
     bool canMonitor = false;                    ///< Read metrics, statistics and the list of jobs.
     std::vector<QByteArray> readPrefixes = {};  ///< An empty prefix means all keys.

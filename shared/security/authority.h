@@ -45,7 +45,7 @@ private:
     };
 
     std::unique_ptr<evp_pkey_st, KeyDeleter> m_key;
-    QByteArray m_name; ///< Of the cluster, in the certificates.
+    QByteArray m_name; ///< The name of the cluster in the certificates.
 };
 
 } // namespace dynakv::security

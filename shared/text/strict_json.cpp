@@ -96,8 +96,8 @@ private:
     std::size_t m_levels;
     std::size_t m_keptLevels;
     bool m_keepsElements;
-    NameScopes m_names = {};             ///< Of each open object; arrays have none.
-    QByteArray m_name = {};              ///< Of the next value.
+    NameScopes m_names = {};             ///< The names in each open object. Arrays have none.
+    QByteArray m_name = {};              ///< The name of the next value.
     qsizetype m_last = 0;                ///< Where the last name, bracket or value ended.
     std::vector<JsonMember> m_open = {}; ///< The values that are kept and not complete.
     int m_kept = 0;

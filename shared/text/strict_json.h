@@ -32,7 +32,7 @@ struct JsonFault
 {
     QByteArray what = {}; ///< A clause, such as "a value is expected, not ']'".
     int line = 1;
-    int column = 1; ///< In characters.
+    int column = 1; ///< The column counts characters.
 };
 /// Returns for example "Line 1, column 4: a value is expected, not ']'".
 QByteArray toText(const JsonFault &fault);

@@ -24,7 +24,7 @@ struct ExportHeader
     QByteArray nodeId = {};
     QByteArray prefix = {};
     qint64 startedMs = 0; ///< Unix ms.
-    qint64 copies = 0;    ///< Of each key in the cluster. 0 unless this is a backup.
+    qint64 copies = 0;    ///< The copies of each key in the cluster. 0 unless this is a backup.
     /// Only in a backup: the id of each revoked token, and when the token expires in Unix seconds.
     std::map<QByteArray, qint64> revokedTokens = {};
     std::map<QByteArray, qint64> history = {}; ///< Only in a backup: versions to keep, by prefix.
@@ -40,7 +40,8 @@ struct ExportRecord
     QByteArray version = {};
     qint64 updatedAtMs = 0;
     std::optional<qint64> expiresAtMs = {};
-    qint64 ttlSeconds = 0; ///< In place of expiresAtMs, from the import on. Never in an export.
+    /// A time to live from the import on, in place of expiresAtMs. Never in an export.
+    qint64 ttlSeconds = 0;
     bool operator==(const ExportRecord &) const = default;
 };
 
@@ -66,7 +67,7 @@ struct ExportTrailer
 /// A record of a file that is not an export.
 struct OtherRecord
 {
-    ExportRecord record = {}; ///< Without a version, if the file has none.
+    ExportRecord record = {}; ///< The record has no version if the file has none.
     bool hasLease = false;    ///< It expires in etcd, but its JSON does not say when.
 };
 

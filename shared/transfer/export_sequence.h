@@ -19,7 +19,7 @@ public:
 
     struct Line
     {
-        QByteArrayView text = {}; ///< Without its line end. Valid until the next call.
+        QByteArrayView text = {}; ///< The line without its end. Valid until the next call.
         bool isWhole = true;      ///< False if the stream ended within the line.
     };
 

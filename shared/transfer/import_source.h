@@ -35,8 +35,9 @@ public:
     /// Returns whether next() has to read more bytes.
     [[nodiscard]] bool mayBlock() { return m_members.empty() && m_objects.mayBlock(); }
 
-    [[nodiscard]] qint64 line() const { return m_objects.line(); } ///< Of the last record.
-    [[nodiscard]] qint64 records() const { return m_records; }     ///< Returned so far.
+    /// Returns the line of the last record.
+    [[nodiscard]] qint64 line() const { return m_objects.line(); }
+    [[nodiscard]] qint64 records() const { return m_records; } ///< Returned so far.
     /// Has no lines unless the file is an export.
     [[nodiscard]] const ExportSequence &exportSoFar() const { return m_export; }
     /// Records that expire in etcd, but not after the import.
@@ -61,7 +62,7 @@ struct ImportPlan
 {
     qint64 records = 0;                     ///< Intact records, up to the first error.
     qint64 entries = 0;                     ///< Those of them that are history entries.
-    QByteArray sha256 = {};                 ///< Of these records.
+    QByteArray sha256 = {};                 ///< The hash of these records.
     std::optional<base::Error> damage = {}; ///< The first error, if there is one.
     ExportHeader header = {};               ///< Only of an export.
     Coverage coverage = {};                 ///< The same.

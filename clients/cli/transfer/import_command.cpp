@@ -99,7 +99,7 @@ private:
     std::unique_ptr<transfer::ImportSource> m_source;
     std::unique_ptr<ImportWriter> m_writer;
     std::unique_ptr<ImportProgressFile> m_progressFile; ///< Null if it cannot be written.
-    ImportProgress m_progress = {};                     ///< As saved last.
+    ImportProgress m_progress = {};                     ///< The progress that was saved last.
     qint64 m_savedAtMs = 0;
     ExitCode m_stopCode = ExitCode::Stopped;
     bool m_isRead = false; ///< The writer has all records.

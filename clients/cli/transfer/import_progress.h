@@ -28,7 +28,7 @@ struct ImportProgress
 {
     QByteArray clusterId = {}; ///< The cluster to import into.
     ImportMode mode = ImportMode::OnlyMissing;
-    QByteArray sha256 = {}; ///< Of the file's records.
+    QByteArray sha256 = {}; ///< The hash of the file's records.
     qint64 records = 0;     ///< The first records of the file, which are done.
     ImportCounts counts = {};
     bool operator==(const ImportProgress &) const = default;

@@ -91,14 +91,14 @@ private:
     qint64 m_done = 0;
     ImportCounts m_counts = {};
     qint64 m_onMinority = 0;
-    QSet<QByteArray> m_openKeys; ///< Of the records that were begun and are not done.
+    QSet<QByteArray> m_openKeys; ///< The keys of the records that were begun and are not done.
     qint64 m_waiting = 0;        ///< The last record, if its key is open. It must win. 0 if not.
     qsizetype m_batchBytes = qsizetype{16} << 10; ///< Limit for the next batch.
     QByteArray m_collected = {};                  ///< The next batch.
     std::vector<qint64> m_collectedNumbers = {};
     QTimer m_collectTimer; ///< Sends the batch when the event loop is idle.
     int m_inFlight = 0;
-    qint64 m_bytesInFlight = 0;  ///< Of all values in `m_slots`.
+    qint64 m_bytesInFlight = 0;  ///< The size of all values in `m_slots`.
     std::vector<qint64> m_again; ///< Records to send again after the pause.
     RetryPause m_pause;
     QTimer m_pauseTimer;

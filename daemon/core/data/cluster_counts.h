@@ -55,7 +55,8 @@ struct TrafficCounts
 struct DriverCounts
 {
     TrafficCounts traffic = {};
-    std::array<qint64, kWriteStatuses> writes = {}; ///< By WriteOutcome::Status.
+    /// The number of writes with each WriteOutcome::Status.
+    std::array<qint64, kWriteStatuses> writes = {};
     base::HistogramCounts turnUs = {};     ///< Time that the node thread was busy without a break.
     base::HistogramCounts tickLateUs = {}; ///< Delay of its timer.
     bool operator==(const DriverCounts &) const = default;

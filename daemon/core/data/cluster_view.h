@@ -105,17 +105,19 @@ struct MemberView
     std::optional<qint64> keys = {};  ///< Only of other members, as they told last.
     std::optional<qint64> bytes = {}; ///< The same.
     std::optional<double> rttMs = {};
-    std::optional<qint64> memoryUsedPermille = {}; ///< Of its memory limit, if it has one.
-    std::optional<qint64> diskUsedPermille = {};   ///< Of the disk that holds its data file.
+    /// The used share of its memory limit, if it has one.
+    std::optional<qint64> memoryUsedPermille = {};
+    std::optional<qint64> diskUsedPermille = {}; ///< The used share of the disk with its data file.
     bool mayLack = false;                     ///< It may have lost records, and is being repaired.
     std::optional<qint64> clockOffsetMs = {}; ///< Its clock minus this node's, about.
     std::optional<qint64> pushLagMs = {};     ///< Age of the oldest push that it has not confirmed.
     std::optional<qint64> pushesPending = {}; ///< Number of such pushes.
-    std::optional<qint64> partitionsEqual = {}; ///< Of 256, at the last comparison.
-    qint64 comparedMs = 0;                      ///< Time of that comparison, Unix ms.
-    qint64 hintsPending = 0;                    ///< Keys of this node's writes that it has missed.
-    bool areHintsDropped = false;               ///< There was no room for some more.
-    bool holdsPurgeBack = false; ///< Deleted keys cannot be purged, because it is away or slow.
+    /// How many of the 256 were equal at the last comparison.
+    std::optional<qint64> partitionsEqual = {};
+    qint64 comparedMs = 0;        ///< Time of that comparison, Unix ms.
+    qint64 hintsPending = 0;      ///< Keys of this node's writes that it has missed.
+    bool areHintsDropped = false; ///< There was no room for some more.
+    bool holdsPurgeBack = false;  ///< Deleted keys cannot be purged, because it is away or slow.
     std::vector<Problem> problems = {};
     int places = kPartitionCount; ///< Partitions for which it is a voter.
     QByteArray zone = {};         ///< Empty: it has none, or there is no link with it.
@@ -156,14 +158,15 @@ struct PlacementView
     struct Room
     {
         qint64 usedBytes = 0;
-        qint64 maxBytes = 0; ///< With more, the first member refuses values.
+        qint64 maxBytes = 0; ///< Above this size, the first member refuses values.
         /// Whether the other members could take over the copies of the largest one.
         bool survivesLoss = true;
         bool operator==(const Room &) const = default;
     };
 
-    int copies = kCopiesDefault; ///< As wanted. A smaller cluster has one copy on each member.
-    quint64 step = 0;            ///< See Layout.
+    /// The number that the operator wants. A smaller cluster has one copy on each member.
+    int copies = kCopiesDefault;
+    quint64 step = 0; ///< See Layout.
     Groups groups = {};
     PartitionSet readable = ~PartitionSet(); ///< This node can have a lease for these.
     int moving = 0;                          ///< Number of partitions.
@@ -178,9 +181,11 @@ struct PlacementView
 /// Until when this node may answer plain reads from its own table, see Leases.
 struct ReadLease
 {
-    static constexpr qint64 kForever = std::numeric_limits<qint64>::max(); ///< For the only voter.
+    /// The lease of the only voter.
+    static constexpr qint64 kForever = std::numeric_limits<qint64>::max();
 
-    std::array<qint64, kPartitionCount> untilMs = {}; ///< By the monotonic clock.
+    /// The end of each lease, by the monotonic clock.
+    std::array<qint64, kPartitionCount> untilMs = {};
 
     [[nodiscard]] bool covers(quint8 partition, qint64 monoMs) const
     {

@@ -34,7 +34,7 @@ struct Send
 {
     LinkId link = 0;
     Message message = {};
-    qint64 waitMs = 0; ///< For how long a client still waits for its arrival. 0: not known.
+    qint64 waitMs = 0; ///< How long a client still waits for this message. 0: not known.
 };
 
 /// Appends records to the file, and applies them to the table once they are durable. Answered by

@@ -20,7 +20,7 @@ inline constexpr LinkId kOwnLink = 0; ///< Stands for this node. Real links have
 /// The state of the data file and its disk.
 struct DiskUse
 {
-    quint32 usedPermille = 0;        ///< Of the size of the disk. 0: not known.
+    quint32 usedPermille = 0;        ///< The used share of the disk. 0: not known.
     QByteArray whyFull = {};         ///< Why clients' values are refused. Empty: they are not.
     QByteArray broken = {};          ///< Why nothing can be written. Empty: it can.
     QByteArray whyNotCompacted = {}; ///< Why the last compaction failed. Empty: it did not.
@@ -34,7 +34,7 @@ struct ApiState
 {
     QByteArray certificateWarning = {}; ///< About the expiry of --tls-cert. Empty: none.
     bool wasFull = false;               ///< It could not accept new clients lately.
-    quint32 requestsPerSecond = 0;      ///< For keys, batches and Redis, in the last second.
+    quint32 requestsPerSecond = 0;      ///< The rate of key requests, batches and Redis commands.
     quint32 meanLatencyUs = 0;          ///< Their mean time until the answer.
     bool isImporting = false;           ///< See ProblemKind::Importing.
     quint16 redisPort = 0;              ///< 0: the node has no Redis port.

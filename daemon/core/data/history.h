@@ -16,8 +16,9 @@ using base::api::isHidden;
 struct HistoryRule
 {
     QByteArray prefix = {};
-    int keep = 0;      ///< 0: history is off.
-    quint64 clock = 0; ///< Of the operator's command. For each prefix the greatest one wins.
+    int keep = 0; ///< 0: history is off.
+    /// The clock of the operator's command. For each prefix the greatest one wins.
+    quint64 clock = 0;
     bool operator==(const HistoryRule &) const = default;
 };
 using HistoryRules = std::vector<HistoryRule>; ///< Sorted by prefix.
@@ -30,8 +31,9 @@ bool mergeRules(HistoryRules &rules, const HistoryRules &other);
 /// The token with which a client writes.
 struct Author
 {
-    quint64 token = 0;    ///< 0: no token that can be revoked.
-    QByteArray name = {}; ///< At most limits::kTokenNameBytesMax, without a zero byte.
+    quint64 token = 0; ///< 0: no token that can be revoked.
+    /// The token's name: at most limits::kTokenNameBytesMax, without a zero byte.
+    QByteArray name = {};
     bool operator==(const Author &) const = default;
 };
 
@@ -50,7 +52,7 @@ struct HistoryEntry
         1 + 16 + 1 + 8 + 8 + base::limits::kTokenNameBytesMax;
 
     QByteArray key = {};  ///< 1 to limits::kHistoryKeyBytesMax bytes.
-    Version version = {}; ///< As clients see it, see tagOf().
+    Version version = {}; ///< The version that clients see, see tagOf().
     Kind kind = Kind::Put;
     qint64 updatedAtMs = 0; ///< Unix ms.
     Author author = {};

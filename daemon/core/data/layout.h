@@ -51,7 +51,7 @@ struct Group
 /// that has just come may not have it yet.
 bool mayLoseWrites(const Group &group, const std::function<bool(NodeId)> &isLost);
 
-using Groups = QList<Group>; ///< By partition. Copies share their memory.
+using Groups = QList<Group>; ///< The group of each partition. Copies share their memory.
 
 /// Says which members have each partition. All members store it and send it to each other. See
 /// docs/decisions/0023-layout.md.

@@ -145,7 +145,7 @@ ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages)
         ListedKey *key = nullptr;
         Record *value = nullptr;
         ListedPrefix group = {};
-        bool isLast = false; ///< Of a page that has more.
+        bool isLast = false; ///< Whether this is the last row of a page that has more.
     };
     const auto isBefore = [&query](const QByteArray &one, const QByteArray &other) {
         return query.order == Order::Ascending ? one < other : other < one;

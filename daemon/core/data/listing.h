@@ -33,7 +33,7 @@ struct ListQuery
     /// Groups keys like the files of a folder: keys that are equal up to the first delimiter behind
     /// the prefix become one row. Empty: no groups.
     QByteArray delimiter = {};
-    Order order = Order::Ascending;            ///< Of the rows. `from` and `after` depend on it.
+    Order order = Order::Ascending; ///< The order of the rows. `from` and `after` depend on it.
     PartitionSet partitions = ~PartitionSet(); ///< Keys of other partitions are not listed.
     /// Tombstones and expired records are listed too, for MajorityLister. Needs no delimiter and
     /// the ascending order.
@@ -66,7 +66,7 @@ struct ListedKey
 /// One row for all keys of a group.
 struct ListedPrefix
 {
-    QByteArray prefix = {}; ///< With the delimiter at its end.
+    QByteArray prefix = {}; ///< The prefix ends with the delimiter.
     qint64 count = 0;       ///< Live keys, at least 1.
     bool isEstimated = false;
     bool operator==(const ListedPrefix &) const = default;

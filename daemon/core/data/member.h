@@ -130,7 +130,8 @@ struct PersistedState
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id, see Revocations.
     quint64 ballotLimit = 0; ///< Every ballot that the node has promised is below this clock.
     Layout layout = {};
-    qint64 expiredMs = 0; ///< Of the last purge, see PurgeBound. A start repeats that purge.
+    /// The time of the last purge, see PurgeBound. A start repeats that purge.
+    qint64 expiredMs = 0;
     ClockMark clockMark = {};
     /// Partitions of which this node may hold the only copy of a record, see Mover.
     PartitionSet owedPartitions = {};
@@ -139,7 +140,7 @@ struct PersistedState
     std::vector<quint64> runs = {};
     std::vector<NodeId> forgotten = {}; ///< See MemberTable::forgotten().
     Retirement retirement = {};         ///< The last one that this node knows.
-    bool wasRetired = false;            ///< That is the reason for `mayLack`.
+    bool wasRetired = false;            ///< Whether a retirement is the reason for `mayLack`.
 
     /// Whether the node has or has had another member.
     [[nodiscard]] bool hasMetOthers() const { return members.size() + forgotten.size() > 1; }

@@ -37,7 +37,7 @@ struct Hello
     QByteArray programVersion = {};
     /// The cluster that the sender, which is empty, joins on this link. 0: it has not chosen one.
     quint64 joins = 0;
-    quint64 founders = 0;   ///< With which nodes the sender would found a cluster, see Founding.
+    quint64 founders = 0; ///< The nodes with which the sender would found a cluster, see Founding.
     bool hasAgreed = false; ///< It has stored that, and never agrees to other founders.
     /// The member that the sender has dialled, which it has no link with. 0: it looks for any node,
     /// or was dialled itself.
@@ -51,7 +51,7 @@ struct Hello
     std::vector<quint64> runs = {};
     bool isRefused = false;     ///< See PersistedState::isRefused.
     Retirement retirement = {}; ///< The last one that the sender has stored.
-    quint64 watermark = 0;      ///< As in Holdings.
+    quint64 watermark = 0;      ///< See Holdings.
 
     bool operator==(const Hello &) const = default;
 };
@@ -84,7 +84,7 @@ struct Holdings
 struct Consent
 {
     NodeId member = 0; ///< 0: none.
-    qint64 downMs = 0; ///< For how long the node has seen it down.
+    qint64 downMs = 0; ///< How long the node has seen it down.
     bool operator==(const Consent &) const = default;
 };
 
@@ -101,14 +101,15 @@ struct Heartbeat
     qint64 keys = 0;
     qint64 bytes = 0;
     bool caughtUp = false;
-    quint32 memoryUsedPermille = 0; ///< Of the sender's memory limit. 0: it has none.
-    bool mayLack = false;           ///< The sender may have lost records, and is being repaired.
-    quint32 intervalMs = 0;         ///< Time until the next heartbeat.
+    /// The used share of the sender's memory limit. 0: it has none.
+    quint32 memoryUsedPermille = 0;
+    bool mayLack = false;   ///< The sender may have lost records, and is being repaired.
+    quint32 intervalMs = 0; ///< Time until the next heartbeat.
     /// See treeHashOf(), for the partitions that both nodes have. If it differs, the records are
     /// compared. 0: none.
     quint64 treeHash = 0;
     Holdings holdings = {};
-    quint32 diskUsedPermille = 0; ///< Of the sender's disk. 0: not known.
+    quint32 diskUsedPermille = 0; ///< The used share of the sender's disk. 0: not known.
     /// The member that was at the receiver's address and has been down for a minute. The receiver
     /// is new and may replace it. 0: none.
     NodeId replaceable = 0;
@@ -129,7 +130,7 @@ struct Heartbeat
     std::vector<NodeId> unreachable = {}; ///< The peers that it does not hear, see Homes.
     PartitionSet homes = {};              ///< The partitions whose updates it judges.
     MemoryUse memory = {};
-    Retirement retirement = {}; ///< As in Hello.
+    Retirement retirement = {}; ///< See Hello.
     Consent consent = {};
     bool operator==(const Heartbeat &) const = default;
 };
@@ -193,7 +194,7 @@ struct RootsReply
     bool caughtUp = false;
     quint64 promise = 0; ///< See PurgeWatermark.
     Holdings holdings = {};
-    bool mayLack = false;        ///< As in Heartbeat.
+    bool mayLack = false;        ///< See Heartbeat.
     Version greatestBallot = {}; ///< See Promises::inherit().
     quint64 heldUpTo = 0;        ///< See PersistedState. No member has a greater watermark.
     bool operator==(const RootsReply &) const = default;
@@ -278,7 +279,7 @@ struct ClockRequest
 struct ClockReply
 {
     quint64 id = 0;
-    quint64 clock = 0; ///< As in CopyReply.
+    quint64 clock = 0; ///< See CopyReply.
     bool operator==(const ClockReply &) const = default;
 };
 
@@ -296,9 +297,9 @@ struct Promise
 {
     quint64 id = 0;
     bool isGiven = false;
-    Stamp stamp = {}; ///< Of the record that the sender holds. Zero: it has none.
+    Stamp stamp = {}; ///< The stamp of the record that the sender holds. Zero: it has none.
     qint64 valueBytes = 0;
-    bool isAccepted = false; ///< As in CopyReply.
+    bool isAccepted = false; ///< See CopyReply.
     bool isStoring = false;  ///< The same.
     bool operator==(const Promise &) const = default;
 };
@@ -311,7 +312,7 @@ struct PrepareRequest
 struct PrepareReply
 {
     std::vector<Promise> promises = {}; ///< At most kSharedMax. They can answer several requests.
-    quint64 clock = 0;                  ///< As in CopyReply.
+    quint64 clock = 0;                  ///< See CopyReply.
     bool operator==(const PrepareReply &) const = default;
 };
 /// Limit for the requests that share one message, or one commit.
@@ -322,13 +323,13 @@ inline constexpr std::size_t kSharedMax = 64;
 struct ForwardedGroup
 {
     quint64 id = 0;
-    std::vector<WriteRequest> writes = {}; ///< As in WriteGroup.
+    std::vector<WriteRequest> writes = {}; ///< See WriteGroup.
     bool operator==(const ForwardedGroup &) const = default;
 };
 struct GroupOutcome
 {
     quint64 id = 0;
-    std::vector<WriteOutcome> outcomes = {}; ///< In the order of the writes.
+    std::vector<WriteOutcome> outcomes = {}; ///< One outcome for each write, in their order.
     bool operator==(const GroupOutcome &) const = default;
 };
 /// The small groups of one turn share these messages. Each is answered by itself.
@@ -400,7 +401,7 @@ struct RevokedTokensKept
 struct ChangesRequest
 {
     quint64 id = 0;
-    quint64 run = 0; ///< With `seq`, the position of the last reply. 0: there was none.
+    quint64 run = 0; ///< This and `seq` are the position of the last reply. 0: there was none.
     quint64 seq = 0;
     /// Without a position: the time to begin at, by the receiver's clock. 0: only tell that clock.
     qint64 sinceNs = 0;

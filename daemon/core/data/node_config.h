@@ -9,8 +9,8 @@ namespace dynakv::core {
 /// The settings of one run of a node.
 struct NodeConfig
 {
-    base::Endpoint api = {};        ///< As bound; the host may be a wildcard.
-    base::Endpoint cluster = {};    ///< As bound.
+    base::Endpoint api = {};        ///< The address that was bound. Its host may be a wildcard.
+    base::Endpoint cluster = {};    ///< The address that was bound.
     QByteArray advertisedHost = {}; ///< Empty: learned from the sockets that reach this node.
     std::vector<base::JoinTarget> join = {};
     /// An operator has listed this node too, by its host name or an IP address. `join` lacks that.
@@ -31,7 +31,7 @@ struct NodeConfig
     quint64 bootId = 0;   ///< Random per process.
     quint64 seed = 0;     ///< Seed of every random choice. The same seed gives the same run.
     QByteArray zone = {}; ///< Copies of a key go to different zones, if possible. Empty: none.
-    int copies = kCopiesDefault; ///< Of each key, until an operator sets the number.
+    int copies = kCopiesDefault; ///< The copies of each key, until an operator sets the number.
     UpdateFunctions functions = {};
 };
 

@@ -18,10 +18,10 @@ namespace dynakv::core {
 
 /// When a write counts as durable at a node. Sorted, the weakest first.
 enum class Durability : quint8 {
-    Memory = 0,   ///< At once. A restart loses it.
-    Os = 1,       ///< After write(2). It survives kill -9, but not a power cut.
-    Interval = 2, ///< After write(2). The file is synced every second.
-    Sync = 3,     ///< After the disk has it.
+    Memory = 0,   ///< The write is acknowledged immediately. A restart loses it.
+    Os = 1,       ///< It is acknowledged after write(2). It survives kill -9, but not a power cut.
+    Interval = 2, ///< It is acknowledged after write(2). The file is synced every second.
+    Sync = 3,     ///< It is acknowledged when the disk has it.
 };
 QByteArray toText(Durability durability);
 std::optional<Durability> parseDurability(QByteArrayView text);
@@ -60,7 +60,7 @@ std::optional<ReadConcern> parseReadConcern(QByteArrayView text);
 enum class Effort : quint8 {
     Light, ///< Microseconds, on the node thread.
     Short, ///< About a millisecond, on a second thread.
-    Long,  ///< On a third thread.
+    Long,  ///< Any longer work, on a third thread.
 };
 inline constexpr std::size_t kEfforts = 3;
 
@@ -126,9 +126,9 @@ struct WriteRequest
     int timeoutMs = 3000;
     /// Name of the UpdateFunction that computes the new value. Empty: this is a put or delete.
     QByteArray function = {};
-    std::vector<qint64> arguments = {}; ///< For that function. At most kArgumentsMax.
-    qint64 expiresAtMs = 0;             ///< For a put without `ttlMs`: Unix ms. 0: never.
-    Author author = {};                 ///< For the history of the key.
+    std::vector<qint64> arguments = {}; ///< The arguments of that function. At most kArgumentsMax.
+    qint64 expiresAtMs = 0; ///< The expiry of a put without `ttlMs`, in Unix ms. 0: never.
+    Author author = {};     ///< The author that the history of the key shows.
     /// The least effort that its function needs. The home raises it for large values.
     Effort effort = Effort::Light;
     /// Updates with the same number wait in one line, and the lines take turns. 0: NodeService
@@ -167,7 +167,7 @@ inline constexpr qsizetype kFunctionBytesMax = 32;
 /// least one.
 struct WriteGroup
 {
-    using Outcome = std::vector<WriteOutcome>; ///< In the order of the writes.
+    using Outcome = std::vector<WriteOutcome>; ///< One outcome for each write, in their order.
     std::vector<WriteRequest> writes = {};
 };
 
@@ -194,7 +194,7 @@ struct WriteOutcome
         Failed,          ///< The file could not be written.
         ConditionFailed, ///< `version` and `existed` describe the current value. Nothing was
                          ///< changed.
-        Rejected,        ///< By its UpdateFunction. Nothing was changed.
+        Rejected,        ///< Its UpdateFunction has rejected it. Nothing was changed.
         Overloaded,      ///< A node has more work than it can do in time. Nothing was changed.
     };
     Status status = Status::Done;
@@ -208,8 +208,8 @@ struct WriteOutcome
     int replicas = 1; ///< N, see Placement::replicasOf().
     QByteArray detail = {};
     std::optional<Version> tag = {};  ///< If set, clients get it instead of `version`, see tagOf().
-    QByteArray reply = {};            ///< From the UpdateFunction. Core does not read it.
-    std::vector<Record> records = {}; ///< For a HomeRead: the record that it found.
+    QByteArray reply = {};            ///< The reply of the UpdateFunction. Core does not read it.
+    std::vector<Record> records = {}; ///< The record that a HomeRead has found.
     bool operator==(const WriteOutcome &) const = default;
 };
 /// Returns the name in snake_case.
@@ -296,13 +296,14 @@ struct ReadOutcome
 /// up, or when more than limits::kBatchBytesMax were read. There must be at least one key.
 struct ReadGroup
 {
-    using Outcome = std::vector<ReadOutcome>; ///< In the order of the keys.
+    using Outcome = std::vector<ReadOutcome>; ///< One outcome for each key, in their order.
     std::vector<QByteArray> keys = {};
     ReadConcern concern = {};
     int timeoutMs = 3000;
     std::shared_ptr<base::Reservation> memory = {}; ///< See ReadRequest.
-    std::map<std::size_t, Version> atLeast = {};    ///< By the index of the key. See ReadRequest.
-    std::map<std::size_t, Version> announced = {};  ///< The same.
+    /// The least versions, by the index of the key. See ReadRequest.
+    std::map<std::size_t, Version> atLeast = {};
+    std::map<std::size_t, Version> announced = {}; ///< The same.
 };
 
 /// A page of keys that other members have to list, because this node is not caught up or has only
@@ -320,7 +321,7 @@ struct ListingRequest
 
 struct ListingOutcome
 {
-    std::optional<ListedPage> page = {}; ///< From a member that is caught up.
+    std::optional<ListedPage> page = {}; ///< The page of a member that is caught up.
     QByteArray detail = {};              ///< Why there is no page.
     bool isStale = false;                ///< A member has listed that may lack acknowledged writes.
     int withoutMajority = 0; ///< MajorityLister: partitions that no majority has listed.
@@ -351,8 +352,8 @@ struct OperatorRequest
     NodeId member = 0;
     RevokedToken token = {};
     bool isForced = false;    ///< Forget: also if this node reaches no majority, or keys are lost.
-    int copies = 0;           ///< From kCopiesMin to limits::kMembersMax.
-    HistoryRule history = {}; ///< Without a clock.
+    int copies = 0;           ///< The new number, from kCopiesMin to limits::kMembersMax.
+    HistoryRule history = {}; ///< The new rule, without a clock.
     bool operator==(const OperatorRequest &) const = default;
 };
 

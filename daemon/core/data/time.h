@@ -31,7 +31,7 @@ struct Time
 struct CommonClock
 {
     Time measured = {};      ///< Time of the measurement. Zero: steps are not detected.
-    qint64 correctionMs = 0; ///< To be added to the wall clock, see ClockVote.
+    qint64 correctionMs = 0; ///< The time to add to the wall clock, see ClockVote.
 
     /// Returns a Unix time. If the wall clock has been set since the measurement, that step is
     /// ignored: the node has not compared the new time with its peers yet.

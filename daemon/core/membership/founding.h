@@ -160,9 +160,10 @@ private:
     const std::vector<base::JoinTarget> &m_join = m_node.config.join;
     const int m_size = m_node.config.clusterSize;
     std::set<QByteArray> m_foreign = {};
-    std::map<std::size_t, Answer> m_answers = {}; ///< By the index of the join address.
-    std::map<NodeId, Other> m_others = {};        ///< What each node has said last.
-    std::pair<quint64, quint64> m_told = {};      ///< Proposed and agreed at the last hasNews().
+    /// The answers by the index of their join address.
+    std::map<std::size_t, Answer> m_answers = {};
+    std::map<NodeId, Other> m_others = {};   ///< What each node has said last.
+    std::pair<quint64, quint64> m_told = {}; ///< Proposed and agreed at the last hasNews().
     QByteArray m_toldDetail = {};
 };
 

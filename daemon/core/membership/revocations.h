@@ -40,7 +40,7 @@ private:
     {
         RequestId request = 0;
         quint64 message = 0;
-        quint64 revision = 0; ///< Of the node's state with this entry.
+        quint64 revision = 0; ///< The revision of the node's state that has this entry.
         qint64 deadlineMs = 0;
         std::set<NodeId> toldTo = {}; ///< Members that have confirmed the entry.
         bool isOnDiskOfPeer = false;

@@ -15,7 +15,7 @@ public:
     /// Which moves are made only for the balance.
     enum class Balance : quint8 {
         None,
-        Direct, ///< From a member above its share to one below. No place moves twice.
+        Direct, ///< A move from a member above its share to one below. No place moves twice.
         Any,
     };
 

@@ -82,7 +82,7 @@ private:
     void findWatermark();
 
     NodeId m_self;
-    std::optional<quint64> m_tableHash = {}; ///< Of the table that the members are from.
+    std::optional<quint64> m_tableHash = {}; ///< The hash of the table that the members are from.
     std::set<NodeId> m_members;
     quint64 m_layout = 0;
     quint64 m_membersHash = 0;

@@ -34,7 +34,7 @@ public:
 private:
     void resumeNext(const Turn &turn);
 
-    Ticket m_ticket = 0; ///< Of the Resume under way, 0: none.
+    Ticket m_ticket = 0; ///< The ticket of the Resume under way, or 0.
     using Waiting = std::pair<LinkId, Request>;
     std::deque<Waiting> m_waiting = {};
 };

@@ -161,7 +161,7 @@ private:
     struct Progress
     {
         qint64 lastMs = 0;
-        qint64 busyMs = 0; ///< For how long the link has been busy since then.
+        qint64 busyMs = 0; ///< How long the link has been busy since then.
     };
     Progress m_progress = {};
     quint64 m_rootsRequest = 0;

@@ -102,7 +102,7 @@ private:
         KeyState state = {}; ///< The state after all of them.
         Version tag = {};
         int count = 0;
-        qint64 growthBytes = 0; ///< Of the table, by the largest of them.
+        qint64 growthBytes = 0; ///< How much the largest of them would grow the table.
     };
     /// A promise whose reply waits for the disk.
     struct Promised

@@ -132,7 +132,7 @@ private:
         Origin origin = Origin::Client;
         qint64 sinceMs = 0;                ///< The time-out of the first write counts from here.
         Route route = {};                  ///< The last one.
-        WriteGroup::Outcome outcomes = {}; ///< On that route.
+        WriteGroup::Outcome outcomes = {}; ///< The outcomes on that route.
     };
 
     void route(Job<WriteGroup> group, Origin origin, const Turn &turn);
@@ -188,13 +188,14 @@ private:
     Leases &m_leases;
     Acceptor m_acceptor;
     Replicator m_replicator{m_node, m_clock, m_acceptor, m_leases};
-    std::map<quint8, ClockRound> m_clockRounds; ///< By Placement::groupOf().
+    std::map<quint8, ClockRound> m_clockRounds; ///< The round of each Placement::groupOf().
     /// The plain writes that writeArrived() is about to join, by Placement::groupOf(). Otherwise
     /// empty.
     std::map<quint8, std::vector<Job<WriteGroup>>> m_arrived;
     Homes m_homes;
-    std::vector<Unrouted> m_waiting; ///< For a home. Their callers limit their number.
-    std::vector<Unrouted> m_refused; ///< In this turn.
+    /// Writes that wait for a home. Their callers limit their number.
+    std::vector<Unrouted> m_waiting;
+    std::vector<Unrouted> m_refused; ///< Writes that were refused in this turn.
     Forwarder m_forwarder;
     UpdateJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};

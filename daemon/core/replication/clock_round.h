@@ -65,7 +65,7 @@ private:
 
     struct Open
     {
-        quint64 id = 0; ///< Of its messages.
+        quint64 id = 0; ///< The id of its messages.
         quint64 number = 0;
         std::vector<LinkId> awaited = {};
         int missing = 0; ///< Answers, for a majority.

@@ -24,9 +24,9 @@ namespace dynakv::core {
 class HintedHandoff : Part
 {
 public:
-    static constexpr std::size_t kHintsMax = 100'000;          ///< For one member.
-    static constexpr qint64 kBytesMax = qint64{16} << 20;      ///< For one member.
-    static constexpr qint64 kTotalBytesMax = qint64{64} << 20; ///< For all members.
+    static constexpr std::size_t kHintsMax = 100'000;          ///< The limit for one member.
+    static constexpr qint64 kBytesMax = qint64{16} << 20;      ///< The limit for one member.
+    static constexpr qint64 kTotalBytesMax = qint64{64} << 20; ///< The limit for all members.
     static constexpr qint64 kOverheadBytes = 128; ///< Memory of a hint without its key, about.
     /// Limits of the pushes to one member that are followed. Further ones leave hints at once.
     static constexpr std::size_t kPushesMax = 4096;
@@ -99,13 +99,13 @@ private:
     struct OnLink
     {
         LinkId id = 0;                ///< 0: the member has no link.
-        std::deque<Sent> pushes = {}; ///< From the oldest one that is not stored.
+        std::deque<Sent> pushes = {}; ///< The pushes from the oldest one that is not stored.
         std::size_t pushedKeys = 0;
         bool isLossy = false; ///< The send queue may drop pushes.
         qint64 replaySinceMs = 0;
         qint64 pausedUntilMs = 0;
         qint64 compareMs = 0; ///< When the next comparison may be asked for.
-        Ticket resume = 0;    ///< Of the Resume that makes the next batch, 0: none.
+        Ticket resume = 0;    ///< The ticket of the Resume that makes the next batch, or 0.
         Sent batch = {};      ///< Its number is 0 if none is under way.
         qint64 repeatMs = 0;  ///< When the batch counts as lost.
 
@@ -118,7 +118,7 @@ private:
         Hints hints = {};
         qint64 bytes = 0;
         quint64 dropped = 0;     ///< Number of the last hint that found no room, 0: none.
-        qint64 lacksSinceMs = 0; ///< Since when lacks() has been true, 0: it is not.
+        qint64 lacksSinceMs = 0; ///< The time since which lacks() is true, or 0.
         OnLink link = {};
 
         [[nodiscard]] bool lacks() const { return !hints.empty() || dropped != 0; }

@@ -22,7 +22,7 @@ struct Route
         Nowhere, ///< This node hears too few voters.
     };
     Kind kind = Kind::Here;
-    LinkId link = 0; ///< To the peer.
+    LinkId link = 0; ///< The link to the peer.
     auto operator<=>(const Route &) const = default;
 };
 

@@ -31,7 +31,7 @@ class Leases : Part
 {
 public:
     static constexpr qint64 kRenewMs = 200; ///< Between two requests. Also the wait of rule 5.
-    static constexpr qint64 kLeaseMs = 700; ///< For how long G keeps to a grant.
+    static constexpr qint64 kLeaseMs = 700; ///< How long G keeps to a grant.
     static constexpr qint64 kMarginMs = 50; ///< R ends a grant so much earlier: clocks drift.
 
     using Part::Part;

@@ -59,11 +59,11 @@ private:
     };
     struct Open : Asked<ListingRequest>
     {
-        std::deque<LinkId> links = {};              ///< To the members that have not failed.
-        qint64 deadlineMs = 0;                      ///< When the client gets an error.
-        std::map<quint64, Question> questions = {}; ///< By the id of their messages.
+        std::deque<LinkId> links = {}; ///< The links to the members that have not failed.
+        qint64 deadlineMs = 0;         ///< When the client gets an error.
+        std::map<quint64, Question> questions = {}; ///< The questions by the id of their messages.
         std::vector<ListedPage> pages = {};
-        std::deque<LinkId> refused = {}; ///< To the members that may lack writes.
+        std::deque<LinkId> refused = {}; ///< The links to the members that may lack writes.
         bool isStale = false;
         bool hasBegun = false;
 
@@ -85,7 +85,7 @@ private:
     const Leases &m_leases;
     WriteWaits &m_waits;
     Listings m_listings = {};
-    bool m_needsReset = false; ///< Of the watches.
+    bool m_needsReset = false; ///< Whether the watches need a reset.
     quint64 m_watchResets = 0;
     std::size_t m_weightOfValues = 16; ///< High until a page has shown how large values are.
 };

@@ -52,7 +52,7 @@ private:
         std::vector<Source> sources = {};
         /// For each partition, the members that have answered or are being asked.
         std::array<int, kPartitionCount> asked = {};
-        std::map<quint64, Question> questions = {}; ///< By the id of their messages.
+        std::map<quint64, Question> questions = {}; ///< The questions by the id of their messages.
         std::vector<ListedPage> pages = {};
     };
     using Listings = std::list<Open>;

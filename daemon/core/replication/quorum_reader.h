@@ -102,8 +102,9 @@ private:
         std::set<LinkId> awaited = {};              ///< Asked for their version.
         std::map<LinkId, Answer> answers = {};
         std::optional<Fetch> fetch = {};
-        std::optional<Stamp> chosen = {}; ///< Of the record in the outcome, once that is known.
-        std::vector<LinkId> spares = {};  ///< Not asked yet.
+        /// The stamp of the record in the outcome, once that is known.
+        std::optional<Stamp> chosen = {};
+        std::vector<LinkId> spares = {}; ///< Not asked yet.
     };
     using Reads = std::map<quint64, Open>;
 
@@ -128,7 +129,7 @@ private:
 
     Acceptor &m_acceptor;
     const Leases &m_leases;
-    Reads m_reads = {}; ///< By the id of their messages.
+    Reads m_reads = {}; ///< The reads by the id of their messages.
     Outbox<Prepare> m_prepares = {};
     qint64 m_fetchBytes = 0;
     std::vector<Open> m_ended = {};

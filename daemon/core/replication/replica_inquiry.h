@@ -33,7 +33,7 @@ private:
         std::map<LinkId, std::size_t> awaited = {}; ///< The places in `replicas`.
     };
 
-    std::map<quint64, Open> m_questions = {}; ///< By the id of their messages.
+    std::map<quint64, Open> m_questions = {}; ///< The questions by the id of their messages.
 };
 
 } // namespace dynakv::core

@@ -105,8 +105,8 @@ public:
     struct Outbid
     {
         Job<WriteGroup>::Answer answer = {};
-        WriteGroup::Outcome outcomes = {};     ///< Of the group, if no write was undone.
-        std::vector<WriteRequest> writes = {}; ///< For the homes.
+        WriteGroup::Outcome outcomes = {}; ///< The outcomes of the group, if no write was undone.
+        std::vector<WriteRequest> writes = {}; ///< The writes that the homes have to decide.
         std::vector<std::size_t> places = {};  ///< Their indexes in `outcomes`.
         qint64 deadlineMs = 0;
     };
@@ -162,7 +162,7 @@ private:
         /// Version and existence of each write; one that was refused has its whole outcome.
         std::vector<WriteOutcome> outcomes = {};
         WriteOutcome shared = {}; ///< The other fields, which are the same for all writes.
-        quint8 partition = 0;     ///< Of the first write.
+        quint8 partition = 0;     ///< The partition of the first write.
         Members holders = {};     ///< The sound members that have stored it.
         Members unsound = {};     ///< The other members that have.
         std::map<LinkId, Share> shares = {};
@@ -205,7 +205,7 @@ private:
     Acceptor &m_acceptor;
     Leases &m_leases;
     HistoryWriter m_history{m_node, m_clock, m_acceptor};
-    std::vector<Pending> m_proposals; ///< Of this turn.
+    std::vector<Pending> m_proposals; ///< The proposals of this turn.
     Writes m_pending;
     std::vector<Outbid> m_outbid;
     std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.

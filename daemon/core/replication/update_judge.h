@@ -80,10 +80,10 @@ private:
         Updates waiting = {};
         Updates proposed = {};
         State state = State::InLine;
-        int rounds = 0;                ///< Since the last decision.
+        int rounds = 0;                ///< The rounds since the last decision.
         RequestId begunUpTo = 0;       ///< The last update that those rounds were begun for.
         Effort effort = Effort::Light; ///< Its lane.
-        qsizetype weight = 0;          ///< Of its round.
+        qsizetype weight = 0;          ///< The weight of its current round.
         qsizetype valueBytes = 0;      ///< Here, when the key has lined up.
         quint8 partition = 0;
     };
@@ -101,7 +101,7 @@ private:
         Found found;
         quint64 layout = 0; ///< Placement::hash() when the record was found.
         UpdateRound round;
-        std::vector<RequestId> updates = {}; ///< By Update::arrived.
+        std::vector<RequestId> updates = {}; ///< Their numbers, see Update::arrived.
         /// The results, in the same order. The other thread fills them, until Computed arrives.
         std::shared_ptr<std::deque<UpdateRound::Step>> steps = {};
     };

@@ -18,7 +18,7 @@ public:
     /// The result of one update.
     struct Step
     {
-        WriteOutcome outcome = {};        ///< Without the fields that say who has stored it.
+        WriteOutcome outcome = {};        ///< It lacks the fields that say who has stored it.
         std::optional<Record> next = {};  ///< The new state, if the update changes the key.
         bool keepsValue = false;          ///< Only the expiry changes.
         std::optional<Effort> needs = {}; ///< If set, the update has not run. It needs this effort.

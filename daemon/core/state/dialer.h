@@ -17,8 +17,9 @@ class Dialer
 public:
     static constexpr qint64 kFirstRetryMs = 300;
     static constexpr qint64 kRetryMsMax = 5000;
-    static constexpr qint64 kForeignRetryMs = 30'000; ///< For a target that leads to a wrong node.
-    static constexpr int kDialsMax = 8;               ///< Dials in flight at once.
+    /// The pause for a target that leads to a wrong node.
+    static constexpr qint64 kForeignRetryMs = 30'000;
+    static constexpr int kDialsMax = 8; ///< Dials in flight at once.
 
     /// Names a target: a member by its id, or a join address by its index in the list. Check: the
     /// address of a linked member, only to see whether it answers.
@@ -74,11 +75,11 @@ private:
     struct Target
     {
         base::Endpoint endpoint = {};
-        qint64 dueMs = 0; ///< Of the next dial, unless one is in flight.
+        qint64 dueMs = 0; ///< The time of the next dial, unless one is in flight.
         int failures = 0;
         QByteArray fault = {};
-        int turn = 0;    ///< Of the next dial.
-        DialId dial = 0; ///< In flight or open, 0: none.
+        int turn = 0;    ///< The number of the next dial.
+        DialId dial = 0; ///< The dial that is in flight or open, or 0.
         bool isOpen = false;
         bool wasTried = false;
     };

@@ -68,7 +68,7 @@ private:
         qint64 firstMs = 0;
         qint64 lastMs = 0;
         std::optional<qint64> tooLongMs = {}; ///< When a request has last run out of time.
-        bool isProbed = false;                ///< Since lastMs.
+        bool isProbed = false;                ///< Whether the disk was probed since lastMs.
         bool wasQuick = false;                ///< A write since lastMs.
         bool isLogged = false;
 

@@ -94,7 +94,7 @@ private:
         qint64 suspectMs = -1;
         qint64 intervalMs = 0; ///< Announced time until the next heartbeat, 0: unknown.
         qint64 beatMs = -1;    ///< The last heartbeat. -1: this node was paused since then.
-        qint64 lateMs = 0;     ///< By how much heartbeats were late lately.
+        qint64 lateMs = 0;     ///< How late recent heartbeats were.
     };
     static qint64 patienceOf(const Watch &watch);
     static bool isSilent(const Watch &watch, qint64 nowMs);

@@ -43,7 +43,7 @@ struct Link
     std::optional<Hello> theirs = {};
     bool isEstablished = false;
 
-    quint64 sequence = 0; ///< Of the last heartbeat sent.
+    quint64 sequence = 0; ///< The number of the last heartbeat sent.
     qint64 heartbeatDueMs = 0;
     bool isSeldom = false;     ///< The last heartbeat sent announced a long interval.
     Heartbeat last = {};       ///< The last one received. Its sequence is 0 before the first.
@@ -150,7 +150,8 @@ private:
     std::map<NodeId, Link *> m_byPeer = {};
     std::map<NodeId, qint64> m_nonMembers = {};
     std::set<std::pair<qint64, LinkId>> m_beats = {};
-    std::vector<NodeId> m_monitors = {}; ///< Of this node. Empty: they have to be found.
+    /// The members that monitor this node. Empty: they have to be found.
+    std::vector<NodeId> m_monitors = {};
     std::optional<quint64> m_idleTable = {};
     qint64 m_idleDueMs = 0; ///< No link is idle before, while the member table stays the same.
 };

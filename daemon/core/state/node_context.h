@@ -17,12 +17,13 @@ namespace dynakv::core {
 /// What this node has seen of a member since its own start. All times are monotonic.
 struct MemberHistory
 {
-    qint64 sinceMs = 0;                      ///< When it came to its state.
-    std::optional<qint64> contactMs = {};    ///< The last message on a link that is closed.
-    std::optional<int> partitionsEqual = {}; ///< At the last complete comparison, if there was one.
+    qint64 sinceMs = 0;                   ///< When it came to its state.
+    std::optional<qint64> contactMs = {}; ///< The last message on a link that is closed.
+    /// The result of the last complete comparison, if any.
+    std::optional<int> partitionsEqual = {};
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;
-    QByteArray zone = {};           ///< As told on a link that is closed.
+    QByteArray zone = {};           ///< The zone that it told on a link that is closed now.
     base::Endpoint answeredAt = {}; ///< Where it was dialled with success, during this link.
 };
 

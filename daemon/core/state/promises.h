@@ -15,7 +15,8 @@ namespace dynakv::core {
 class Promises
 {
 public:
-    static constexpr std::size_t kRecentMax = 50'000; ///< With more, they are merged earlier.
+    /// Above this number, promises are merged earlier.
+    static constexpr std::size_t kRecentMax = 50'000;
     static constexpr qint64 kLimitAheadMs = 2000;
 
     /// Keeps each promise apart from the floor for \a keepMs or up to twice as long.

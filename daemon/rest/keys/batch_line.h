@@ -17,20 +17,20 @@ struct BatchLine
     enum class Op : quint8 { Put, Get, Delete, Add, Merge };
 
     Op op = Op::Get;
-    QByteArray key = {};         ///< 1 to 1024 bytes. Empty if a refused line has no valid key.
-    QByteArray value = {};       ///< Of a put or a merge: the exact JSON text, or raw bytes.
+    QByteArray key = {};   ///< 1 to 1024 bytes. Empty if a refused line has no valid key.
+    QByteArray value = {}; ///< The value of a put or a merge: the exact JSON text, or raw bytes.
     QByteArray contentType = {}; ///< The type of raw bytes. Empty for JSON.
     std::optional<qint64> ttlMs = {};
     core::WriteCondition condition = {};
     std::optional<Failure> fault = {};
-    std::optional<core::Version> atLeast = {}; ///< For a get: an older record is no answer.
+    std::optional<core::Version> atLeast = {}; ///< The oldest version that a get accepts.
     updates::Addition addition = {};
 
     [[nodiscard]] bool isUpdate() const
     {
         return op == Op::Add || op == Op::Merge || !condition.isEmpty();
     }
-    qint64 expiresAtMs = 0; ///< For a put without a time to live: Unix ms. 0: never.
+    qint64 expiresAtMs = 0; ///< The expiry of a put without a time to live, in Unix ms. 0: never.
 };
 
 /// Parses one line, without its line end. A member that is unknown or does not belong to the

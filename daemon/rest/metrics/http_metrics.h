@@ -25,7 +25,7 @@ public:
 
 private:
     std::array<base::Counter, kStatuses.size()> m_byStatus;
-    base::Histogram m_tookUs; ///< From the complete request to the complete answer.
+    base::Histogram m_tookUs; ///< The time from the complete request to the complete response.
 };
 
 /// Counters of one HTTP thread. Only that thread writes them, and any thread may read them.

@@ -16,7 +16,7 @@ struct RequestTrace
     QByteArray path = {};
     QByteArray requestId = {};
     qint64 startUs = 0;
-    QByteArray audit = {}; ///< For http::AuditLog::operated(). Empty: not an operation.
+    QByteArray audit = {}; ///< The line for http::AuditLog::operated(). Empty: not an operation.
 };
 
 /// Counts answered requests, and logs slow ones (at most one line a second). With the log level

@@ -115,7 +115,7 @@ private:
     quint64 m_passSeq = 0;                        ///< Every client gets the changes up to here.
     bool m_isArmed = false;                       ///< The ring will wake us.
     std::shared_ptr<const Part> m_part = {};      ///< The last one that was made.
-    int m_reads = 0;                              ///< Of all parts.
+    int m_reads = 0;                              ///< The reads of all parts.
     bool m_followsOthers = false;
     qint64 m_sinceNs = 0;         ///< See EventId.
     std::deque<Held> m_held = {}; ///< The latest ones, the oldest first.

@@ -28,7 +28,7 @@ public:
     struct Source
     {
         const table::Table *table = nullptr;
-        Metas metas = {};     ///< As committed when the walk begins.
+        Metas metas = {};     ///< The metas that were committed when the walk began.
         QString logFile = {}; ///< The file in use; empty if no commits are made during the walk.
         FrameChain logStart = {}; ///< The end of its log when the walk begins.
     };

@@ -91,12 +91,12 @@ private:
     std::optional<qint64> m_waitBeganUs;
     std::condition_variable m_stopping;
     base::JobList<StorageJob> m_jobs;
-    bool m_isStopping = true; ///< Until start().
+    bool m_isStopping = true; ///< It is also true before start().
     bool m_isRunning = false;
     qint64 m_stepBeganUs = 0; ///< When the running job last went on.
     bool m_mustRewrite = false;
     RewritePacer m_pacer;
-    std::unique_ptr<base::TaskThread> m_thread; ///< From start() to stop().
+    std::unique_ptr<base::TaskThread> m_thread; ///< The thread exists from start() to stop().
 
     /// Only larger files are compacted automatically. Set by start(), smaller on a small disk.
     qint64 m_compactFromBytes = 0;

@@ -56,8 +56,9 @@ struct MemberStatus
     QByteArray zone = {};                     ///< Empty if it has none, or is not reached.
     bool isGivingAway = false;   ///< It wants to leave, and its partitions go to the others.
     bool holdsMovesBack = false; ///< Moving partitions wait for it.
-    std::optional<qint64> requestsPerSecond = {}; ///< For single keys, batches and Redis.
-    qint64 meanLatencyUs = 0;                     ///< Of these requests.
+    /// The rate of key requests, batches and Redis commands.
+    std::optional<qint64> requestsPerSecond = {};
+    qint64 meanLatencyUs = 0;      ///< The mean time of these requests.
     QByteArrayList unreached = {}; ///< Ids of members that are up, but have no connection to it.
     QByteArrayList slow = {};      ///< Ids of members to which its connection is slow.
     qint64 redisPort = 0;          ///< 0: it has no Redis port, or is not reached.
@@ -93,12 +94,13 @@ struct PlacementStatus
         bool operator==(const Room &) const = default;
     };
 
-    qint64 copies = 0;   ///< Of each key, as wanted. A smaller cluster has one on each member.
+    /// The copies of each key that the operator wants. A smaller cluster has one on each member.
+    qint64 copies = 0;
     qint64 step = 0;     ///< Counts the layouts. 0: the node has none yet.
     qint64 moving = 0;   ///< Number of partitions.
     qint64 full = 0;     ///< Partitions that refuse values, because the memory of a member is full.
     qint64 copiesUp = 0; ///< The answering node reaches at least so many copies of each key.
-    qint64 keys = 0;     ///< Of the whole cluster. An estimate if the keys are spread.
+    qint64 keys = 0;     ///< The keys of the whole cluster. An estimate if the keys are spread.
     qint64 bytes = 0;    ///< Size of these keys and their values.
     std::optional<Room> room = {}; ///< Empty if a member has no memory limit.
 
