@@ -34,6 +34,7 @@ Groups:
   windows-test    Wine and a virtual display, to test it
   contract        Node.js, for the tools that compare the API document with the daemon
   clients         Node.js and Go, to test the clients
+  commands        Redis, to compare the replies to its commands
   redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
   instructions    valgrind, to count the instructions of a request
   examples        Prometheus and Python's packaging, to check deploy/ and the packages of the clients
@@ -67,6 +68,7 @@ packages_of() {
     windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
     contract) echo "nodejs npm" ;;
     clients) echo "golang-go nodejs" ;;
+    commands) echo "redis-server" ;;
     redis)
         echo "redis-server redis-tools python3-redis python3-django python3-django-redis"
         echo "php-cli php-redis ruby ruby-redis ruby-activesupport"

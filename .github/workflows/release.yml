@@ -12,6 +12,9 @@ defaults:
     shell: bash
 
 jobs:
+  all:
+    uses: ./.github/workflows/all.yml
+
   debian:
     strategy:
       fail-fast: false
@@ -194,9 +197,9 @@ jobs:
   publish:
     # Fedora and Homebrew change their Qt at any time. If one of them fails, the release only lacks its files.
     if: >-
-      !cancelled() && github.event_name == 'push' &&
+      !cancelled() && github.event_name == 'push' && needs.all.result == 'success' &&
       needs.debian.result == 'success' && needs.windows.result == 'success' && needs.image.result == 'success'
-    needs: [debian, fedora, windows, macos, image]
+    needs: [all, debian, fedora, windows, macos, image]
     runs-on: ubuntu-24.04
     environment: github-pages
     permissions: { contents: write, pages: write, id-token: write }
