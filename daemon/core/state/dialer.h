@@ -78,7 +78,7 @@ private:
         qint64 dueMs = 0; ///< The time of the next dial, unless one is in flight.
         int failures = 0;
         QByteArray fault = {};
-        int turn = 0;    ///< The number of the next dial.
+        int turn = 0;    ///< Counts the dials so far.
         DialId dial = 0; ///< The dial that is in flight or open, or 0.
         bool isOpen = false;
         bool wasTried = false;
