@@ -27,6 +27,10 @@ constexpr Refusal kAnswerTimedOut{503, "no_answer",
 constexpr Refusal kOverloaded{503, "overload", "Too many bodies are arriving at once; try later."};
 constexpr Refusal kTooMuchUnsent{503, "overload",
                                  "Too many large answers are still on their way to slow clients."};
+/// `overload` would tell the client that nothing was changed.
+constexpr Refusal kAnswerDropped{
+    503, "no_answer",
+    "The request has run, but too many large answers are still on their way to slow clients."};
 constexpr Refusal kTokenBusy{503, "overload",
                              "Half of all connections use this token already. Give each program a "
                              "token of its own, or raise --max-connections."};
@@ -253,8 +257,9 @@ int Connection::answer(HttpReply reply)
     // Better no value than half of one: some clients take that for a whole one.
     if (reply.body.size() > base::Reservation::kStepBytes && !m_reader.exchange().isHead &&
         !reserveAnswers(reply.body.size())) {
-        m_worker.metrics().addRefusal(kTooMuchUnsent.code);
-        reply = replyFor(kTooMuchUnsent);
+        const Refusal &refusal = m_isRead ? kTooMuchUnsent : kAnswerDropped;
+        m_worker.metrics().addRefusal(refusal.code);
+        reply = replyFor(refusal);
     }
     if (m_isSurplus && m_stream) { // A watch would keep the connection.
         m_stream.reset();

@@ -67,7 +67,11 @@ void Connection::pump()
         m_worker.metrics().addRefusal("overload");
         m_session->end(kNoRoom);
     }
+    const bool hadUnsent = hasUnsentReplies();
     sendAnswers(m_session->replyBytes());
+    // If the system takes all replies immediately, onWritten() is not called.
+    if (hadUnsent && !hasUnsentReplies() && m_session->waitsForRoom())
+        pumpLater();
     if (m_session->isIdle() && (m_session->hasEnded() || hasTakenLastCommand()))
         return finish();
     const bool wantsInput = !m_hasInputEnded && m_reader.heldBytes() < aheadBytesMax();

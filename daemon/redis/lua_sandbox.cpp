@@ -132,7 +132,12 @@ int guardedGmatch(lua_State *lua)
 
 int guardedGsub(lua_State *lua)
 {
-    return search(lua, false, true, lua_type(lua, 3) == LUA_TSTRING ? lua_rawlen(lua, 3) : 0);
+    // A table can give a number for each match, and formatting one is as slow as so many steps.
+    constexpr std::size_t kNumberSteps = 32;
+    return search(lua, false, true,
+                  lua_type(lua, 3) == LUA_TSTRING ? lua_rawlen(lua, 3)
+                  : lua_istable(lua, 3)           ? kNumberSteps
+                                                  : 0);
 }
 
 /// Repeating an empty string needs no memory, but time.

@@ -13,7 +13,7 @@ struct ScriptBudget
 {
     static ScriptBudget forShortRun()
     {
-        return {1000, 250, 4e3, qsizetype{128} << 10, qsizetype{512} << 10};
+        return {1000, 250, 1e5, qsizetype{128} << 10, qsizetype{512} << 10};
     }
     /// \a valueBytesMax: the largest value of a key, which a script must be able to handle.
     static ScriptBudget forLongRun(qsizetype valueBytesMax)

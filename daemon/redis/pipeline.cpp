@@ -60,6 +60,7 @@ void Pipeline::start()
     std::vector<core::WriteRequest> writes;
     std::vector<QByteArray> replies;
     qsizetype readBytes = 0;
+    m_waitsForRoom = false;
     for (; m_running < kRunningMax && readBytes < kReadBytesMax && !m_ready.empty();
          m_ready.pop_front()) {
         const Lane &lane = m_lanes[m_ready.front()];
@@ -71,7 +72,8 @@ void Pipeline::start()
         if (change.kind != core::Change::Kind::Value) {
             const Run run = nextRun(lane);
             const bool mayRun = !isRefused && m_host.reserveReplies(m_replyBytes + run.roomBytes);
-            if (!mayRun && !isRefused && (m_running > 0 || m_host.hasUnsentReplies()))
+            m_waitsForRoom = !mayRun && !isRefused && (m_running > 0 || m_host.hasUnsentReplies());
+            if (m_waitsForRoom)
                 break;
             ++m_running;
             if (!mayRun) {
@@ -112,18 +114,20 @@ void Pipeline::put(std::vector<core::WriteRequest> writes, std::vector<QByteArra
 Pipeline::Run Pipeline::nextRun(const Lane &lane) const
 {
     const Waiting &first = lane.front();
-    Run run{first.program.key};
+    const bool mayReturnValue = first.isHeavy() || !first.isWrite;
+    const qsizetype eachBytes =
+        kReplyBytes + (mayReturnValue ? m_store.valueBytesHere(first.program.key) : 0);
+    Run run{first.program.key, 1, eachBytes};
+    // Tasks share a run only while their replies are small, so that none is refused for the others.
     for (qsizetype bytes = first.program.commands.size(); run.tasks < lane.size(); ++run.tasks) {
         const Waiting &next = lane[run.tasks];
         bytes += next.program.commands.size();
         if (first.isHeavy() || next.isHeavy() || next.isWrite != first.isWrite ||
-            bytes > kSharedBytesMax)
+            bytes > kSharedBytesMax || run.roomBytes + eachBytes >= base::Reservation::kStepBytes)
             break;
+        run.roomBytes += eachBytes;
     }
-    const bool mayReturnValue = first.isHeavy() || !first.isWrite;
-    run.roomBytes =
-        std::max(first.neededBytes, static_cast<qsizetype>(run.tasks) * kReplyBytes +
-                                        (mayReturnValue ? m_store.valueBytesHere(run.key) : 0));
+    run.roomBytes = std::max(run.roomBytes, first.neededBytes);
     return run;
 }
 

@@ -69,6 +69,8 @@ public:
     [[nodiscard]] bool isStopping() const { return m_isStopping; }
     [[nodiscard]] bool isIdle() const { return m_answers.empty(); }
     [[nodiscard]] bool isFull() const;
+    /// Whether the last start() has left a task that lacks room for its reply.
+    [[nodiscard]] bool waitsForRoom() const { return m_waitsForRoom; }
     /// Whether a task for \a key has not ended yet.
     [[nodiscard]] bool has(const QByteArray &key) const { return m_lanes.contains(key); }
     [[nodiscard]] qsizetype commandBytes() const { return m_commandBytes; }
@@ -115,6 +117,7 @@ private:
     QHash<QByteArray, Lane> m_lanes = {}; ///< The tasks of each key. The first ones may be running.
     std::deque<QByteArray> m_ready = {};  ///< Keys with tasks of which none is running.
     bool m_isStopping = false;
+    bool m_waitsForRoom = false;
     int m_running = 0;
     qsizetype m_commandBytes = 0;
     qsizetype m_replyBytes = 0;

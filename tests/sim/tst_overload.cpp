@@ -161,17 +161,20 @@ void TestOverload::resultDoesNotBuildOnRefusedChange()
 
 void TestOverload::requestLimitAdmitsSmallClients()
 {
-    RequestLimit limit;
-    QVERIFY(limit.admit(1, RequestLimit::kWeightMax));
-    QVERIFY(!limit.admit(1, 1));
-    QVERIFY(limit.admit(2, RequestLimit::kLittleWeight));
-    QVERIFY(!limit.admit(2, 1));
-    limit.release(1, RequestLimit::kWeightMax);
-    QVERIFY(limit.admit(2, 1));
-    limit.release(2, RequestLimit::kLittleWeight + 1);
-    QVERIFY(limit.isEmpty());
     const std::vector updates(100, additionOf("k"));
     QCOMPARE_GE(RequestLimit::weightOf(updates), 100 * RequestLimit::kRequestWeight);
+    const qsizetype batch = RequestLimit::weightOf(std::vector(10'000, additionOf("k")));
+    RequestLimit limit;
+    QVERIFY(limit.admit(1, batch) && limit.admit(2, batch));
+    QVERIFY(!limit.admit(1, 1) && !limit.admit(3, batch));
+    quint64 client = 3;
+    while (limit.admit(client, RequestLimit::kModerateWeight))
+        ++client;
+    QCOMPARE(client, 19U);
+    QVERIFY(limit.admit(client, RequestLimit::kLittleWeight));
+    QVERIFY(!limit.admit(client, 1));
+    limit.release(1, batch);
+    QVERIFY(limit.admit(client, 1));
 }
 
 QTEST_GUILESS_MAIN(TestOverload)

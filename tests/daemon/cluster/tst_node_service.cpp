@@ -487,10 +487,11 @@ void TestNodeService::writesAboveLimitAreRefusedImmediately()
     TestNode node;
     QVERIFY(node.start());
     QVERIFY(node.takesWrites());
+    constexpr int kLargeCount = 96 + 6; // Writes of 1 MiB are admitted up to 96 MiB.
     {
         Gate gate(node.storage);
         const QByteArray value(qsizetype{1} << 20, 'v');
-        for (int i = 0; i < 70; ++i)
+        for (int i = 0; i < kLargeCount; ++i)
             node.put(QByteArray::number(i), value);
         QVERIFY(node.answers.count() >= 6); // Refused writes are answered before put() returns.
         for (const WriteOutcome &outcome : node.answers.all()) {
@@ -498,7 +499,7 @@ void TestNodeService::writesAboveLimitAreRefusedImmediately()
             QCOMPARE(outcome.detail, core::RequestLimit::kRefusal);
         }
     }
-    QTRY_COMPARE(node.answers.count(), 70);
+    QTRY_COMPARE(node.answers.count(), kLargeCount);
     // Each write is a client of its own, and so one with little under way.
     constexpr int kCount =
         2 * core::RequestLimit::kWeightMax / core::RequestLimit::kRequestWeight + 100;
@@ -506,11 +507,11 @@ void TestNodeService::writesAboveLimitAreRefusedImmediately()
         Gate gate(node.storage);
         for (int i = 0; i < kCount; ++i)
             node.put(QByteArray::number(i), "1");
-        QVERIFY(node.answers.count() >= 70 + 100);
+        QVERIFY(node.answers.count() >= kLargeCount + 100);
     }
-    QTRY_COMPARE_WITH_TIMEOUT(node.answers.count(), 70 + kCount, 60'000);
+    QTRY_COMPARE_WITH_TIMEOUT(node.answers.count(), kLargeCount + kCount, 60'000);
     node.put("after", "1");
-    QTRY_COMPARE(node.answers.count(), 70 + kCount + 1);
+    QTRY_COMPARE(node.answers.count(), kLargeCount + kCount + 1);
     QCOMPARE(node.answers.all().back().status, WriteOutcome::Status::Done);
 }
 

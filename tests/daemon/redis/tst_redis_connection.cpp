@@ -100,6 +100,7 @@ private Q_SLOTS:
     void endlessPipelineWaitsForTheNode();
     void idleClientsStayButLeaveRoomForRest();
     void clientWithoutTokenCanOnlyLogIn();
+    void pipelineGoesOnWhenItsRepliesHaveLeft();
     void oneTokenGetsHalfOfTheConnections();
     void connectionEndsWithItsToken();
     void newConnectionWaitsForNodeThatCatchesUp();
@@ -200,6 +201,21 @@ void TestRedisConnection::idleClientsStayButLeaveRoomForRest()
     QVERIFY(test::RawClient(fixture.server->port()).isClosedByServer(kPatienceMs));
     for (RedisClient &client : clients)
         QCOMPARE(client.ask("ping"), "+PONG");
+}
+
+void TestRedisConnection::pipelineGoesOnWhenItsRepliesHaveLeft()
+{
+    // The budget has room for one reply at a time.
+    PortFixture fixture(test::withServer([](http::ServerConfig &server) {
+        server.memory = std::make_shared<base::MemoryBudget>(2 * base::Reservation::kStepBytes);
+    }));
+    RedisClient client(fixture);
+    QCOMPARE(client.ask("setrange a 39999 x"), ":40000");
+    client.send(QByteArray("get a\r\n").repeated(8));
+    for (int i = 0; i < 8; ++i) {
+        QCOMPARE(client.line(), "$40000");
+        QCOMPARE(client.line().size(), 40'000);
+    }
 }
 
 void TestRedisConnection::clientWithoutTokenCanOnlyLogIn()

@@ -472,6 +472,7 @@ void TestRestLimits::batchWithoutRoomForItsAnswerHasUnknownOutcome()
                                    R"({"op":"get","key":"large"})"));
     const auto answer = client.receive();
     QVERIFY(answer && answer->body.contains(R"("outcome":"unknown")"));
+    QVERIFY(!answer->body.contains("overload"));
     QVERIFY(fixture.table.find("new"));
 }
 
