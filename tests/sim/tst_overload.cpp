@@ -145,18 +145,21 @@ void TestOverload::lateResultIsRefused()
 
 void TestOverload::resultDoesNotBuildOnRefusedChange()
 {
-    m_cluster->setComputeMs([](Effort) { return 300; });
-    std::vector<std::size_t> writes;
-    // The first one keeps the home busy, so the others share a round. In it, the second one
-    // reaches its time-out.
-    for (const int timeoutMs : {3000, 450, 3000}) {
-        WriteRequest write = additionOf("k");
-        write.effort = Effort::Short;
-        write.timeoutMs = timeoutMs + 250;
-        writes.push_back(m_cluster->write(m_home, write));
+    // The first update keeps the home busy, so the other two share a round. The second one reaches
+    // its time-out while that round is computed, or has too little time left after it.
+    for (int sum = 0; const int hastyMs : {400, 700}) {
+        m_cluster->setComputeMs([ms = 100](Effort) mutable { return std::exchange(ms, 500); });
+        std::vector<std::size_t> writes;
+        for (const int timeoutMs : {3000, hastyMs, 3000}) {
+            WriteRequest write = additionOf("k");
+            write.effort = Effort::Short;
+            write.timeoutMs = timeoutMs;
+            writes.push_back(m_cluster->write(m_home, write));
+        }
+        QCOMPARE(countOf(WriteStatus::Done, writes), 2);
+        sum += 2;
+        QCOMPARE(m_cluster->result(writes.back()).outcome.reply.toInt(), sum);
     }
-    QCOMPARE(countOf(WriteStatus::Done, writes), 2);
-    QCOMPARE(m_cluster->result(writes.back()).outcome.reply, "2");
 }
 
 void TestOverload::requestLimitAdmitsSmallClients()
