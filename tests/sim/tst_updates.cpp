@@ -59,6 +59,7 @@ private Q_SLOTS:
     void waitingUpdatesShareRounds();
     void rejectedUpdatesDoNotFailTheOthers();
     void largeValuesEndTheRound();
+    void valueThatArrivesExpiredBecomesTombstone();
     void lateUpdateWaitsForNextRound();
     void eachUpdateHasItsOwnTimeout();
     void roundUsesStrongestDurability();
@@ -124,6 +125,20 @@ void TestUpdates::rejectedUpdatesDoNotFailTheOthers()
     QVERIFY(stored.expiresAtMs != 0);
     QCOMPARE(tagOf(stored), cluster.result(writes[4]).outcome.version);
     QCOMPARE(cluster.result(writes[5]).outcome.tag, tagOf(stored));
+}
+
+/// The condition finds no value. So no member with a slower clock may find one later.
+void TestUpdates::valueThatArrivesExpiredBecomesTombstone()
+{
+    SimCluster &cluster = *m_cluster;
+    WriteRequest late{.key = "k", .value = "1", .expiresAtMs = cluster.wallMs(m_home) + 1};
+    late.condition.ifMatch = VersionSet{true};
+    WriteRequest replacement{.key = "k", .value = "2"};
+    replacement.condition.ifMatch = VersionSet{true};
+    const auto writes = beginRound(cluster, {late, replacement});
+    QCOMPARE(statusOf(cluster, writes[0]), WriteStatus::Done);
+    QCOMPARE(statusOf(cluster, writes[1]), WriteStatus::ConditionFailed);
+    QVERIFY(!cluster.records(m_home).hasValue("k"));
 }
 
 void TestUpdates::largeValuesEndTheRound()

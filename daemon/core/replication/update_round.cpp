@@ -28,9 +28,8 @@ UpdateRound::UpdateRound(std::optional<Record> found, const Version &ballot, std
     , m_updatesLeft(updates)
     , m_wallMs(wallMs)
 {
-    // Without the tombstone, a member with a slower clock would show the value again.
     if (m_record && m_record->isExpired(wallMs))
-        apply(recordOf(m_record->key, {Change::Kind::Delete}, originOf(*m_record)));
+        apply(*m_record);
 }
 
 bool UpdateRound::mayChange(const WriteRequest &write, const std::optional<Record> &record,
@@ -105,6 +104,9 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
 
 void UpdateRound::apply(Record next)
 {
+    // Without the tombstone, a member with a slower clock would show the value again.
+    if (next.isExpired(m_wallMs))
+        next = recordOf(next.key, {Change::Kind::Delete}, originOf(next));
     m_record = std::move(next);
     m_record->takeOver(m_ballot);
     ++m_changes;

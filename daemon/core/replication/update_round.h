@@ -37,7 +37,8 @@ public:
     /// Runs the next update, unless it needs more than its effort. Its change counts only after
     /// apply().
     Step run(const WriteRequest &write, const UpdateFunctions &functions);
-    /// Gives \a next the ballot as its version, so later updates can see even a renewal.
+    /// Gives \a next the ballot as its version, so later updates can see even a renewal. A value
+    /// that has expired already becomes a tombstone.
     void apply(Record next);
 
     /// Returns whether the updates have handled so many bytes that the others should wait.
