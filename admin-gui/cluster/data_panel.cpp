@@ -7,9 +7,8 @@
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/api/data_safety.h"
+#include "shared/client/api.h"
 
-#include <QJsonArray>
-#include <QJsonDocument>
 #include <QLabel>
 #include <QLineEdit>
 
@@ -17,20 +16,19 @@
 
 namespace dynakv::admin {
 
-/// Describes one entry of `/v1/key-replicas`. \a newest is the greatest version of all entries.
-static DataPanel::Copy copyOf(const QJsonValue &replica, const QString &newest)
+/// Describes one copy of a key. \a newest is the greatest version of all copies.
+static DataPanel::Copy copyOf(const client::Replica &replica, const QByteArray &newest)
 {
-    if (!replica[u"answered"].toBool())
-        return {DataPanel::tr("No answer"),
-                displaySentence(replica[u"detail"].toString().toUtf8())};
-    if (!replica[u"held"].toBool())
+    using State = client::Replica::State;
+    if (replica.state == State::Silent)
+        return {DataPanel::tr("No answer"), displaySentence(replica.detail)};
+    if (replica.state == State::Missing)
         return {DataPanel::tr("No copy")};
-    const QString version = replica[u"version"].toString();
-    const QString kind = replica[u"kind"].toString();
-    const QString word = version != newest      ? DataPanel::tr("Older")
-                         : kind == u"tombstone" ? DataPanel::tr("Deleted")
-                         : kind == u"expired"   ? DataPanel::tr("Expired")
-                                                : DataPanel::tr("Version");
+    const QString version = QString::fromUtf8(replica.version);
+    const QString word = replica.version != newest           ? DataPanel::tr("Older")
+                         : replica.state == State::Tombstone ? DataPanel::tr("Deleted")
+                         : replica.state == State::Expired   ? DataPanel::tr("Expired")
+                                                             : DataPanel::tr("Version");
     // The end of the clock tells recent versions apart.
     return {DataPanel::tr("%1 …%2").arg(word, version.section(u'-', 0, 0).right(8)),
             DataPanel::tr("Version %1").arg(version)};
@@ -41,9 +39,9 @@ static QStringList factsOf(const base::api::ClusterStatus &status,
                            const base::api::DataSafety &safety)
 {
     QStringList facts;
-    for (const QByteArray &reason : safety.reasons)
-        if (!reason.contains(" is down."))
-            facts += displayKey(reason);
+    for (const auto &reason : safety.reasons)
+        if (reason.code != base::api::DataSafety::Reason::Code::Down)
+            facts += displayKey(reason.text);
     facts += displayKey(roomText(status));
     QStringList unaware;
     for (const auto &member : status.members)
@@ -122,35 +120,32 @@ void DataPanel::askForCopies()
 {
     if (m_key.isEmpty() || !m_session.client() || std::exchange(m_isAsking, true))
         return;
-    client::Request request{.target = client::keyTarget(m_key, "/v1/key-replicas")};
-    client::addParameter(request.target, "timeout", "1000");
-    m_session.client()->ask(request, this, [this, key = m_key](const client::Exchange &answer) {
+    const auto done = [this, key = m_key](const client::Answer<client::Replicas> &answer) {
         if (key != m_key)
             return;
         m_isAsking = false;
-        showCopies(answer);
+        m_copies.clear();
+        if (answer.ok())
+            showCopies(*answer.value);
+        else
+            m_keyText = displaySentence(answer.failure.message);
         Q_EMIT copiesChanged();
-    });
+    };
+    constexpr int timeoutMs = 1000;
+    m_session.client()->send(client::replicasRequest(m_key, timeoutMs), client::readReplicas, this,
+                             done);
 }
 
-void DataPanel::showCopies(const client::Exchange &answer)
+void DataPanel::showCopies(const client::Replicas &found)
 {
-    m_copies.clear();
-    if (answer.status != 200) {
-        m_keyText = displaySentence(answer.failure.message);
-        return;
-    }
-    const QJsonDocument fields = QJsonDocument::fromJson(answer.body);
-    const QJsonArray replicas = fields[u"replicas"].toArray();
-    m_partition = std::clamp(fields[u"partition"].toInt(), 0, kPartitions - 1);
-    QString newest;
-    for (const QJsonValue replica : replicas)
-        newest = std::max(newest, replica[u"version"].toString());
-    int current = 0;
-    for (const QJsonValue replica : replicas) {
-        m_copies[replica[u"id"].toString().toUtf8()] = copyOf(replica, newest);
-        current += replica[u"version"].toString() == newest ? 1 : 0;
-    }
+    const std::vector<client::Replica> &replicas = found.replicas;
+    m_partition = found.partition;
+    QByteArray newest;
+    for (const client::Replica &replica : replicas)
+        newest = std::max(newest, replica.version);
+    for (const client::Replica &replica : replicas)
+        m_copies[replica.member] = copyOf(replica, newest);
+    const auto current = std::ranges::count(replicas, newest, &client::Replica::version);
     m_keyText = newest.isEmpty()
                     ? tr("No node that answers has “%1”. It would be in partition %2.")
                           .arg(displayKey(m_key), QString::number(*m_partition))

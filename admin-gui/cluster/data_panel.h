@@ -10,7 +10,7 @@ class QLabel;
 class QLineEdit;
 
 namespace dynakv::client {
-struct Exchange;
+struct Replicas;
 }
 
 namespace dynakv::admin {
@@ -46,7 +46,7 @@ Q_SIGNALS:
 
 private:
     void askForCopies();
-    void showCopies(const client::Exchange &answer);
+    void showCopies(const client::Replicas &found);
 
     Session &m_session;
     PartitionMap *m_map;

@@ -6,6 +6,7 @@
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/parts.h"
+#include "shared/client/api.h"
 #include "shared/client/node_job.h"
 
 #include <QLabel>
@@ -26,31 +27,35 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
     , m_latency(named(new Chart(ClusterHistory::kSpanMs, this), "nodeLatency"))
     , m_result(named(newHelpLabel({}, this), "nodeResult"))
 {
-    struct Operation
+    struct Button
     {
+        Operation operation;
         const char *name;
         QString title, help;
         bool isFinal = false;
     };
-    const Operation operations[] = {
-        {"compact", tr("Compact"), tr("Rewrites its data file without deleted data.")},
-        {"repair", tr("Repair"), tr("Starts to compare its keys with all other nodes.")},
-        {"leave", tr("Leave"), tr("The node hands over its data and leaves for ever."), true},
-        {"forget", tr("Forget"), tr("Removes a dead node for ever, with writes that only it has."),
-         true}};
+    const Button operations[] = {{Operation::Compact, "compact", tr("Compact"),
+                                  tr("Rewrites its data file without deleted data.")},
+                                 {Operation::Repair, "repair", tr("Repair"),
+                                  tr("Starts to compare its keys with all other nodes.")},
+                                 {Operation::Leave, "leave", tr("Leave"),
+                                  tr("The node hands over its data and leaves for ever."), true},
+                                 {Operation::Forget, "forget", tr("Forget"),
+                                  tr("Removes a dead node for ever, with writes that only it has."),
+                                  true}};
     auto *buttons = new QHBoxLayout;
-    for (const Operation &each : operations) {
+    for (const Button &each : operations) {
         auto *button = named(new QPushButton(each.title, this), each.name);
         button->setToolTip(each.help);
         buttons->addWidget(setRole(button, "small"));
         connect(button, &QPushButton::clicked, this, [this, each] {
             if (!each.isFinal)
-                return run(each.title, each.name, m_member);
+                return run(each.title, each.operation, m_member);
             const QString title =
                 tr("Remove %1 from the cluster?").arg(displayKey(m_member.address));
             confirm(parentWidget(),
                     {Tone::Bad, title, each.help, {{each.title, Question::Kind::Destructive}}},
-                    [this, each, member = m_member] { run(each.title, each.name, member); });
+                    [this, each, member = m_member] { run(each.title, each.operation, member); });
         });
     }
     m_result->setAlignment(Qt::AlignRight);
@@ -111,26 +116,34 @@ void NodePanel::askToForget()
     findChild<QPushButton *>(QStringLiteral("forget"))->click();
 }
 
-void NodePanel::run(const QString &title, const QByteArray &operation,
+client::Request NodePanel::requestFor(Operation operation,
+                                      const base::api::MemberStatus &member) const
+{
+    client::Request request = operation == Operation::Compact  ? client::compactRequest()
+                              : operation == Operation::Repair ? client::repairRequest()
+                              : operation == Operation::Leave
+                                  ? client::leaveRequest(member.id)
+                                  : client::forgetRequest(member.id, false);
+    const base::api::MemberStatus target =
+        operation == Operation::Forget ? m_session.status().self() : member;
+    request.member = target.id;
+    // This machine may reach the member only through a load balancer or a forwarded port.
+    request.nodes = {m_session.nodeInUse()};
+    if (const auto own = base::parseEndpoint(target.address))
+        request.nodes.push_back(*own);
+    request.extraWaitMs = std::max(request.extraWaitMs, 10'000);
+    return request;
+}
+
+void NodePanel::run(const QString &title, Operation operation,
                     const base::api::MemberStatus &member)
 {
-    const base::api::MemberStatus asked =
-        operation == "forget" ? m_session.status().self() : member;
     client::RestClient *node = m_session.clientFor(m_session.nodeInUse()).release();
     node->setParent(this);
     const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
     setRole(m_result, "muted")->setText(what + tr("running…"));
-    client::Request request{client::Method::Post, "/v1/admin/" + operation};
-    if (operation == "forget")
-        client::addParameter(request.target, "member", member.id);
-    request.member = asked.id;
-    // This machine may reach the member only through a load balancer or a forwarded port.
-    request.nodes = {m_session.nodeInUse()};
-    if (const auto own = base::parseEndpoint(asked.address))
-        request.nodes.push_back(*own);
-    request.extraWaitMs = 130'000; // A node that leaves can need two minutes to answer.
-    runToEnd(*node, request, this, [=, this](const client::Exchange &end) {
-        const QString state = operation == "repair" ? tr("started") : tr("done");
+    runToEnd(*node, requestFor(operation, member), this, [=, this](const client::Exchange &end) {
+        const QString state = operation == Operation::Repair ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);
         node->deleteLater();
         if (m_result->text().isEmpty()) // The window has left that cluster.

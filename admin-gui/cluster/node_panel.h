@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/models/cluster_history.h"
+#include "shared/client/request.h"
 
 #include <QFrame>
 
@@ -25,8 +26,11 @@ public:
     void askToForget();
 
 private:
-    void run(const QString &title, const QByteArray &operation,
-             const base::api::MemberStatus &member);
+    enum class Operation : quint8 { Compact, Repair, Leave, Forget };
+
+    [[nodiscard]] client::Request requestFor(Operation operation,
+                                             const base::api::MemberStatus &member) const;
+    void run(const QString &title, Operation operation, const base::api::MemberStatus &member);
 
     Session &m_session;
     base::api::MemberStatus m_member;

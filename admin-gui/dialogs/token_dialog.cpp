@@ -6,11 +6,10 @@
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/file_system.h"
+#include "shared/client/api.h"
 
 #include <QFormLayout>
 #include <QHeaderView>
-#include <QJsonArray>
-#include <QJsonDocument>
 #include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
@@ -42,20 +41,17 @@ static std::vector<QByteArray> prefixesIn(const QLineEdit *field)
     return prefixes;
 }
 
-/// Returns what is still open after the \a answer to a revocation. Empty if all nodes have stored
-/// it.
-static QString warningOfRevocation(const QByteArray &answer)
+/// Returns what is still open after a \a revocation. Empty if all nodes have stored it.
+static QString warningOf(const client::Revocation &revocation)
 {
-    const QJsonDocument fields = QJsonDocument::fromJson(answer);
-    const QStringList missing = fields[u"not_reached"].toVariant().toStringList();
     QStringList parts;
-    if (const QString detail = fields[u"detail"].toString(); !detail.isEmpty())
-        parts += displaySentence(detail.toUtf8());
-    if (!missing.isEmpty())
+    if (!revocation.detail.isEmpty())
+        parts += displaySentence(revocation.detail);
+    if (!revocation.notReached.isEmpty())
         parts += TokenDialog::tr("These nodes accept it until they are connected again: %1. If one "
                                  "of them runs, choose its address at the top right of the "
                                  "window, and revoke the token again.")
-                     .arg(displayKey(missing.join(u", ").toUtf8()));
+                     .arg(displayKey(revocation.notReached.join(", ")));
     return parts.join(u' ');
 }
 
@@ -177,14 +173,14 @@ void TokenDialog::revoke()
                             {{tr("Revoke"), Question::Kind::Destructive}},
                             field};
     confirm(this, question, [this, field] {
-        QByteArray target = "/v1/admin/revoke?token=" + field->text().toUtf8();
-        if (const auto rights = security::readToken(
-                QSettings().value(m_setting).toMap()[field->text()].toByteArray()))
-            target += "&until=" + QByteArray::number(rights->untilSeconds);
-        m_session.client()->ask({client::Method::Post, target}, this, [this](const auto &end) {
-            if (end.status != 200)
+        const auto rights =
+            security::readToken(QSettings().value(m_setting).toMap()[field->text()].toByteArray());
+        const client::Request request = client::revokeRequest(
+            field->text().toUtf8(), rights ? std::optional(rights->untilSeconds) : std::nullopt);
+        m_session.client()->send(request, client::readRevocation, this, [this](const auto &end) {
+            if (!end.ok())
                 showText(this, tr("Revoking failed"), displaySentence(end.failure.message));
-            else if (const QString warning = warningOfRevocation(end.body); !warning.isEmpty())
+            else if (const QString warning = warningOf(*end.value); !warning.isEmpty())
                 showText(this, tr("The token may still work"), warning);
             refresh();
         });
@@ -193,15 +189,16 @@ void TokenDialog::revoke()
 
 void TokenDialog::refresh()
 {
-    m_session.client()->ask(
-        {.target = "/v1/revoked-tokens"}, this, [this](const client::Exchange &got) {
+    m_session.client()->send(
+        client::revokedTokensRequest(), client::readRevokedTokens, this,
+        [this](const auto &revoked) {
             m_list->clear();
-            if (got.status != 200)
+            if (!revoked.ok())
                 return m_list->addTopLevelItem(
-                    new QTreeWidgetItem({displaySentence(got.failure.message)}));
+                    new QTreeWidgetItem({displaySentence(revoked.failure.message)}));
             QVariantMap tokens = QSettings().value(m_setting).toMap();
-            for (const QJsonValue each : QJsonDocument::fromJson(got.body)[u"tokens"].toArray())
-                tokens[each[u"id"].toString()] = {};
+            for (const auto &[id, untilSeconds] : *revoked.value)
+                tokens[QString::fromUtf8(id)] = {};
             const QByteArray key = keyFromDisplay(m_key->text()).value_or("");
             for (const QString &id : tokens.keys()) {
                 const auto rights = security::readToken(tokens[id].toByteArray());

@@ -7,6 +7,7 @@
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/api/hidden_keys.h"
+#include "shared/client/api.h"
 #include "shared/client/node_job.h"
 #include "shared/text/strict_json.h"
 #include "shared/transfer/export_file.h"
@@ -97,7 +98,7 @@ void KeyActions::copyText(const Ranges &ranges, Text form, const QString &access
     for (const KeyRange &range : ranges) {
         const QByteArray url =
             (isOpen ? "http://" : "https://") + node +
-            (range.isFolder() ? QByteArray("/v1/keys?prefix=" + range.name.toPercentEncoding())
+            (range.isFolder() ? client::listRequest({.prefix = range.name, .limit = 0}).target
                               : client::keyTarget(range.name));
         const QLatin1String verb(range.isFolder() ? "list" : "get");
         lines += form == Text::Name ? displayKey(range.name)
@@ -276,12 +277,9 @@ void KeyActions::changeExpiry(const Ranges &ranges)
         field};
     confirm(m_page, question, [=, this] {
         const auto step = [this, seconds = field->seconds()](Item item, const Next &next) {
-            QByteArray target = client::keyTarget(item.entry.key);
-            target += (target.contains('?') ? "&ttl=" : "?ttl=") + QByteArray::number(seconds);
             if (seconds > 0) // PATCH keeps the version, but cannot remove an expiry.
-                return runToEnd(*m_session.client(),
-                                {.method = client::Method::Patch, .target = target}, this,
-                                endStep(next));
+                return runToEnd(*m_session.client(), client::renewRequest(item.entry.key, seconds),
+                                this, endStep(next));
             item.value.ttlSeconds = 0;
             m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
                                         endStep(next));
@@ -331,12 +329,8 @@ void KeyActions::remove(const Ranges &ranges)
     const auto step = [this](const Item &item, const Next &next) {
         if (!item.entry.version.isEmpty())
             return removeKey(item.entry, false, next);
-        const QByteArray prefix = item.entry.key.toPercentEncoding();
-        const QByteArray query = prefix.isEmpty() ? "all=true" : QByteArray("prefix=" + prefix);
-        const client::Request request{
-            .method = client::Method::Delete,
-            .target = "/v1/keys?" + query,
-            .isAbandoned = [job = m_job] { return !job || !job->isVisible(); }};
+        client::Request request = client::deletePrefixRequest(item.entry.key);
+        request.isAbandoned = [job = m_job] { return !job || !job->isVisible(); };
         runToEnd(*m_session.client(), request, this, endStep(next));
     };
     const Question question{Tone::Bad,

@@ -33,9 +33,8 @@ QByteArray commandNames(const std::vector<Command> &commands, const QByteArray &
 /// Returns the keys that begin with \a typed, up to the next `/`, like files in folders.
 QByteArray keys(Session &session, const QByteArray &typed)
 {
-    QByteArray target = "/v1/keys?delimiter=/&limit=200";
-    addParameter(target, "prefix", typed);
-    const Exchange exchange = session.ask(request(Method::Get, target));
+    const Exchange exchange =
+        session.ask(client::listRequest({.prefix = typed, .limit = 200, .delimiter = "/"}));
     const auto page = client::readPage(exchange);
     QByteArray lines;
     if (!page)
@@ -53,7 +52,7 @@ QByteArray keys(Session &session, const QByteArray &typed)
 
 QByteArray nodes(Session &session, const QByteArray &typed)
 {
-    const Exchange exchange = session.ask(request(Method::Get, "/v1/cluster"));
+    const Exchange exchange = session.ask(client::statusRequest());
     const auto status = client::readCluster(exchange);
     QByteArray lines;
     if (!status)

@@ -9,8 +9,6 @@
 #include <QDateTime>
 #include <QElapsedTimer>
 #include <QEventLoop>
-#include <QJsonDocument>
-#include <QThread>
 
 #include <algorithm>
 
@@ -31,8 +29,6 @@ Exchange awaitAnswer(const auto &send)
     loop.exec();
     return answer;
 }
-
-constexpr unsigned long kJobPauseMs = 100;
 
 } // namespace
 
@@ -87,12 +83,31 @@ Exchange Session::askCluster(bool prefersCurrent)
         [&](QObject *context, auto done) { m_client->askStatus(context, done, prefersCurrent); });
 }
 
-Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int extraWaitMs)
+Exchange Session::askOnly(const base::Endpoint &node, client::Request request)
 {
     request.nodes = {node};
-    request.extraWaitMs = extraWaitMs;
     request.isOneRound = request.member.isEmpty();
     return ask(std::move(request));
+}
+
+JobResult Session::runToEnd(client::Request request, const QByteArray &verb)
+{
+    JobResult result;
+    ProgressMeter meter(verb, console::isTerminal(stderr));
+    QElapsedTimer elapsed;
+    elapsed.start();
+    const auto show = [&](const client::Job &job) {
+        result.job = job;
+        const auto line = meter.update(job.records, job.recordsExpected, elapsed.elapsed());
+        if (line && console::isTerminal(stderr))
+            std::fputs(line->constData(), stderr);
+    };
+    request.isAbandoned = [this] { return isStopped(); };
+    result.exchange = awaitAnswer([&](QObject *context, auto done) {
+        client::runToEnd(*m_client, request, context, done, show);
+    });
+    std::fputs(meter.end().constData(), stderr);
+    return result;
 }
 
 base::Endpoint Session::chooseNode(const base::Endpoint &named)
@@ -161,16 +176,6 @@ ExitCode failToRead(const Exchange &exchange, const base::Error &error)
                 exchange.node.toString() + " did not answer like a DynaKV node: " + error.message);
 }
 
-QJsonObject objectIn(const Exchange &exchange)
-{
-    return QJsonDocument::fromJson(exchange.body).object();
-}
-
-client::Request request(Method method, QByteArray target, QByteArray member)
-{
-    return {.method = method, .target = std::move(target), .member = std::move(member)};
-}
-
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
                 const base::Endpoint &asked)
 {
@@ -199,40 +204,6 @@ bool isClockInDoubt(const base::api::ClusterStatus &status)
     return status.timeMs != 0 &&
            qAbs(status.timeMs - QDateTime::currentMSecsSinceEpoch()) > kOffsetMsMax &&
            (status.state != "ready" || status.self().has("no_majority"));
-}
-
-ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
-{
-    const base::Endpoint node = job.node;
-    QJsonObject state = objectIn(job)[QLatin1String("job")].toObject();
-    const QByteArray target = "/v1/jobs/" + state[QLatin1String("id")].toString().toUtf8();
-    const QByteArray member = objectIn(job)[QLatin1String("node")].toString().toUtf8();
-    ProgressMeter meter(verb, console::isTerminal(stderr));
-    QElapsedTimer elapsed;
-    elapsed.start();
-    while (state[QLatin1String("state")].toString() == QLatin1String("running")) {
-        QThread::msleep(kJobPauseMs);
-        const Method method = session.isStopped() ? Method::Delete : Method::Get;
-        job = session.askOnly(node, request(method, target, member));
-        if (!isDone(job)) {
-            printNote(job.failure.message);
-            printNote(method == Method::Delete
-                          ? "the job may go on; restart the node to end it"
-                          : "it is not known how much was done; run the command again");
-            return ExitCode::OutcomeUnknown;
-        }
-        state = objectIn(job);
-        const auto line =
-            meter.update(state[QLatin1String("records")].toInteger(),
-                         state[QLatin1String("records_expected")].toInteger(), elapsed.elapsed());
-        if (line && console::isTerminal(stderr))
-            std::fputs(line->constData(), stderr);
-    }
-    std::fputs(meter.end().constData(), stderr);
-    if (state[QLatin1String("state")].toString() == QLatin1String("done"))
-        return ExitCode::Done;
-    printNote(node.toString() + ": " + state[QLatin1String("detail")].toString().toUtf8());
-    return ExitCode::Refused;
 }
 
 } // namespace dynakv::cli

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/client/rest_client.h"
+#include "shared/client/api.h"
+#include "shared/client/node_job.h"
 #include "shared/console/exit_code.h"
-
-#include <QJsonObject>
 
 #include <memory>
 #include <vector>
@@ -34,6 +33,12 @@ struct Access
 /// Returns a client for the cluster of \a access. All clients of this program come from here.
 std::unique_ptr<client::RestClient> makeClient(const Access &access);
 
+struct JobResult
+{
+    Exchange exchange = {};              ///< The last response. Its failure describes the job.
+    std::optional<client::Job> job = {}; ///< The last known state, if the node has started a job.
+};
+
 /// Lets a command ask the cluster and wait for the answer.
 class Session
 {
@@ -46,9 +51,13 @@ public:
     Exchange ask(client::Request request);
     /// Asks for the status of the cluster, see client::RestClient::askStatus().
     Exchange askCluster(bool prefersCurrent = false);
-    /// Sends \a request to \a node only, which may be silent for \a extraWaitMs more than usual. It
-    /// is sent once, unless it names a member: a load balancer may choose that one later.
-    Exchange askOnly(const base::Endpoint &node, client::Request request, int extraWaitMs = 0);
+    /// Sends \a request to \a node only. It is sent once, unless it names a member: a load balancer
+    /// may choose that one later.
+    Exchange askOnly(const base::Endpoint &node, client::Request request);
+    /// Sends \a request. If the node starts a job for it, shows the progress until the job has
+    /// ended. \a verb says what the job does, for example `deleted`. After stop(), the node is
+    /// asked to stop the job.
+    JobResult runToEnd(client::Request request, const QByteArray &verb);
     [[nodiscard]] client::RestClient &client() const { return *m_client; }
     /// Returns the node for a command that asks only one: \a named, or else the first. As with
     /// `--node`, a named node need not belong to the saved cluster.
@@ -76,6 +85,17 @@ ExitCode fail(const Exchange &exchange);
 /// Prints that the answer cannot be read and returns the exit code for it.
 ExitCode failToRead(const Exchange &exchange, const base::Error &error);
 
+/// Passes the value that \a read makes of \a exchange to \a use, and returns the exit code of that.
+/// If there is no value, prints why and returns the exit code for the failure.
+template <typename Read, typename Use>
+ExitCode withResult(const Exchange &exchange, Read read, Use use)
+{
+    if (!isDone(exchange))
+        return fail(exchange);
+    const auto value = read(exchange);
+    return value ? use(*value) : failToRead(exchange, value.error());
+}
+
 /// Adds the members of the cluster to \a nodes, so that a later command can ask any of them.
 /// \a status is the answer of the node \a asked.
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
@@ -87,20 +107,5 @@ ExitCode failAsLeft(const base::Endpoint &node);
 void warnOfStaleAnswer();
 /// Returns whether the node's clock differs from this machine's, and no majority confirms it.
 bool isClockInDoubt(const base::api::ClusterStatus &status);
-
-/// Returns the JSON object in the body, empty if there is none.
-QJsonObject objectIn(const Exchange &exchange);
-
-/// Returns a request without a body for \a target, a path with its query. \a member is the id
-/// of the node that must answer, or empty.
-client::Request request(Method method, QByteArray target, QByteArray member = {});
-
-/// HTTP 202: the node has started a job.
-inline constexpr int kAccepted = 202;
-
-/// Waits for the end of the job in the answer \a job, and shows its progress. \a verb says what it
-/// does, for example `deleted`. Afterwards, \a job is the answer with its last state.
-/// After Session::stop(), the node is asked to stop the job.
-console::ExitCode followJob(Session &session, client::Exchange &job, const QByteArray &verb);
 
 } // namespace dynakv::cli

@@ -3,6 +3,7 @@ dynakv_library(dynakv_client
     SOURCES
         answer.h
         answer_reader.h answer_reader.cpp
+        api.h api.cpp
         call.h call.cpp
         connection_pool.h connection_pool.cpp
         credentials.h credentials.cpp

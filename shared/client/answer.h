@@ -75,12 +75,14 @@ struct ListQuery
     QByteArray prefix = {};
     QByteArray from = {};  ///< Skip all keys before this one; empty to skip none.
     QByteArray after = {}; ///< The `next` of the previous page; empty for the first page.
-    int limit = 100;       ///< 1 to limits::kPageKeysMax.
+    int limit = 100;       ///< 1 to limits::kPageKeysMax, or 0 for the default of the node.
     /// Groups keys like files in folders: keys that are equal up to the first delimiter after the
     /// prefix become one entry of KeyPage::prefixes. Empty: no groups.
     QByteArray delimiter = {};
     QByteArray search = {};  ///< Only keys that contain this text. Pages may be empty then.
     bool hasHistory = false; ///< Whether history entries are listed too, as for a backup.
+    bool isReverse = false;
+    bool hasValues = false;
 };
 
 struct ListedValue

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/answer_reader.h"
 
+#include "shared/base/api/json_reader.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
@@ -21,11 +22,6 @@ QByteArrayView unquoted(QByteArrayView text)
 {
     const bool isQuoted = text.size() >= 2 && text.front() == '"' && text.back() == '"';
     return isQuoted ? text.sliced(1, text.size() - 2) : text;
-}
-
-QJsonObject objectOf(const Exchange &exchange)
-{
-    return QJsonDocument::fromJson(exchange.body).object();
 }
 
 base::Error unexpectedAnswer(const char *expected)
@@ -74,6 +70,11 @@ QByteArray withoutValues(QByteArrayView body, const std::vector<text::JsonMember
 }
 
 } // namespace
+
+QJsonObject objectOf(const Exchange &exchange)
+{
+    return QJsonDocument::fromJson(exchange.body).object();
+}
 
 base::Result<ClusterStatus> readCluster(const Exchange &exchange)
 {
@@ -179,6 +180,12 @@ base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Exchange &exch
         rules[*prefix] = rule[u"keep"].toInteger();
     }
     return rules;
+}
+
+base::Result<ErasedPage> readErasedPage(const Exchange &exchange)
+{
+    base::api::JsonReader fields(objectOf(exchange), "erased history");
+    return fields.result(ErasedPage{fields.integer("erased"), fields.optionalText("next")});
 }
 
 base::Result<Receipt> readReceipt(const Exchange &exchange)

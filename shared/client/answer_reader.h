@@ -13,13 +13,17 @@
 /// Converts successful responses to values, or to errors if they do not follow the API.
 namespace dynakv::client {
 
+/// Returns the JSON object in the body, or an empty one.
+QJsonObject objectOf(const Exchange &exchange);
+
 base::Result<base::api::ClusterStatus> readCluster(const Exchange &exchange);
 base::Result<base::api::KeyPage> readPage(const Exchange &exchange);
 base::Result<Value> readValue(const Exchange &exchange);
 base::Result<ValuePage> readValuePage(const Exchange &exchange);
 base::Result<HistoryPage> readHistoryPage(const Exchange &exchange);
-/// Returns for each prefix how many versions it keeps, from `GET /v1/admin/history`.
+/// Returns for each prefix how many versions it keeps.
 base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Exchange &exchange);
+base::Result<ErasedPage> readErasedPage(const Exchange &exchange);
 base::Result<Receipt> readReceipt(const Exchange &exchange);
 base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange);
 

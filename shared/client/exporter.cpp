@@ -2,12 +2,10 @@
 #include "shared/client/exporter.h"
 
 #include "shared/base/api/hidden_keys.h"
-#include "shared/base/api/timestamp.h"
 #include "shared/client/answer_reader.h"
+#include "shared/client/api.h"
 
 #include <QDateTime>
-#include <QJsonArray>
-#include <QJsonDocument>
 
 #include <algorithm>
 #include <utility>
@@ -61,36 +59,24 @@ void Exporter::begin(const base::api::ClusterStatus &status)
 
 void Exporter::addRevokedTokens(transfer::ExportHeader header)
 {
-    const Request request{.target = "/v1/revoked-tokens", .answerBytesMax = qsizetype{8} << 20};
-    m_client.ask(request, this, [this, header](const Exchange &exchange) mutable {
-        if (exchange.status != 200) {
-            Q_EMIT requestFailed(exchange.failure);
-            return;
-        }
-        const QJsonArray tokens = QJsonDocument::fromJson(exchange.body)[u"tokens"].toArray();
-        for (const QJsonValue &token : tokens) {
-            const auto until =
-                base::api::timestampFromText(token[u"expires_at"].toString().toUtf8());
-            header.revokedTokens[token[u"id"].toString().toUtf8()] = until ? *until / 1000 : 0;
-        }
+    const auto done = [this, header](const auto &tokens) mutable {
+        if (!tokens.ok())
+            return Q_EMIT requestFailed(tokens.failure);
+        header.revokedTokens = *tokens.value;
         addHistoryRules(header);
-    });
+    };
+    m_client.send(revokedTokensRequest(), readRevokedTokens, this, done);
 }
 
 void Exporter::addHistoryRules(transfer::ExportHeader header)
 {
-    const Request request{.target = "/v1/admin/history"};
-    m_client.ask(request, this, [this, header](const Exchange &exchange) mutable {
-        const auto rules = readHistoryRules(exchange);
-        if (exchange.status != 200 || !rules) {
-            Q_EMIT requestFailed(exchange.status != 200
-                                     ? exchange.failure
-                                     : Failure{FailureKind::BadAnswer, rules.error().message});
-            return;
-        }
-        header.history = *rules;
+    const auto done = [this, header](const auto &rules) mutable {
+        if (!rules.ok())
+            return Q_EMIT requestFailed(rules.failure);
+        header.history = *rules.value;
         open(header);
-    });
+    };
+    m_client.send(historyRulesRequest(), readHistoryRules, this, done);
 }
 
 void Exporter::open(const transfer::ExportHeader &header)

@@ -32,6 +32,11 @@ Request eraseRequest(const HistoryQuery &query)
     return {.method = Method::Delete, .target = historyTarget(query), .isOneRound = true};
 }
 
+Request historyRulesRequest()
+{
+    return {.target = "/v1/admin/history"};
+}
+
 Request keepRequest(const QByteArray &prefix, qint64 keep)
 {
     return {.method = Method::Post,

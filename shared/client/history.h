@@ -36,9 +36,17 @@ struct HistoryPage
     QByteArray next = {};
 };
 
+struct ErasedPage
+{
+    qint64 erased = 0;    ///< The number of entries.
+    QByteArray next = {}; ///< Empty after the last page.
+};
+
 Request historyRequest(const HistoryQuery &query);
-/// Erases one page of entries. The answer has `erased`, and `next` if there are more.
+/// Erases one page of entries.
 Request eraseRequest(const HistoryQuery &query);
+/// Asks how many versions the keys of each prefix keep.
+Request historyRulesRequest();
 /// Lets the keys of \a prefix keep so many versions.
 Request keepRequest(const QByteArray &prefix, qint64 keep);
 

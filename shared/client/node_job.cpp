@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/node_job.h"
 
-#include <QJsonDocument>
+#include "shared/base/api/json_reader.h"
+#include "shared/client/answer_reader.h"
+
 #include <QPointer>
 #include <QTimer>
 
@@ -10,33 +12,47 @@
 namespace dynakv::client {
 namespace {
 
-constexpr int kJobPollMs = 200;
+constexpr int kJobPollMs = 100;
 
 using Done = std::function<void(const Exchange &)>;
+using Progress = std::function<void(const Job &)>;
 
-QByteArray bytesOf(const QJsonValue &value)
+base::Result<Job> readJob(const Exchange &exchange)
 {
-    return value.toString().toUtf8();
+    base::api::JsonReader fields(objectOf(exchange), "job");
+    const QByteArray state = fields.text("state");
+    return fields.result(Job{state == "running" ? Job::State::Running
+                             : state == "done"  ? Job::State::Done
+                                                : Job::State::Failed,
+                             fields.optionalInteger("records").value_or(0),
+                             fields.optionalInteger("records_expected").value_or(0),
+                             fields.optionalInteger("bytes").value_or(0),
+                             fields.optionalText("detail")});
 }
 
 /// Repeats \a poll until the job has ended.
-void follow(RestClient &client, Request poll, QObject *context, const Done &done)
+void follow(RestClient &client, Request poll, QObject *context, const Done &done,
+            const Progress &progress)
 {
     const auto handle = [=, &client](Exchange exchange) {
-        const QJsonDocument job = QJsonDocument::fromJson(exchange.body);
-        if (exchange.status == 200 && !job[u"ended_at"].isString())
-            return follow(client, poll, context, done);
-        Failure &failure = exchange.failure;
-        if (exchange.status != 200) {
+        const Answer<Job> job = answerOf(exchange, readJob);
+        if (!job.ok()) {
             const QByteArray why = exchange.status == 404 || exchange.status == 409
                                        ? "its node no longer knows it"
-                                       : failure.message;
-            failure = {failure.kind,
-                       "it is not known how much the job has done, or whether it goes on: " + why};
-        } else if (bytesOf(job[u"state"]) != "done") {
-            failure.message = "the job has ended after " +
-                              QByteArray::number(job[u"records"].toInteger()) +
-                              " keys: " + bytesOf(job[u"detail"]);
+                                       : job.failure.message;
+            exchange.failure = {
+                job.failure.kind,
+                "it is not known how much the job has done, or whether it goes on: " + why};
+            return done(exchange);
+        }
+        if (progress)
+            progress(*job.value);
+        if (job.value->state == Job::State::Running)
+            return follow(client, poll, context, done, progress);
+        if (job.value->state == Job::State::Failed) {
+            exchange.failure.message = "the job has ended after " +
+                                       QByteArray::number(job.value->records) +
+                                       " keys: " + job.value->detail;
         }
         done(exchange);
     };
@@ -52,17 +68,22 @@ void follow(RestClient &client, Request poll, QObject *context, const Done &done
 
 } // namespace
 
-void runToEnd(RestClient &client, const Request &request, QObject *context, const Done &done)
+void runToEnd(RestClient &client, const Request &request, QObject *context, const Done &done,
+              const Progress &progress)
 {
     client.ask(request, context, [=, &client](const Exchange &exchange) {
-        if (exchange.status != 202)
+        constexpr int accepted = 202;
+        if (exchange.status != accepted)
             return done(exchange);
-        const QJsonDocument body = QJsonDocument::fromJson(exchange.body);
-        const Request poll{.target = "/v1/jobs/" + bytesOf(body[u"job"][u"id"]).toPercentEncoding(),
+        const QJsonObject body = objectOf(exchange);
+        const QByteArray id = body[u"job"][u"id"].toString().toUtf8();
+        const Request poll{.target = "/v1/jobs/" + id.toPercentEncoding(),
                            .nodes = {exchange.node},
-                           .member = bytesOf(body[u"node"]),
+                           .member = body[u"node"].toString().toUtf8(),
                            .isAbandoned = request.isAbandoned};
-        follow(client, poll, context, done);
+        if (progress)
+            progress({});
+        follow(client, poll, context, done, progress);
     });
 }
 

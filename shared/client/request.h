@@ -68,6 +68,24 @@ struct Exchange
     std::vector<std::pair<base::Endpoint, QByteArray>> failed = {};
 };
 
+/// Returns the value that \a read makes of a successful \a exchange, or else the failure.
+template <typename Read>
+auto answerOf(const Exchange &exchange, Read read)
+{
+    using Type = std::remove_cvref_t<decltype(*read(exchange))>;
+    Answer<Type> answer{{}, exchange.failure, exchange.node, exchange.latencyMs};
+    if (exchange.status / 100 != 2)
+        return answer;
+    if (auto value = read(exchange)) {
+        answer.value = *std::move(value);
+    } else {
+        answer.failure.kind = FailureKind::BadAnswer;
+        answer.failure.message = exchange.node.toString() +
+                                 " did not answer like a DynaKV node: " + value.error().message;
+    }
+    return answer;
+}
+
 /// For Request::isPoor: another node may have a better answer.
 inline bool isStaleAnswer(const Exchange &exchange)
 {

@@ -3,6 +3,7 @@
 
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
+#include "shared/client/api.h"
 #include "shared/client/call.h"
 #include "shared/text/strict_json.h"
 
@@ -17,46 +18,12 @@ namespace {
 using base::api::ClusterStatus;
 using base::api::KeyPage;
 
-constexpr qsizetype kListAnswerMax = qsizetype{8} << 20;
-/// The largest value in base64, plus the other fields.
-constexpr qsizetype kValueAnswerMax = base::limits::kValueBytesMax / 3 * 4 + kSmallAnswerMax;
 /// A batch is answered with some hundred bytes per line, and keys may be longer when escaped.
 constexpr qsizetype kLinesAnswerMax = 2 * base::limits::kBatchBytesMax;
-/// A page of values is limited to kListAnswerMax, but always has room for its first value.
-constexpr qsizetype kValuesAnswerMax = std::max(kListAnswerMax, kValueAnswerMax);
-
-/// Returns the answer that \a read makes of \a exchange, or its failure.
-template <typename T, typename Read>
-Answer<T> answerOf(const Exchange &exchange, Read read)
-{
-    Answer<T> answer{{}, exchange.failure, exchange.node, exchange.latencyMs};
-    if (exchange.status / 100 != 2)
-        return answer;
-    if (base::Result<T> value = read(exchange)) {
-        answer.value = *std::move(value);
-    } else {
-        answer.failure.kind = FailureKind::BadAnswer;
-        answer.failure.message = exchange.node.toString() +
-                                 " did not answer like a DynaKV node: " + value.error().message;
-    }
-    return answer;
-}
 
 QByteArray tagOf(const QByteArray &version)
 {
     return version.isEmpty() ? version : '"' + version + '"';
-}
-
-QByteArray listTarget(const ListQuery &query)
-{
-    QByteArray target = "/v1/keys?limit=" + QByteArray::number(query.limit);
-    addParameter(target, "prefix", query.prefix);
-    addParameter(target, "from", query.from);
-    addParameter(target, "after", query.after);
-    addParameter(target, "delimiter", query.delimiter);
-    addParameter(target, "search", query.search);
-    addParameter(target, "history", query.hasHistory ? "true" : "");
-    return target;
 }
 
 } // namespace
@@ -128,14 +95,6 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     });
 }
 
-template <typename T, typename Read>
-void RestClient::send(Request request, QObject *context, Callback<T> done, Read read)
-{
-    ask(std::move(request), context, [done = std::move(done), read](const Exchange &exchange) {
-        done(answerOf<T>(exchange, read));
-    });
-}
-
 void RestClient::updateNodeInUse(const Exchange &exchange)
 {
     for (const auto &[node, why] : exchange.failed)
@@ -157,9 +116,8 @@ void RestClient::askStatus(QObject *context, std::function<void(const Exchange &
         const auto status = readCluster(exchange);
         return status && (prefersCurrent ? !isCurrent(*status) : status->state == "left");
     };
-    const Request request{.target = m_wantsGroups ? "/v1/cluster?placement" : "/v1/cluster",
-                          .answerBytesMax = kListAnswerMax,
-                          .isPoor = isPoor};
+    Request request = statusRequest(m_wantsGroups);
+    request.isPoor = isPoor;
     ask(request, context, [this, done = std::move(done)](const Exchange &exchange) {
         // A node that has left knows nothing of the others.
         if (const auto status = readCluster(exchange); status && status->state != "left") {
@@ -175,49 +133,43 @@ void RestClient::askStatus(QObject *context, std::function<void(const Exchange &
 void RestClient::cluster(QObject *context, Callback<ClusterStatus> done, bool prefersCurrent)
 {
     const auto read = [done = std::move(done)](const Exchange &exchange) {
-        done(answerOf<ClusterStatus>(exchange, readCluster));
+        done(answerOf(exchange, readCluster));
     };
     askStatus(context, read, prefersCurrent);
 }
 
 void RestClient::keys(const ListQuery &query, QObject *context, Callback<KeyPage> done)
 {
-    send<KeyPage>({.target = listTarget(query), .answerBytesMax = kListAnswerMax}, context,
-                  std::move(done), readPage);
+    send(listRequest(query), readPage, context, std::move(done));
 }
 
-void RestClient::values(const ListQuery &query, QObject *context, Callback<ValuePage> done)
+void RestClient::values(ListQuery query, QObject *context, Callback<ValuePage> done)
 {
-    send<ValuePage>(
-        {.target = listTarget(query) + "&values=true", .answerBytesMax = kValuesAnswerMax}, context,
-        std::move(done), readValuePage);
+    query.hasValues = true;
+    send(listRequest(query), readValuePage, context, std::move(done));
 }
 
-void RestClient::valuesOfMajority(const ListQuery &query, bool avoidsGaps, QObject *context,
+void RestClient::valuesOfMajority(ListQuery query, bool avoidsGaps, QObject *context,
                                   Callback<ValuePage> done)
 {
-    send<ValuePage>({.target = listTarget(query) + "&values=true&majority=true",
-                     .answerBytesMax = kValuesAnswerMax,
-                     .isPoor = avoidsGaps ? isStaleAnswer : nullptr},
-                    context, std::move(done), readValuePage);
+    query.hasValues = true;
+    Request request = listRequest(query);
+    addParameter(request.target, "majority", "true");
+    request.isPoor = avoidsGaps ? isStaleAnswer : nullptr;
+    send(std::move(request), readValuePage, context, std::move(done));
 }
 
 void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> done,
                      const QByteArray &unlessVersion)
 {
-    QByteArray target = keyTarget(key);
-    target += target.contains('?') ? "&meta=true" : "?meta=true";
-    send<Value>(
-        {.target = target, .ifNoneMatch = tagOf(unlessVersion), .answerBytesMax = kValueAnswerMax},
-        context, std::move(done), readValue);
+    Request request = getRequest(key);
+    request.ifNoneMatch = tagOf(unlessVersion);
+    send(std::move(request), readValue, context, std::move(done));
 }
 
 void RestClient::getSettled(const QByteArray &key, QObject *context, Callback<Value> done)
 {
-    QByteArray target = keyTarget(key);
-    target += target.contains('?') ? "&meta=true&r=quorum" : "?meta=true&r=quorum";
-    send<Value>({.target = target, .answerBytesMax = kValueAnswerMax}, context, std::move(done),
-                readValue);
+    send(getRequest(key, "quorum"), readValue, context, std::move(done));
 }
 
 void RestClient::put(const QByteArray &key, const Value &value, QObject *context,
@@ -254,7 +206,7 @@ void RestClient::store(Request request, const Value &value, QObject *context,
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
         return;
     }
-    send<Receipt>(std::move(request), context, std::move(done), readReceipt);
+    send(std::move(request), readReceipt, context, std::move(done));
 }
 
 void RestClient::batch(const QByteArray &lines, QObject *context,
@@ -273,17 +225,17 @@ void RestClient::batch(const QByteArray &lines, QObject *context,
                                "the number of lines differs from the request"};
         return answers;
     };
-    send<std::vector<LineAnswer>>(std::move(request), context, std::move(done), read);
+    send(std::move(request), read, context, std::move(done));
 }
 
 void RestClient::remove(const QByteArray &key, QObject *context, Callback<Receipt> done,
                         const QByteArray &ifVersion)
 {
-    send<Receipt>({.method = Method::Delete,
-                   .target = keyTarget(key),
-                   .ifMatch = tagOf(ifVersion),
-                   .answerBytesMax = kSmallAnswerMax},
-                  context, std::move(done), readReceipt);
+    const Request request{.method = Method::Delete,
+                          .target = keyTarget(key),
+                          .ifMatch = tagOf(ifVersion),
+                          .answerBytesMax = kSmallAnswerMax};
+    send(request, readReceipt, context, std::move(done));
 }
 
 } // namespace dynakv::client

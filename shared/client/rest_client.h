@@ -64,6 +64,13 @@ public:
     /// Sends any request. \a done gets the answer as it is; answer_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
     void ask(Request request, QObject *context, std::function<void(const Exchange &)> done);
+    /// Sends a request of api.h. \a done gets an Answer with what its reader \a read returns.
+    template <typename Read, typename Done>
+    void send(Request request, Read read, QObject *context, Done done)
+    {
+        ask(std::move(request), context,
+            [read, done](const Exchange &exchange) mutable { done(answerOf(exchange, read)); });
+    }
     /// Asks for `/v1/cluster`, and learns the members. The first answer of a node that has joined
     /// also works like setCluster(), unless that was called. It passes over a node that has left
     /// its cluster, and with \a prefersCurrent also over one that is not isCurrent().
@@ -76,10 +83,10 @@ public:
     void keys(const ListQuery &query, QObject *context, Callback<base::api::KeyPage> done);
     /// Lists keys with their values. The size of a page is limited, so it may have fewer keys than
     /// requested, even none. The listing is complete only when `next` is empty.
-    void values(const ListQuery &query, QObject *context, Callback<ValuePage> done);
+    void values(ListQuery query, QObject *context, Callback<ValuePage> done);
     /// Works like values(), but reads each partition from a majority. With \a avoidsGaps, a page
     /// that lacks one is the result only if no other node has a better page.
-    void valuesOfMajority(const ListQuery &query, bool avoidsGaps, QObject *context,
+    void valuesOfMajority(ListQuery query, bool avoidsGaps, QObject *context,
                           Callback<ValuePage> done);
     /// Fails with status 304 if the stored version is \a unlessVersion.
     void get(const QByteArray &key, QObject *context, Callback<Value> done,
@@ -114,8 +121,6 @@ Q_SIGNALS:
                      const QByteArray &reason);
 
 private:
-    template <typename T, typename Read>
-    void send(Request request, QObject *context, Callback<T> done, Read read);
     void store(Request request, const Value &value, QObject *context, Callback<Receipt> done);
     void updateNodeInUse(const Exchange &exchange);
 

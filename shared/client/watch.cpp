@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/watch.h"
 
+#include "shared/client/api.h"
 #include "shared/client/rest_client.h"
 
 namespace dynakv::client {
@@ -33,8 +34,9 @@ void Watch::request()
     m_stream = std::make_unique<QObject>();
     // After a reboot or a change of address, nothing closes the old connection. So the stream
     // fails if it is silent for three heartbeats.
-    Request request{.target = "/v1/watch?heartbeat=2&prefix=" + m_prefix.toPercentEncoding(),
-                    .streamSilenceMs = 6000};
+    Request request = watchRequest(m_prefix);
+    addParameter(request.target, "heartbeat", "2");
+    request.streamSilenceMs = 6000;
     addParameter(request.target, "values", m_hasValues ? "true" : "");
     addParameter(request.target, "after", m_lastId);
     if (m_sinceMs != 0)

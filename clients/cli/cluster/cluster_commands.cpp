@@ -11,7 +11,6 @@
 #include "shared/console/address.h"
 
 #include <QElapsedTimer>
-#include <QJsonArray>
 #include <QThread>
 
 #include <memory>
@@ -69,32 +68,35 @@ ExitCode waitForCopies(Session &session, bool isJson, qint64 seconds)
     }
 }
 
+Row rowOf(const client::Replica &replica)
+{
+    using State = client::Replica::State;
+    const QByteArray address = safe(replica.address);
+    if (replica.state == State::Silent)
+        return {address, "no answer: " + safe(replica.detail), "-", "-", "-"};
+    if (replica.state == State::Missing)
+        return {address, "nothing", "-", "-", "-"};
+    const QByteArray kind = replica.state == State::Tombstone ? "tombstone"
+                            : replica.state == State::Expired ? "expired"
+                                                              : "value";
+    return {address, kind, sizeText(replica.size), durationText(replica.ageMs),
+            safe(replica.version)};
+}
+
 ExitCode runReplicas(Session &session, const QByteArray &key, bool isJson)
 {
-    // The node waits three seconds for a silent member.
     const Exchange exchange =
-        session.ask({.target = client::keyTarget(key, "/v1/key-replicas"), .extraWaitMs = 2000});
-    if (!isDone(exchange))
-        return fail(exchange);
-    if (isJson)
-        return print(exchange.body + '\n');
-    const QJsonObject answer = objectIn(exchange);
-    std::vector<Row> rows{{"NODE", "HOLDS", "SIZE", "AGE", "VERSION"}};
-    for (const auto &each : answer[QLatin1String("replicas")].toArray()) {
-        const auto text = [&each](const char *name) {
-            return safe(each[QLatin1String(name)].toString().toUtf8());
-        };
-        Row row{text("address"), "nothing", "-", "-", "-"};
-        if (!each[QLatin1String("answered")].toBool())
-            row[1] = "no answer: " + text("detail");
-        else if (each[QLatin1String("held")].toBool(true))
-            row = {text("address"), text("kind"), sizeText(each[QLatin1String("size")].toInteger()),
-                   durationText(each[QLatin1String("age_ms")].toInteger()), text("version")};
-        rows.push_back(std::move(row));
-    }
-    return print(table(rows) + (answer[QLatin1String("equal")].toBool()
-                                    ? "All nodes that answered hold the same.\n"
-                                    : "The nodes differ; they repair this by themselves.\n"));
+        session.ask(client::replicasRequest(key, base::limits::kRequestTimeoutMsDefault));
+    return withResult(exchange, client::readReplicas, [&](const client::Replicas &found) {
+        if (isJson)
+            return print(exchange.body + '\n');
+        std::vector<Row> rows{{"NODE", "HOLDS", "SIZE", "AGE", "VERSION"}};
+        for (const client::Replica &replica : found.replicas)
+            rows.push_back(rowOf(replica));
+        return print(table(rows) + (found.areEqual
+                                        ? "All nodes that answered hold the same.\n"
+                                        : "The nodes differ; they repair this by themselves.\n"));
+    });
 }
 
 base::Result<int> parseCopies(const QByteArray &text)
@@ -113,9 +115,7 @@ ExitCode runCopies(Session &session, int copies)
                (count == base::limits::kMembersMax ? "all nodes" : countText(count, "node"));
     };
     const Exchange exchange =
-        copies == 0 ? session.askCluster()
-                    : session.ask(request(Method::Post,
-                                          "/v1/admin/copies?count=" + QByteArray::number(copies)));
+        copies == 0 ? session.askCluster() : session.ask(client::copiesRequest(copies));
     if (!isDone(exchange))
         return fail(exchange);
     if (copies != 0)
@@ -145,11 +145,12 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
     QElapsedTimer elapsed;
     elapsed.start();
     // The next node of a rolling restart may have writes that this one is still getting.
-    QByteArray path = options.isForReads        ? "/readyz?reads"
-                      : options.waitSeconds > 0 ? "/readyz?current"
-                                                : "/readyz";
+    using client::Readiness;
+    Readiness readiness = options.isForReads        ? Readiness::ForReads
+                          : options.waitSeconds > 0 ? Readiness::Current
+                                                    : Readiness::ForWrites;
     while (true) {
-        const Exchange exchange = session.askOnly(target, request(Method::Get, path));
+        const Exchange exchange = session.askOnly(target, client::readinessRequest(readiness));
         if (isDone(exchange))
             return print(target.toString() + " is ready\n");
         if (mayChange(exchange) && elapsed.elapsed() < options.waitSeconds * 1000) {
@@ -157,8 +158,8 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
             continue;
         }
         // On a busy cluster with slow disks, every node lacks some writes all the time.
-        if (exchange.failure.problem.code == "catching_up" && path.endsWith("current")) {
-            path = "/readyz";
+        if (exchange.failure.problem.code == "catching_up" && readiness == Readiness::Current) {
+            readiness = Readiness::ForWrites;
             continue;
         }
         if (exchange.status != client::kUnavailable)

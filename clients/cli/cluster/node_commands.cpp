@@ -20,9 +20,6 @@ namespace {
 
 using base::Endpoint;
 
-/// A node moves its partitions for up to 50 s before it answers. Its last hand-over can then take a
-/// minute more.
-constexpr int kLeavePatienceMs = 130'000;
 constexpr int kOperationPatienceMs = 10'000;
 
 struct LeaveOptions
@@ -89,39 +86,61 @@ ExitCode failAsAmbiguous(const QByteArray &name)
                 name + " leads to several members; name one as `dynakv members` lists it");
 }
 
-/// Asks \a node for an operation, and names its id: somebody on the network path could send the
-/// request to another node. All members know which id belongs to an address.
-Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target)
+/// Addresses the \a operation to \a node, and names its id: an attacker on the network path could
+/// send the request to another node. All members know which id belongs to an address.
+/// Returns what \a send does with that request.
+template <typename Send>
+ExitCode operate(Session &session, const Endpoint &node, client::Request operation, Send send)
 {
-    const Exchange cluster = session.askOnly(node, request(Method::Get, "/v1/cluster"));
-    if (!isDone(cluster))
-        return cluster;
-    QByteArray id;
-    // A node can also be reached at an address that the members do not know, such as localhost.
-    if (const auto status = client::readCluster(cluster)) {
-        const std::set<QByteArray> found = membersAt(*status, node.toString());
-        id = found.size() == 1 ? *idOf(*status, *found.begin(), "alive") : status->nodeId;
-        if (found.size() != 1 && status->members.size() > 1)
-            printNote(node.toString() + " has led to the member " + status->self().address);
-    }
-    return session.askOnly(node, request(Method::Post, std::move(target), id),
-                           kOperationPatienceMs);
+    const Exchange cluster = session.askOnly(node, client::statusRequest());
+    return withResult(cluster, client::readCluster, [&](const base::api::ClusterStatus &status) {
+        // A node can also be reached at an address that the members do not know, such as localhost.
+        const std::set<QByteArray> found = membersAt(status, node.toString());
+        if (found.size() != 1 && status.members.size() > 1)
+            printNote(node.toString() + " has led to the member " + status.self().address);
+        operation.member =
+            found.size() == 1 ? *idOf(status, *found.begin(), "alive") : status.nodeId;
+        operation.nodes = {node};
+        operation.extraWaitMs = kOperationPatienceMs;
+        return send(operation);
+    });
 }
 
-/// Asks a node for an operation without parameters and prints what \a describe makes of its answer.
-template <typename Describe>
-ExitCode operate(Session &session, const Endpoint &node, const QByteArray &target,
-                 Describe describe)
+ExitCode runRepair(Session &session, const Endpoint &node)
 {
-    const Exchange exchange = askToOperate(session, node, target);
-    if (!isDone(exchange))
-        return fail(exchange);
-    return print(node.toString() + ' ' + safe(describe(objectIn(exchange))) + '\n');
+    return operate(session, node, client::repairRequest(), [&](const client::Request &request) {
+        return withResult(session.ask(request), client::readRepairPeers, [&](qint64 count) {
+            return print(node.toString() + " compares its data with " +
+                         countText(count, "other node") + '\n');
+        });
+    });
 }
 
-QByteArray textIn(const QJsonObject &object, const char *name)
+ExitCode runCompact(Session &session, const Endpoint &node)
 {
-    return object[QLatin1String(name)].toString().toUtf8();
+    return operate(session, node, client::compactRequest(), [&](const client::Request &request) {
+        const auto [exchange, job] = session.runToEnd(request, "copied");
+        if (!job)
+            return fail(exchange);
+        if (job->state == client::Job::State::Done)
+            return print("The data file has " + sizeText(job->bytes) + " now.\n");
+        if (job->state == client::Job::State::Failed)
+            return fail(ExitCode::Refused, node.toString() + ": " + job->detail);
+        return fail(ExitCode::OutcomeUnknown, exchange.failure.message);
+    });
+}
+
+ExitCode runLogLevel(Session &session, const Endpoint &node, const QByteArray &rules)
+{
+    const auto show = [&node](const client::LogRules &logged) {
+        const QByteArray before =
+            logged.now == logged.before ? QByteArray() : " (before: " + logged.before + ')';
+        return print(node.toString() + " logs " + safe(logged.now + before) + '\n');
+    };
+    return operate(session, node, client::logLevelRequest(rules),
+                   [&](const client::Request &request) {
+                       return withResult(session.ask(request), client::readLogRules, show);
+                   });
 }
 
 /// Has the member \a id leave, and waits for that. \a route leads to it, and \a node names it.
@@ -129,8 +148,7 @@ ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &i
                     const QByteArray &node)
 {
     for (bool isRepeated = false;; isRepeated = true) {
-        const Exchange exchange =
-            session.askOnly(route, request(Method::Post, "/v1/admin/leave", id), kLeavePatienceMs);
+        const Exchange exchange = session.askOnly(route, client::leaveRequest(id));
         const QByteArray &code = exchange.failure.problem.code;
         // A repeated request finds a node that has finished in between.
         if (isDone(exchange) || (isRepeated && code == "left")) {
@@ -138,7 +156,7 @@ ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &i
                 "remove its address from join lists; repeat `dynakv use` and renew access files "
                 "where they name it");
             return print(node + (isDone(exchange)
-                                     ? " left: " + safe(textIn(objectIn(exchange), "detail")) + '\n'
+                                     ? " left: " + safe(client::readDetail(exchange)) + '\n'
                                      : QByteArray(" left. Stop it now\n")));
         }
         if (code != "still_moving")
@@ -151,7 +169,7 @@ ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &i
 
 ExitCode runLeave(Session &session, const LeaveOptions &options)
 {
-    const Exchange cluster = session.askOnly(options.node, request(Method::Get, "/v1/cluster"));
+    const Exchange cluster = session.askOnly(options.node, client::statusRequest());
     if (!isDone(cluster))
         return fail(cluster);
     const auto status = client::readCluster(cluster);
@@ -230,14 +248,14 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
                 " from the cluster for ever? A removed node can never come back with its old data.",
             "--yes"))
         return ExitCode::Usage;
-    client::Request wanted =
-        request(Method::Post, "/v1/admin/forget?member=" + id + (isForced ? "&force" : ""));
+    client::Request wanted = client::forgetRequest(id, isForced);
     if (isAll) { // On the other side of a cut, the healthy members are those that are down.
         wanted.nodes = {cluster.node};
         wanted.member = status->nodeId;
         // The question may have been open for a long time.
-        const Exchange again =
-            session.askOnly(cluster.node, request(Method::Get, "/v1/cluster", wanted.member));
+        client::Request recheck = client::statusRequest();
+        recheck.member = wanted.member;
+        const Exchange again = session.askOnly(cluster.node, recheck);
         if (!isDone(again))
             return fail(again);
         if (const auto now = client::readCluster(again); !now || downMembersOf(*now) != down)
@@ -247,7 +265,7 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
     const Exchange exchange = session.ask(wanted);
     if (!isDone(exchange))
         return fail(exchange);
-    return print("forgot " + safe(name) + ": " + safe(textIn(objectIn(exchange), "detail")) + '\n');
+    return print("forgot " + safe(name) + ": " + safe(client::readDetail(exchange)) + '\n');
 }
 
 } // namespace
@@ -255,46 +273,29 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
 Command repairCommand()
 {
     const auto node = std::make_shared<Endpoint>();
-    return {.name = "repair",
-            .topic = Topic::Operation,
-            .summary = "compare a node with all others now, and repair differences",
-            .details = "Nodes do this by themselves all the time. This only starts it at once.",
-            .options = {nodeOption(*node, false)},
-            .examples = {{"repair", "compare now"}},
-            .synonyms = {"sync", "heal", "fix"},
-            .run = [node](Session &session) {
-                return operate(
-                    session, session.chooseNode(*node), "/v1/admin/repair",
-                    [](const QJsonObject &answer) {
-                        const qint64 count = answer[QLatin1String("comparing_with")].toInteger();
-                        return "compares its data with " + countText(count, "other node");
-                    });
-            }};
+    return {
+        .name = "repair",
+        .topic = Topic::Operation,
+        .summary = "compare a node with all others now, and repair differences",
+        .details = "Nodes do this by themselves all the time. This only starts it at once.",
+        .options = {nodeOption(*node, false)},
+        .examples = {{"repair", "compare now"}},
+        .synonyms = {"sync", "heal", "fix"},
+        .run = [node](Session &session) { return runRepair(session, session.chooseNode(*node)); }};
 }
 
 Command compactCommand()
 {
     const auto node = std::make_shared<Endpoint>();
-    return {.name = "compact",
-            .topic = Topic::Operation,
-            .summary = "free disk space on a node now",
-            .details = "Nodes do this by themselves. This only starts it at once.",
-            .options = {nodeOption(*node, false)},
-            .examples = {{"compact 127.0.0.1:6661", "rewrite the data file of one node"}},
-            .synonyms = {"vacuum", "defrag", "gc"},
-            .run = [node](Session &session) {
-                Exchange exchange =
-                    askToOperate(session, session.chooseNode(*node), "/v1/admin/compact");
-                if (!isDone(exchange))
-                    return fail(exchange);
-                const ExitCode code = followJob(session, exchange, "copied");
-                if (code == ExitCode::Done) {
-                    print("The data file has " +
-                          sizeText(objectIn(exchange)[QLatin1String("bytes")].toInteger()) +
-                          " now.\n");
-                }
-                return code;
-            }};
+    return {
+        .name = "compact",
+        .topic = Topic::Operation,
+        .summary = "free disk space on a node now",
+        .details = "Nodes do this by themselves. This only starts it at once.",
+        .options = {nodeOption(*node, false)},
+        .examples = {{"compact 127.0.0.1:6661", "rewrite the data file of one node"}},
+        .synonyms = {"vacuum", "defrag", "gc"},
+        .run = [node](Session &session) { return runCompact(session, session.chooseNode(*node)); }};
 }
 
 Command logLevelCommand()
@@ -323,15 +324,7 @@ Command logLevelCommand()
                 if (const auto node = console::parseTarget(options->rules);
                     node && hasPort && options->node.isEmpty())
                     *options = {.node = *node};
-                QByteArray target = "/v1/admin/log-level";
-                addParameter(target, "level", options->rules);
-                return operate(session, session.chooseNode(options->node), target,
-                               [](const QJsonObject &answer) {
-                                   const QByteArray now = textIn(answer, "level");
-                                   const QByteArray before = textIn(answer, "before");
-                                   return "logs " + now +
-                                          (now == before ? "" : " (before: " + before + ")");
-                               });
+                return runLogLevel(session, session.chooseNode(options->node), options->rules);
             }};
 }
 

@@ -11,7 +11,6 @@
 #include <QDateTime>
 #include <QFileInfo>
 #include <QHostAddress>
-#include <QJsonArray>
 #include <QRandomGenerator>
 
 #include <algorithm>
@@ -183,24 +182,19 @@ ExitCode runToken(Session &session, TokenOptions options)
 
 ExitCode listRevoked(Session &session)
 {
-    const Exchange exchange = session.ask(request(Method::Get, "/v1/revoked-tokens"));
-    if (!isDone(exchange))
-        return fail(exchange);
-    for (const auto &each : objectIn(exchange)[QLatin1String("tokens")].toArray()) {
-        print(safe(each[QLatin1String("id")].toString().toUtf8()) + "  would be valid until " +
-              safe(each[QLatin1String("expires_at")].toString().toUtf8()) + '\n');
-    }
-    return ExitCode::Done;
+    const Exchange exchange = session.ask(client::revokedTokensRequest());
+    return withResult(exchange, client::readRevokedTokens, [](const auto &tokens) {
+        QByteArray text;
+        for (const auto &[id, untilSeconds] : tokens)
+            text += safe(id) + "  would be valid until " +
+                    base::api::toTimestamp(untilSeconds * 1000) + '\n';
+        return print(text);
+    });
 }
 
-QStringList notReachedIn(const Exchange &revocation)
-{
-    return objectIn(revocation).value(u"not_reached").toVariant().toStringList();
-}
-
-/// Sends the revocation \a target to the members with the addresses in \a missing, because this
-/// machine may reach both sides of a cut. Returns the members that still accept the token.
-QStringList revokeAt(Session &session, const QByteArray &target, QStringList missing)
+/// Sends \a revocation to the members with the addresses in \a missing, because this machine may
+/// reach both sides of a cut. Returns the members that still accept the token.
+QByteArrayList revokeAt(Session &session, client::Request revocation, QByteArrayList missing)
 {
     if (missing.isEmpty())
         return missing;
@@ -210,16 +204,16 @@ QStringList revokeAt(Session &session, const QByteArray &target, QStringList mis
         return missing;
     for (const base::api::MemberStatus &member : status->members) {
         const auto address = base::parseEndpoint(member.address);
-        if (!address || !missing.contains(QString::fromUtf8(member.address)))
+        if (!address || !missing.contains(member.address))
             continue;
-        client::Request wanted = request(Method::Post, target, member.id);
-        wanted.nodes = {*address};
-        wanted.isOneRound = true;
-        const Exchange answer = session.ask(wanted);
-        if (!isDone(answer) || !objectIn(answer).value(u"detail").toString().isEmpty())
+        revocation.member = member.id;
+        revocation.nodes = {*address};
+        revocation.isOneRound = true;
+        const auto result = client::answerOf(session.ask(revocation), client::readRevocation);
+        if (!result.ok() || !result.value->detail.isEmpty())
             continue;
-        const QStringList others = notReachedIn(answer);
-        missing.removeIf([&others](const QString &each) { return !others.contains(each); });
+        missing.removeIf(
+            [&](const QByteArray &each) { return !result.value->notReached.contains(each); });
     }
     return missing;
 }
@@ -229,7 +223,7 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
 {
     if (name.isEmpty())
         return listRevoked(session);
-    QByteArray query = "?token=" + name;
+    client::Request revocation = client::revokeRequest(name, std::nullopt);
     const QString path = QString::fromUtf8(name);
     if (QFileInfo::exists(path)) {
         const auto file = client::readAccessFile(path);
@@ -243,36 +237,33 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
             return fail(ExitCode::Usage,
                         "the token in " + name + " was not made with the secret of this cluster");
         // Revoke an expired token too, because the clock of this machine may be wrong.
-        query = "?token=" + security::tokenIdText(rights->id) +
-                "&until=" + QByteArray::number(rights->untilSeconds);
+        revocation = client::revokeRequest(security::tokenIdText(rights->id), rights->untilSeconds);
     } else if (name.size() != 16 || QByteArray::fromHex(name).toHex() != name) {
         return fail(ExitCode::Usage, name + " is neither a file nor the id of a token");
     }
-    const QByteArray target = "/v1/admin/revoke" + query;
-    const Exchange exchange = session.ask(request(Method::Post, target));
+    const Exchange exchange = session.ask(revocation);
     if (!isDone(exchange))
         return fail(exchange);
-    const QJsonObject answer = objectIn(exchange);
-    const QStringList notReached = notReachedIn(exchange);
-    if (!notReached.isEmpty())
-        printNote("revoked on " + countText(answer[u"members"].toInteger(), "node") +
-                  " so far; trying to reach " + notReached.join(u' ').toUtf8() +
-                  " from this machine");
-    const QStringList missing = revokeAt(session, target, notReached);
-    const qint64 count = answer[u"members"].toInteger() + notReached.size() - missing.size();
+    const auto result = client::readRevocation(exchange);
+    if (!result)
+        return failToRead(exchange, result.error());
+    if (!result->notReached.isEmpty())
+        printNote("revoked on " + countText(result->members, "node") + " so far; trying to reach " +
+                  result->notReached.join(' ') + " from this machine");
+    const QByteArrayList missing = revokeAt(session, revocation, result->notReached);
+    const qint64 count = result->members + result->notReached.size() - missing.size();
     print("revoked " + safe(name) + " on " + countText(count, "node") + '\n');
     if (!QFileInfo::exists(path))
         printNote("nodes keep no list of tokens, so they cannot tell whether this id is right");
-    if (!answer[u"on_disk"].toBool(true))
+    if (!result->isOnDisk)
         printNote("warning: these nodes run with --durability memory, so they accept the token "
                   "again after they have all restarted; change the secret to end it for ever");
     if (!missing.isEmpty())
-        printNote("not reached: " + missing.join(u' ').toUtf8() +
+        printNote("not reached: " + missing.join(' ') +
                   "; these nodes accept the token until they reach a node that refuses it");
-    const QByteArray detail = answer[QLatin1String("detail")].toString().toUtf8();
-    if (detail.isEmpty())
+    if (result->detail.isEmpty())
         return ExitCode::Done;
-    printNote(safe(detail));
+    printNote(safe(result->detail));
     return ExitCode::OutcomeUnknown;
 }
 

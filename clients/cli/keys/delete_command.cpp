@@ -26,7 +26,7 @@ struct DeleteOptions
 ExitCode deleteKeys(Session &session, const DeleteOptions &options)
 {
     for (const QByteArray &key : options.keys) {
-        client::Request wanted = request(Method::Delete, client::keyTarget(key));
+        client::Request wanted{.method = Method::Delete, .target = client::keyTarget(key)};
         applyTo(wanted, options.write);
         const Exchange exchange = session.ask(wanted);
         if (!isDone(exchange))
@@ -47,50 +47,44 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
 /// Sends the deletion by prefix \a wanted, and waits for its end.
 ExitCode finishDeletion(Session &session, const client::Request &wanted, bool isJson)
 {
-    Exchange exchange = session.ask(wanted);
-    if (exchange.failure.outcomeUnknown)
+    const auto report = [isJson](qint64 deleted) {
+        return print(isJson ? QByteArray("{\"deleted\":" + QByteArray::number(deleted) + "}\n")
+                            : QByteArray("deleted " + countText(deleted, "key") + '\n'));
+    };
+    const auto [exchange, job] = session.runToEnd(wanted, "deleted");
+    if (!job && exchange.failure.outcomeUnknown)
         return fail(ExitCode::OutcomeUnknown,
                     exchange.node.toString() +
                         " may have deleted only some of the keys: " + exchange.failure.message);
-    if (!isDone(exchange))
-        return fail(exchange);
-    const bool isJob = exchange.status == kAccepted;
-    const ExitCode code = isJob ? followJob(session, exchange, "deleted") : ExitCode::Done;
-    const qint64 deleted =
-        objectIn(exchange)[QLatin1String(isJob ? "records" : "deleted")].toInteger();
-    if (code == ExitCode::Refused)
+    if (!job)
+        return withResult(exchange, client::readDeletedCount, report);
+    if (job->state == client::Job::State::Done)
+        return report(job->records);
+    if (job->state == client::Job::State::Failed) {
+        printNote(exchange.node.toString() + ": " + job->detail);
         return fail(ExitCode::OutcomeUnknown, "it has deleted at least " +
-                                                  countText(deleted, "key") +
+                                                  countText(job->records, "key") +
                                                   "; run the command again for the others");
-    if (code != ExitCode::Done)
-        return code;
-    return print(isJson ? QByteArray("{\"deleted\":" + QByteArray::number(deleted) + "}\n")
-                        : QByteArray("deleted " + countText(deleted, "key") + '\n'));
+    }
+    printNote(exchange.failure.message);
+    return fail(ExitCode::OutcomeUnknown,
+                session.isStopped() ? "to end the job, restart the node" : "run the command again");
 }
 
 ExitCode deleteGroup(Session &session, const DeleteOptions &options)
 {
-    QByteArray target = "/v1/keys";
-    if (options.isAll)
-        addParameter(target, "all", "true");
-    else
-        addParameter(target, "prefix", options.prefix);
-    client::Request wanted{.method = Method::Delete, .target = target};
-    client::Request dryRun = wanted;
-    addParameter(dryRun.target, "dry_run", "true");
-    dryRun.isDryRun = true;
-    dryRun.isPoor = client::isStaleAnswer; // That node would count and delete too few keys.
     const Exchange status = session.askCluster();
     if (status.status == 0)
         return fail(status);
-    const Exchange counted = session.ask(dryRun);
+    const Exchange counted = session.ask(client::countRequest(options.prefix));
     if (!isDone(counted))
         return fail(counted);
     if (counted.isStale)
         warnOfStaleAnswer();
-    const QJsonObject count = objectIn(counted);
-    const QByteArray keys = (count[QLatin1String("estimated")].toBool() ? "about " : "") +
-                            countText(count[QLatin1String("count")].toInteger(), "key");
+    const auto count = client::readKeyCount(counted);
+    if (!count)
+        return failToRead(counted, count.error());
+    const QByteArray keys = (count->isEstimated ? "about " : "") + countText(count->count, "key");
     const QByteArray which =
         options.isAll ? QByteArray(" of the cluster") : " with the prefix " + safe(options.prefix);
     if (options.isDryRun)
@@ -98,8 +92,8 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     if (!options.isConfirmed &&
         !isConfirmed((options.isAll ? "Delete ALL " : "Delete ") + keys + which + "?", "--yes"))
         return ExitCode::Usage;
+    client::Request wanted = client::deletePrefixRequest(options.prefix);
     applyTo(wanted, options.write);
-    wanted.isAbandoned = [&session] { return session.isStopped(); };
     // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
     const console::StopSignals stop;
     QObject::connect(&stop, &console::StopSignals::stopRequested, &stop, [&] {

@@ -52,7 +52,7 @@ QByteArray authorOf(const HistoryEntry &entry)
 
 ExitCode showRules(Session &session, bool isJson)
 {
-    const Exchange exchange = session.ask(request(Method::Get, "/v1/admin/history"));
+    const Exchange exchange = session.ask(client::historyRulesRequest());
     if (!isDone(exchange))
         return fail(exchange);
     const auto rules = client::readHistoryRules(exchange);
@@ -97,9 +97,11 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
             printNote("erased only " + countText(erased, "version") + "; repeat the command");
         if (!isDone(exchange))
             return fail(exchange);
-        const QJsonObject answer = objectIn(exchange);
-        erased += answer[u"erased"].toInteger();
-        query.after = answer[u"next"].toString().toUtf8();
+        const auto page = client::readErasedPage(exchange);
+        if (!page)
+            return failToRead(exchange, page.error());
+        erased += page->erased;
+        query.after = page->next;
     } while (!query.after.isEmpty());
     if (erased == 0)
         return print("There is no earlier version of " + keys + ", so nothing was erased.\n");

@@ -56,10 +56,7 @@ ExitCode getEarlier(Session &session, const GetOptions &options)
 
 ExitCode runGet(Session &session, const GetOptions &options)
 {
-    QByteArray target = client::keyTarget(options.key);
-    addParameter(target, "meta", "true");
-    addParameter(target, "r", options.replicas);
-    client::Request read = request(Method::Get, target);
+    client::Request read = client::getRequest(options.key, options.replicas);
     read.isPoor = client::isStaleAnswer;
     const Exchange exchange = session.ask(read);
     if (exchange.isStale)
@@ -197,10 +194,8 @@ base::Result<QByteArray> edited(QTemporaryFile &file, const QByteArray &text)
 
 ExitCode runEdit(Session &session, const QByteArray &key)
 {
-    client::Request get = request(Method::Get, client::keyTarget(key));
-    addParameter(get.target, "meta", "true");
-    addParameter(get.target, "r", "quorum"); // An edit of an old value could not be stored.
-    const Exchange read = session.ask(get);
+    // An edit of an old value could not be stored.
+    const Exchange read = session.ask(client::getRequest(key, "quorum"));
     const bool isNew = read.status == 404;
     if (!isDone(read) && !isNew)
         return fail(read);

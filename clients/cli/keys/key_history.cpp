@@ -69,10 +69,7 @@ OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery q
 OrExit<std::optional<client::Value>> readCurrent(Session &session, const QByteArray &key,
                                                  bool isSettled)
 {
-    client::Request get = request(Method::Get, client::keyTarget(key));
-    addParameter(get.target, "meta", "true");
-    addParameter(get.target, "r", isSettled ? "quorum" : "");
-    const Exchange exchange = session.ask(get);
+    const Exchange exchange = session.ask(client::getRequest(key, isSettled ? "quorum" : ""));
     if (exchange.status == 404)
         return std::nullopt;
     if (!isDone(exchange))

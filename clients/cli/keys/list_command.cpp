@@ -107,17 +107,17 @@ ExitCode runList(Session &session, const ListOptions &options)
     bool isEmpty = true;
     bool hasWarned = false;
     do {
-        QByteArray target = "/v1/keys?limit=" +
-                            QByteArray::number(std::min<qint64>(left, base::limits::kPageKeysMax));
-        addParameter(target, "prefix", session.prefixToRead(options.prefix));
-        addParameter(target, "delimiter", options.delimiter);
-        addParameter(target, "reverse", options.isReverse ? "true" : "");
-        addParameter(target, "values", options.hasValues ? "true" : "");
-        addParameter(target, "from", options.from);
-        addParameter(target, "search", options.search);
-        addParameter(target, "after", after);
-        const Exchange exchange =
-            session.ask({.target = target, .isPoor = hasWarned ? nullptr : client::isStaleAnswer});
+        client::Request request =
+            client::listRequest({.prefix = session.prefixToRead(options.prefix),
+                                 .from = options.from,
+                                 .after = after,
+                                 .limit = int(std::min<qint64>(left, base::limits::kPageKeysMax)),
+                                 .delimiter = options.delimiter,
+                                 .search = options.search,
+                                 .isReverse = options.isReverse,
+                                 .hasValues = options.hasValues});
+        request.isPoor = hasWarned ? nullptr : client::isStaleAnswer;
+        const Exchange exchange = session.ask(request);
         if (!isDone(exchange))
             return fail(exchange);
         if (exchange.isStale && !std::exchange(hasWarned, true))

@@ -58,7 +58,7 @@ ExitCode runUpdate(Session &session, client::Request update, const UpdateOptions
 
 ExitCode runAdd(Session &session, const AddOptions &options)
 {
-    client::Request add = request(Method::Post, client::keyTarget(options.key));
+    client::Request add{.method = Method::Post, .target = client::keyTarget(options.key)};
     addParameter(add.target, "add", options.amount);
     addParameter(add.target, "min", options.min);
     addParameter(add.target, "max", options.max);
@@ -72,7 +72,7 @@ ExitCode runMerge(Session &session, const MergeOptions &options)
         return fail(patch.error());
     if (const auto fault = text::findJsonFault(*patch))
         return fail(ExitCode::Usage, "PATCH is not valid JSON. " + toText(*fault));
-    client::Request merge = request(Method::Patch, client::keyTarget(options.key));
+    client::Request merge{.method = Method::Patch, .target = client::keyTarget(options.key)};
     merge.contentType = "application/merge-patch+json";
     merge.body = *patch;
     return runUpdate(session, std::move(merge), options);

@@ -92,7 +92,7 @@ QByteArray Lease::renewalProblem() const
 
 void Lease::sendNext()
 {
-    client::Request wanted = request(Method::Get, client::keyTarget(m_options.key));
+    client::Request wanted{.method = Method::Get, .target = client::keyTarget(m_options.key)};
     if (!m_version.isEmpty()) {
         wanted.ifMatch = '"' + m_version + '"';
         wanted.isRepeatable = true;
@@ -242,8 +242,7 @@ void Lease::watch()
 {
     m_watchedNode = m_client->nodeInUse();
     const quint64 number = ++m_watchNumber;
-    client::Request wanted = request(Method::Get, "/v1/watch");
-    addParameter(wanted.target, "prefix", m_options.key);
+    client::Request wanted = client::watchRequest(m_options.key);
     wanted.sink = [this, number, reader = client::EventReader(),
                    isFirst = true](const QByteArray &piece) mutable {
         const auto events = reader.read(piece);

@@ -6,6 +6,7 @@
 #include "clients/cli/locks/process_group.h"
 #include "clients/cli/output.h"
 #include "clients/cli/without_glib.h"
+#include "shared/client/answer_reader.h"
 #include "shared/console/stop_signals.h"
 
 #include <QEventLoop>
@@ -168,16 +169,13 @@ base::Result<qint64> parseLockTtl(const QByteArray &text)
 
 ExitCode runLeader(Session &session, const QByteArray &key, bool isJson)
 {
-    QByteArray target = client::keyTarget(key);
-    addParameter(target, "meta", "true");
-    addParameter(target, "r", "quorum");
-    const Exchange exchange = session.ask(request(Method::Get, target));
+    const Exchange exchange = session.ask(client::getRequest(key, "quorum"));
     if (exchange.failure.problem.code == "not_found")
         return fail(ExitCode::NotFound, "the lock " + key + " is free");
     if (!isDone(exchange))
         return fail(exchange);
     const QJsonValue holder =
-        objectIn(exchange).value(QLatin1String("value"))[QLatin1String("holder")];
+        client::objectOf(exchange).value(QLatin1String("value"))[QLatin1String("holder")];
     if (!holder.isString())
         return fail(ExitCode::Conflict, key + " is not a lock: its value names no holder");
     return print((isJson ? exchange.body : oneLine(holder.toString().toUtf8())) + '\n');

@@ -14,7 +14,6 @@
 
 #include <QDateTime>
 #include <QFileInfo>
-#include <QJsonArray>
 #include <QTimer>
 
 #include <cerrno>
@@ -166,12 +165,12 @@ bool Importer::mayRestore()
         print(withFileName("warning: when it was written, " + lack));
     if (options().isModeNamed || options().resumes)
         return true;
-    QByteArray target = "/v1/keys?limit=1";
-    addParameter(target, "prefix", options().prefix);
-    const Exchange listed = m_session.ask({.target = target, .isPoor = client::isStaleAnswer});
+    client::Request request = client::listRequest({.prefix = options().prefix, .limit = 1});
+    request.isPoor = client::isStaleAnswer;
+    const Exchange listed = m_session.ask(request);
     if (!succeeded(listed))
         return false;
-    if (objectIn(listed)[u"keys"].toArray().isEmpty())
+    if (const auto page = client::readPage(listed); page && page->keys.empty())
         return true;
     end(ExitCode::Conflict,
         "the cluster has keys" +
@@ -188,10 +187,8 @@ bool Importer::restoreSettings(const base::api::ClusterStatus &status)
     if (!options().prefix.isEmpty())
         return true;
     for (const auto &[id, untilSeconds] : header.revokedTokens) {
-        QByteArray target = "/v1/admin/revoke?until=" + QByteArray::number(untilSeconds);
-        addParameter(target, "token", id);
         if (untilSeconds > status.timeMs / 1000 &&
-            !succeeded(m_session.ask(request(Method::Post, target))))
+            !succeeded(m_session.ask(client::revokeRequest(id, untilSeconds))))
             return false;
     }
     const bool keepsOwn = options().isModeNamed && options().mode == ImportMode::OnlyMissing;
@@ -202,7 +199,7 @@ bool Importer::restoreSettings(const base::api::ClusterStatus &status)
     if (header.copies == 0 || header.copies == status.placement.copies || keepsOwn)
         return true;
     const QByteArray copies = QByteArray::number(header.copies);
-    if (!succeeded(m_session.ask(request(Method::Post, "/v1/admin/copies?count=" + copies))))
+    if (!succeeded(m_session.ask(client::copiesRequest(header.copies))))
         return false;
     print("as the backup says, the cluster keeps each key on " +
           (header.copies == base::limits::kMembersMax ? "all" : copies) + " nodes from now on");

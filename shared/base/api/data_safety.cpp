@@ -14,6 +14,8 @@
 namespace dynakv::base::api {
 namespace {
 
+using Reason = DataSafety::Reason;
+
 QByteArray allKeysAre(qint64 count)
 {
     return count == 1   ? "The only key is"
@@ -47,27 +49,35 @@ bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
             compared.partitionsEqual.value_or(kPartitions) < kPartitions);
 }
 
-/// Returns why \a member does not count as a full copy. Empty if it does.
-QByteArray whyIncomplete(const ClusterStatus &status, const MemberStatus &member,
-                         bool hasLackedRoom)
+/// Returns why \a member does not count as a full copy, or nothing if it does.
+std::optional<Reason> whyIncomplete(const ClusterStatus &status, const MemberStatus &member,
+                                    bool hasLackedRoom)
 {
+    const auto because = [&member](Reason::Code code, const char *text) {
+        return Reason{code, member.address + ' ' + text};
+    };
     if (isBeingReplaced(status, member) && status.self().has("no_majority"))
-        return "was lost. Without a majority, the new node at its address takes its place only "
-               "after `dynakv forget down --force`.";
+        return because(Reason::Code::Replaced,
+                       "was lost. Without a majority, the new node at its address takes its place "
+                       "only after `dynakv forget down --force`.");
     if (isBeingReplaced(status, member))
-        return "was lost. The new node at its address takes its place after a minute.";
+        return because(Reason::Code::Replaced,
+                       "was lost. The new node at its address takes its place after a minute.");
     if (member.state == "down")
-        return "is down. If its process has ended, start it again; it then catches up by itself.";
+        return because(
+            Reason::Code::Down,
+            "is down. If its process has ended, start it again; it then catches up by itself.");
     if (isUnreached(member))
-        return "cannot be checked from the node in use. Ask a node that reaches it.";
+        return because(Reason::Code::Unreached,
+                       "cannot be checked from the node in use. Ask a node that reaches it.");
     if (missesWrites(member))
-        return "does not store new writes in time.";
+        return because(Reason::Code::Behind, "does not store new writes in time.");
     if (hasLackedRoom)
-        return "is full, and may lack new writes.";
+        return because(Reason::Code::Behind, "is full, and may lack new writes.");
     if (member.mayLack || member.state == "joining" || member.hintsPending.value_or(0) > 0 ||
         member.areHintsDropped)
-        return "is being brought up to date.";
-    return {};
+        return because(Reason::Code::Behind, "is being brought up to date.");
+    return std::nullopt;
 }
 
 QByteArray shareText(qint64 copies, qint64 nodes)
@@ -85,7 +95,10 @@ QByteArray hostOf(const MemberStatus &member)
     return member.address.first(std::max<qsizetype>(member.address.lastIndexOf(':'), 0));
 }
 
-constexpr const char *kOneMachine = "All nodes run on one machine. If it fails, all are gone.";
+Reason oneMachineReason()
+{
+    return {Reason::Code::OneMachine, "All nodes run on one machine. If it fails, all are gone."};
+}
 
 bool isOneMachine(const ClusterStatus &status, const MemberStatus &self)
 {
@@ -124,9 +137,9 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
     const qint64 up = status.placement.copiesUp;
     DataSafety safety{DataSafety::Level::AtRisk, {}, {}, {}};
     for (const MemberStatus &member : status.members) {
-        const QByteArray why = whyIncomplete(status, member, isFull(member));
-        if (member.partitions > 0 && !why.isEmpty())
-            safety.reasons.push_back(member.address + ' ' + why);
+        const auto why = whyIncomplete(status, member, isFull(member));
+        if (member.partitions > 0 && why)
+            safety.reasons.push_back(*why);
     }
     if (up == 0) {
         safety.headline = "Some keys are on no node that answers.";
@@ -143,7 +156,7 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
         safety.headline = "All keys are on " + shareText(wanted, nodes) + '.';
     }
     if (isOneMachine(status, self))
-        safety.reasons.emplace_back(kOneMachine);
+        safety.reasons.push_back(oneMachineReason());
     return safety;
 }
 
@@ -198,13 +211,16 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
 {
     const auto self = std::ranges::find(status.members, true, &MemberStatus::isSelf);
     if (status.state != "ready" || self == status.members.end() || !self->keys)
-        return {DataSafety::Level::Unknown, "The node in use is not ready.", {status.detail}, {}};
+        return {DataSafety::Level::Unknown,
+                "The node in use is not ready.",
+                {{Reason::Code::NotReady, status.detail}},
+                {}};
     const QByteArray importing =
         addressesOf(status, [](const MemberStatus &each) { return each.has("importing"); });
     if (!importing.isEmpty())
         return {DataSafety::Level::AtRisk,
                 "Some keys are not in the cluster yet.",
-                {"The import of " + importing + " has not ended."},
+                {{Reason::Code::Importing, "The import of " + importing + " has not ended."}},
                 {}};
     if (status.isSpread() && countNodes(status) > 1)
         return safetyWithLayout(status, *self);
@@ -214,7 +230,7 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     if (missesWrites(*self) || std::ranges::any_of(status.members, hasMore))
         return {DataSafety::Level::AtRisk, "The node in use may lack new writes.", {}, {}};
     DataSafety safety{DataSafety::Level::Safe, {}, {}, {}};
-    const auto lower = [&safety](DataSafety::Level level, const QByteArray &reason) {
+    const auto lower = [&safety](DataSafety::Level level, const Reason &reason) {
         safety.level = std::max(safety.level, level);
         safety.reasons.push_back(reason);
     };
@@ -223,14 +239,15 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     for (const MemberStatus &member : status.members) {
         if (member.isSelf || member.state == "left")
             continue;
-        const QByteArray why = whyIncomplete(status, member, isFullAndDiffers(member, *self));
-        if (!why.isEmpty()) {
-            lower(DataSafety::Level::AtRisk, member.address + ' ' + why);
+        const auto why = whyIncomplete(status, member, isFullAndDiffers(member, *self));
+        if (why) {
+            lower(DataSafety::Level::AtRisk, *why);
             continue;
         }
         if (!member.comparedMs || !member.partitionsEqual) {
             lower(DataSafety::Level::Unknown,
-                  member.address + " was not compared yet. This takes up to half a minute.");
+                  {Reason::Code::NotCompared,
+                   member.address + " was not compared yet. This takes up to half a minute."});
             continue;
         }
         ++copies;
@@ -238,14 +255,16 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
         safety.comparedAgoMs = std::max(safety.comparedAgoMs.value_or(0), agoMs);
         if (*member.partitionsEqual < kPartitions)
             lower(DataSafety::Level::Repaired,
-                  member.address + " differed in " +
-                      QByteArray::number(kPartitions - *member.partitionsEqual) +
-                      " of 256 parts, and was repaired.");
+                  {Reason::Code::Repaired,
+                   member.address + " differed in " +
+                       QByteArray::number(kPartitions - *member.partitionsEqual) +
+                       " of 256 parts, and was repaired."});
     }
     if (nodes == 1)
-        lower(DataSafety::Level::AtRisk, "If its disk fails, they are lost. Start a second node.");
+        lower(DataSafety::Level::AtRisk,
+              {Reason::Code::OneNode, "If its disk fails, they are lost. Start a second node."});
     else if (isOneMachine(status, *self))
-        lower(DataSafety::Level::Safe, kOneMachine);
+        lower(DataSafety::Level::Safe, oneMachineReason());
     if (safety.level == DataSafety::Level::Unknown)
         safety.comparedAgoMs.reset(); // Not all were.
     if (*self->keys == 0)
@@ -270,8 +289,10 @@ QByteArray whyCopiesAreMissing(const ClusterStatus &status)
     const bool isSingle = countNodes(status) == 1 && status.state == "ready";
     if (!isSingle && safety.level > DataSafety::Level::Repaired) {
         QByteArray text = safety.headline;
-        for (const QByteArray &reason : safety.reasons)
-            text += reason == kOneMachine ? QByteArray() : ' ' + reason;
+        for (const Reason &reason : safety.reasons) {
+            if (reason.code != Reason::Code::OneMachine)
+                text += ' ' + reason.text;
+        }
         return text;
     }
     // A node that has just stopped counts as alive for some seconds. If the keys are spread, the

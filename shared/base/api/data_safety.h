@@ -14,10 +14,28 @@ struct DataSafety
         Unknown,  ///< They were not compared yet, or the answering node is not ready.
         AtRisk,   ///< Some keys are on fewer nodes than they should be.
     };
+    /// A fact that keeps the answer from being better.
+    struct Reason
+    {
+        enum class Code : quint8 {
+            NotReady,    ///< The answering node is not ready.
+            Importing,   ///< A member is still importing its keys.
+            Down,        ///< A member is down.
+            Replaced,    ///< A member was lost, and a new node takes its place.
+            Unreached,   ///< A member is up, but has no connection to the answering node.
+            Behind,      ///< A member may lack writes.
+            NotCompared, ///< Anti-entropy has not run with a member yet.
+            Repaired,    ///< Anti-entropy has found differences.
+            OneNode,
+            OneMachine,
+        };
+        Code code = Code::NotReady;
+        QByteArray text = {}; ///< One or two sentences.
+    };
+
     Level level = Level::Unknown;
     QByteArray headline = {}; ///< `All 23,008 keys are on all 3 nodes.`
-    /// One sentence for each node that keeps the answer from being better.
-    std::vector<QByteArray> reasons = {};
+    std::vector<Reason> reasons = {};
     /// Since the oldest of the comparisons that count; empty if there was none.
     std::optional<qint64> comparedAgoMs = {};
 };

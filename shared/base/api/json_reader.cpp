@@ -45,6 +45,19 @@ std::optional<qint64> JsonReader::optionalInteger(const char *name)
     return integer;
 }
 
+QByteArrayList JsonReader::optionalTexts(const char *name)
+{
+    QByteArrayList texts;
+    if (field(name).isUndefined())
+        return texts;
+    for (const QJsonValue each : array(name)) {
+        if (!each.isString())
+            fail(name, "an array of strings");
+        texts.append(each.toString().toUtf8());
+    }
+    return texts;
+}
+
 qint64 JsonReader::integer(const char *name)
 {
     if (field(name).isUndefined())

@@ -3,7 +3,7 @@
 
 #include "shared/base/result.h"
 
-#include <QByteArray>
+#include <QByteArrayList>
 #include <QJsonArray>
 #include <QJsonObject>
 
@@ -13,12 +13,12 @@ namespace dynakv::base::api {
 
 /// Reads the fields of one JSON object. It remembers the first field that is missing or has the
 /// wrong type, so that the caller checks ok() only once, after the last field.
-/// \a object must outlive the reader. \a what names the object in the error message.
+/// \a what names the object in the error message.
 class JsonReader
 {
 public:
-    JsonReader(const QJsonObject &object, const char *what)
-        : m_object(object)
+    JsonReader(QJsonObject object, const char *what)
+        : m_object(std::move(object))
         , m_what(what)
     {
     }
@@ -26,6 +26,8 @@ public:
     QByteArray text(const char *name);
     /// Returns an empty text if the field is absent.
     QByteArray optionalText(const char *name);
+    /// Reads an array of strings. Returns an empty list if the field is absent.
+    QByteArrayList optionalTexts(const char *name);
     /// Reads a whole number that is not negative.
     qint64 integer(const char *name);
     std::optional<qint64> optionalInteger(const char *name);
@@ -39,13 +41,21 @@ public:
 
     [[nodiscard]] bool ok() const { return m_firstError.isEmpty(); }
     [[nodiscard]] Error error() const { return {ErrorCode::Invalid, m_firstError}; }
+    /// Returns \a value, which was made of the fields, or the first error.
+    template <typename T>
+    [[nodiscard]] Result<T> result(T value) const
+    {
+        if (!ok())
+            return error();
+        return value;
+    }
 
 private:
     /// Returns Undefined if the field is absent or null.
     QJsonValue field(const char *name) const;
     void fail(const char *name, const char *expected);
 
-    const QJsonObject &m_object;
+    const QJsonObject m_object;
     const char *m_what;
     QByteArray m_firstError = {};
 };

@@ -275,7 +275,8 @@ void DataSafetyTest::problemIsReported()
     QCOMPARE(safety.reasons.size(), std::size_t{1});
     QVERIFY(safety.level != Level::Unknown || !safety.comparedAgoMs);
     QFETCH(QByteArray, reason);
-    QVERIFY2(safety.reasons.front().startsWith(reason), safety.reasons.front().constData());
+    QVERIFY2(safety.reasons.front().text.startsWith(reason),
+             safety.reasons.front().text.constData());
 }
 
 QTEST_GUILESS_MAIN(DataSafetyTest)

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/api.h"
+
+#include "shared/base/api/cluster_status.h"
+#include "shared/base/api/json_reader.h"
+#include "shared/base/limits.h"
+#include "shared/client/answer_reader.h"
+
+#include <algorithm>
+
+namespace dynakv::client {
+namespace {
+
+using base::api::JsonReader;
+
+constexpr qsizetype kListAnswerMax = qsizetype{8} << 20;
+/// The largest value in base64, plus the other fields.
+constexpr qsizetype kValueAnswerMax = base::limits::kValueBytesMax / 3 * 4 + kSmallAnswerMax;
+
+Request operation(const QByteArray &name)
+{
+    return {.method = Method::Post, .target = "/v1/admin/" + name};
+}
+
+base::Result<Replica> replicaFrom(JsonReader &fields)
+{
+    Replica replica{fields.text("id"), fields.text("address")};
+    if (!fields.optionalFlag("answered")) {
+        replica.detail = fields.optionalText("detail");
+    } else if (!fields.optionalFlag("held")) {
+        replica.state = Replica::State::Missing;
+    } else {
+        const QByteArray kind = fields.text("kind");
+        replica.state = kind == "tombstone" ? Replica::State::Tombstone
+                        : kind == "expired" ? Replica::State::Expired
+                                            : Replica::State::Value;
+        replica.version = fields.text("version");
+        replica.size = fields.integer("size");
+        // The age is negative if the clock of the writer was ahead.
+        replica.ageMs =
+            qRound64(std::clamp(fields.optionalNumber("age_ms").value_or(0), 0.0, 1e18));
+    }
+    return fields.result(replica);
+}
+
+} // namespace
+
+Request getRequest(const QByteArray &key, const QByteArray &replicas)
+{
+    Request request{.target = keyTarget(key), .answerBytesMax = kValueAnswerMax};
+    addParameter(request.target, "meta", "true");
+    addParameter(request.target, "r", replicas);
+    return request;
+}
+
+Request listRequest(const ListQuery &query)
+{
+    // A page of values can exceed the usual limit, because it always has its first value.
+    Request request{.target = "/v1/keys",
+                    .answerBytesMax =
+                        std::max(kListAnswerMax, query.hasValues ? kValueAnswerMax : 0)};
+    if (query.limit != 0)
+        addParameter(request.target, "limit", QByteArray::number(query.limit));
+    addParameter(request.target, "prefix", query.prefix);
+    addParameter(request.target, "from", query.from);
+    addParameter(request.target, "after", query.after);
+    addParameter(request.target, "delimiter", query.delimiter);
+    addParameter(request.target, "search", query.search);
+    addParameter(request.target, "history", query.hasHistory ? "true" : "");
+    addParameter(request.target, "reverse", query.isReverse ? "true" : "");
+    addParameter(request.target, "values", query.hasValues ? "true" : "");
+    return request;
+}
+
+Request watchRequest(const QByteArray &prefix)
+{
+    Request request{.target = "/v1/watch"};
+    addParameter(request.target, "prefix", prefix);
+    return request;
+}
+
+Request renewRequest(const QByteArray &key, qint64 ttlSeconds)
+{
+    Request request{.method = Method::Patch, .target = keyTarget(key)};
+    addParameter(request.target, "ttl", QByteArray::number(ttlSeconds));
+    return request;
+}
+
+Request deletePrefixRequest(const QByteArray &prefix)
+{
+    Request request{.method = Method::Delete, .target = "/v1/keys"};
+    addParameter(request.target, "prefix", prefix);
+    addParameter(request.target, "all", prefix.isEmpty() ? "true" : "");
+    return request;
+}
+
+base::Result<qint64> readDeletedCount(const Exchange &exchange)
+{
+    JsonReader fields(objectOf(exchange), "deletion");
+    return fields.result(fields.integer("deleted"));
+}
+
+Request countRequest(const QByteArray &prefix)
+{
+    Request request = deletePrefixRequest(prefix);
+    addParameter(request.target, "dry_run", "true");
+    request.isDryRun = true;
+    request.isPoor = isStaleAnswer; // That node would count and delete too few keys.
+    return request;
+}
+
+base::Result<KeyCount> readKeyCount(const Exchange &exchange)
+{
+    JsonReader fields(objectOf(exchange), "count of keys");
+    return fields.result(KeyCount{fields.integer("count"), fields.optionalFlag("estimated")});
+}
+
+Request replicasRequest(const QByteArray &key, int timeoutMs)
+{
+    Request request{.target = keyTarget(key, "/v1/key-replicas"),
+                    .extraWaitMs = std::max(timeoutMs - 1000, 0)};
+    addParameter(request.target, "timeout", QByteArray::number(timeoutMs));
+    return request;
+}
+
+base::Result<Replicas> readReplicas(const Exchange &exchange)
+{
+    JsonReader fields(objectOf(exchange), "replicas of a key");
+    Replicas result{int(std::min<qint64>(fields.integer("partition"), base::api::kPartitions - 1)),
+                    fields.optionalFlag("equal")};
+    for (const QJsonValue each : fields.array("replicas")) {
+        JsonReader member(each.toObject(), "replica");
+        auto replica = replicaFrom(member);
+        if (!replica)
+            return replica.error();
+        result.replicas.push_back(*std::move(replica));
+    }
+    return fields.result(result);
+}
+
+Request statusRequest(bool hasGroups)
+{
+    return {.target = hasGroups ? "/v1/cluster?placement" : "/v1/cluster",
+            .answerBytesMax = kListAnswerMax};
+}
+
+Request readinessRequest(Readiness readiness)
+{
+    return {.target = readiness == Readiness::ForReads  ? "/readyz?reads"
+                      : readiness == Readiness::Current ? "/readyz?current"
+                                                        : "/readyz"};
+}
+
+Request copiesRequest(qint64 copies)
+{
+    return operation("copies?count=" + QByteArray::number(copies));
+}
+
+Request compactRequest()
+{
+    return operation("compact");
+}
+
+Request repairRequest()
+{
+    return operation("repair");
+}
+
+base::Result<qint64> readRepairPeers(const Exchange &exchange)
+{
+    JsonReader fields(objectOf(exchange), "repair");
+    return fields.result(fields.integer("comparing_with"));
+}
+
+Request leaveRequest(const QByteArray &member)
+{
+    Request request = operation("leave");
+    request.member = member;
+    // A node moves its partitions for up to 50 s before it answers. Its last handover can then take
+    // a minute more.
+    request.extraWaitMs = 130'000;
+    return request;
+}
+
+Request forgetRequest(const QByteArray &member, bool isForced)
+{
+    return operation("forget?member=" + member.toPercentEncoding() + (isForced ? "&force" : ""));
+}
+
+QByteArray readDetail(const Exchange &exchange)
+{
+    return JsonReader(objectOf(exchange), "operation").optionalText("detail");
+}
+
+Request logLevelRequest(const QByteArray &rules)
+{
+    Request request = operation("log-level");
+    addParameter(request.target, "level", rules);
+    return request;
+}
+
+base::Result<LogRules> readLogRules(const Exchange &exchange)
+{
+    JsonReader fields(objectOf(exchange), "log level");
+    return fields.result(LogRules{fields.text("level"), fields.text("before")});
+}
+
+Request revokeRequest(const QByteArray &id, std::optional<qint64> untilSeconds)
+{
+    Request request = operation("revoke");
+    addParameter(request.target, "token", id);
+    if (untilSeconds)
+        addParameter(request.target, "until", QByteArray::number(*untilSeconds));
+    return request;
+}
+
+base::Result<Revocation> readRevocation(const Exchange &exchange)
+{
+    JsonReader fields(objectOf(exchange), "revocation");
+    return fields.result(Revocation{fields.integer("members"), fields.optionalTexts("not_reached"),
+                                    fields.optionalFlag("on_disk"), fields.optionalText("detail")});
+}
+
+Request revokedTokensRequest()
+{
+    return {.target = "/v1/revoked-tokens", .answerBytesMax = kListAnswerMax};
+}
+
+base::Result<std::map<QByteArray, qint64>> readRevokedTokens(const Exchange &exchange)
+{
+    JsonReader fields(objectOf(exchange), "revoked tokens");
+    std::map<QByteArray, qint64> tokens;
+    for (const QJsonValue each : fields.array("tokens")) {
+        JsonReader token(each.toObject(), "revoked token");
+        tokens[token.text("id")] = token.timestamp("expires_at") / 1000;
+        if (!token.ok())
+            return token.error();
+    }
+    return fields.result(tokens);
+}
+
+} // namespace dynakv::client
