@@ -7,16 +7,15 @@
 #include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_worker.h"
 #include "shared/base/api/amount_text.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"
+#include "shared/text/json_text.h"
 #include "shared/transfer/import_source.h"
 
 #include <QDateTime>
 #include <QDir>
 #include <QFile>
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 
 #include <cstdio>
 
@@ -163,47 +162,52 @@ QByteArray toText(const storage::FileReport &report)
     return text;
 }
 
+/// Returns the complete text of \a json in indented lines.
+QByteArray inLines(base::api::JsonWriter &json)
+{
+    return text::prettyJson(json.take()) + '\n';
+}
+
+void writeDamage(base::api::JsonWriter &json, const storage::Damage &damage)
+{
+    json.beginObject().integer("offset", damage.offset).integer("bytes", damage.bytes);
+    json.text("section", damage.isInBase ? "base" : "log");
+    json.integer("saved_records", static_cast<qint64>(damage.savedRecords));
+    if (damage.lastSeq != 0) {
+        json.integer("first_missing", static_cast<qint64>(damage.firstSeq));
+        json.integer("last_missing", static_cast<qint64>(damage.lastSeq));
+    }
+    json.endObject();
+}
+
 QByteArray toJson(const storage::FileReport &report, const Owner &owner)
 {
-    const auto idOrNull = [](quint64 id) {
-        return id == 0 ? QJsonValue() : QJsonValue(QString::fromLatin1(core::toHex16(id)));
+    base::api::JsonWriter json;
+    const auto writeId = [&json](const char *name, quint64 id) {
+        if (id == 0)
+            json.null(name);
+        else
+            json.text(name, core::toHex16(id));
     };
     const storage::Superblock &superblock = report.superblock;
-    QJsonArray damages;
-    for (const storage::Damage &damage : report.damages) {
-        QJsonObject each{
-            {QStringLiteral("offset"), damage.offset},
-            {QStringLiteral("bytes"), damage.bytes},
-            {QStringLiteral("section"),
-             damage.isInBase ? QStringLiteral("base") : QStringLiteral("log")},
-            {QStringLiteral("saved_records"), static_cast<qint64>(damage.savedRecords)}};
-        if (damage.lastSeq != 0) {
-            each.insert(QStringLiteral("first_missing"), static_cast<qint64>(damage.firstSeq));
-            each.insert(QStringLiteral("last_missing"), static_cast<qint64>(damage.lastSeq));
-        }
-        damages.append(each);
-    }
-    const QJsonObject object{
-        {QStringLiteral("verdict"), QString::fromLatin1(verdictOf(report))},
-        {QStringLiteral("file_id"), QString::fromLatin1(superblock.identity.fileId.toHex())},
-        {QStringLiteral("generation"), static_cast<qint64>(superblock.generation)},
-        {QStringLiteral("created_ms"), superblock.identity.createdMs},
-        {QStringLiteral("node_id"), idOrNull(owner.node)},
-        {QStringLiteral("cluster_id"), idOrNull(owner.clusterId)},
-        {QStringLiteral("partitions"), owner.partitions},
-        {QStringLiteral("base_records"), static_cast<qint64>(report.baseRecords)},
-        {QStringLiteral("log_records"), static_cast<qint64>(report.logRecords)},
-        {QStringLiteral("last_entry"), static_cast<qint64>(report.lastSeq)},
-        {QStringLiteral("content_hash"),
-         QString::fromLatin1(QByteArray::number(report.contentHash, 16).rightJustified(16, '0'))},
-        {QStringLiteral("file_bytes"), report.fileBytes},
-        {QStringLiteral("log_end"), report.logEnd},
-        {QStringLiteral("is_sealed"), report.isSealed},
-        {QStringLiteral("torn_bytes"), report.tornBytes},
-        {QStringLiteral("superblock_damaged"), report.isSuperblockDamaged},
-        {QStringLiteral("index_right"), report.isIndexRight},
-        {QStringLiteral("damages"), damages}};
-    return QJsonDocument(object).toJson();
+    json.beginObject().text("verdict", verdictOf(report));
+    json.text("file_id", superblock.identity.fileId.toHex());
+    json.integer("generation", static_cast<qint64>(superblock.generation));
+    json.integer("created_ms", superblock.identity.createdMs);
+    writeId("node_id", owner.node);
+    writeId("cluster_id", owner.clusterId);
+    json.integer("partitions", owner.partitions);
+    json.integer("base_records", static_cast<qint64>(report.baseRecords));
+    json.integer("log_records", static_cast<qint64>(report.logRecords));
+    json.integer("last_entry", static_cast<qint64>(report.lastSeq));
+    json.text("content_hash", core::toHex16(report.contentHash));
+    json.integer("file_bytes", report.fileBytes).integer("log_end", report.logEnd);
+    json.flag("is_sealed", report.isSealed).integer("torn_bytes", report.tornBytes);
+    json.flag("superblock_damaged", report.isSuperblockDamaged);
+    json.flag("index_right", report.isIndexRight).beginArray("damages");
+    for (const storage::Damage &damage : report.damages)
+        writeDamage(json, damage);
+    return inLines(json.endArray().endObject());
 }
 
 /// Returns the new name for the file. Conflict unless the node knows that it was forgotten or
@@ -236,12 +240,14 @@ int verifyBackup(const FileOptions &options)
     const auto source = transfer::ImportSource::open(base::realFileSystem(), options.file);
     const auto plan = source ? transfer::planImport(**source) : source.error();
     const auto damage = plan ? plan->damage : plan.error();
-    QJsonObject facts{{QStringLiteral("verdict"), QLatin1String(damage ? "damaged" : "intact")}};
-    QByteArray text = line("verdict", damage ? "damaged" : "intact");
+    base::api::JsonWriter json;
+    json.beginObject();
+    QByteArray text;
     const auto add = [&](const char *name, const QByteArray &value) {
-        facts.insert(QLatin1String(name), QString::fromUtf8(value));
+        json.text(name, value);
         text += line(name, value);
     };
+    add("verdict", damage ? "damaged" : "intact");
     if (damage) {
         add("damage", damage->message);
     } else {
@@ -254,7 +260,7 @@ int verifyBackup(const FileOptions &options)
         if (const QByteArray lack = toText(plan->coverage); !lack.isEmpty())
             add("warning", lack);
     }
-    print(stdout, options.isJson ? QJsonDocument(facts).toJson() : text);
+    print(stdout, options.isJson ? inLines(json.endObject()) : text);
     return static_cast<int>(damage ? ExitCode::BadData : ExitCode::Done);
 }
 

@@ -3,6 +3,7 @@
 
 #include "daemon/app/log_writer.h"
 #include "daemon/app/service.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/request_scope.h"
 #include "shared/console/terminal.h"
@@ -176,13 +177,14 @@ QByteArray formatLogLine(const LogEntry &entry, LogFormat format, bool forJourna
             line += " [" + console::escapedLine(QString::fromLatin1(entry.requestId)) + ']';
         break;
     case LogFormat::Json:
-        line += R"({"time":")" + time + R"(","level":")" + toText(entry.level) +
-                R"(","category":)" + console::escapedJson(QString::fromUtf8(entry.category)) +
-                R"(,"message":)" + console::escapedJson(entry.text);
-        if (!entry.requestId.isEmpty())
-            line +=
-                R"(,"request_id":)" + console::escapedJson(QString::fromLatin1(entry.requestId));
-        line += '}';
+        line += base::api::toJsonObject([&](base::api::JsonWriter &json) {
+            json.text("time", time).text("level", toText(entry.level));
+            // These strings are also safe for a terminal, and have a limited length.
+            json.raw("category", console::escapedJson(QString::fromUtf8(entry.category)));
+            json.raw("message", console::escapedJson(entry.text));
+            if (!entry.requestId.isEmpty())
+                json.raw("request_id", console::escapedJson(QString::fromLatin1(entry.requestId)));
+        });
         break;
     }
     return line + '\n';

@@ -2,28 +2,30 @@
 #include "daemon/http/problem_reply.h"
 
 #include "daemon/http/head_parser.h"
-#include "shared/base/api/problem.h"
-#include "shared/base/api/timestamp.h"
 #include "shared/base/request_scope.h"
-
-#include <QJsonDocument>
 
 namespace dynakv::http {
 
 HttpReply problemReply(int status, const QByteArray &code, const QByteArray &detail,
-                       const QJsonObject &extra)
+                       const JsonMembers &extra)
 {
-    const base::api::Problem problem{
-        status, code, reasonPhrase(status).toByteArray(), detail, base::RequestScope::current(),
-        extra};
+    JsonWriter json;
+    json.beginObject().text("type", QByteArray("urn:dynakv:problem:" + code));
+    json.text("title", reasonPhrase(status)).integer("status", status).text("code", code);
+    if (!detail.isEmpty())
+        json.text("detail", detail);
+    if (const QByteArray &id = base::RequestScope::current(); !id.isEmpty())
+        json.text("request_id", id);
+    if (extra)
+        extra(json);
     return {status,
             "application/problem+json",
-            base::api::toJsonBytes(problem),
+            json.endObject().take(),
             {{"Cache-Control", "no-store"}}};
 }
 
 HttpReply unavailableReply(const QByteArray &code, const QByteArray &detail,
-                           const QJsonObject &extra)
+                           const JsonMembers &extra)
 {
     HttpReply reply = problemReply(503, code, detail, extra);
     reply.headers.emplace_back("Retry-After", "1");
@@ -32,7 +34,8 @@ HttpReply unavailableReply(const QByteArray &code, const QByteArray &detail,
 
 HttpReply unknownOutcomeReply(const QByteArray &code, const QByteArray &detail)
 {
-    return unavailableReply(code, detail, {{QLatin1String("outcome"), QLatin1String("unknown")}});
+    return unavailableReply(code, detail,
+                            [](JsonWriter &json) { json.text("outcome", "unknown"); });
 }
 
 HttpReply refusalReply(const Refusal &refusal)
@@ -51,14 +54,9 @@ HttpReply jsonReply(const QByteArray &body)
     return {200, "application/json", body, {{"Cache-Control", "no-cache"}}};
 }
 
-HttpReply jsonReply(const QJsonObject &body)
+HttpReply jsonReply(const JsonMembers &members)
 {
-    return jsonReply(QJsonDocument(body).toJson(QJsonDocument::Compact));
-}
-
-QString timeOf(qint64 unixMs)
-{
-    return QString::fromLatin1(base::api::toTimestamp(unixMs));
+    return jsonReply(base::api::toJsonObject(members));
 }
 
 } // namespace dynakv::http

@@ -2,28 +2,30 @@
 #pragma once
 
 #include "daemon/http/http_message.h"
+#include "shared/base/api/json_writer.h"
 
 #include <QByteArray>
-#include <QJsonObject>
 
 namespace dynakv::http {
 
 struct Refusal;
 
-/// Returns an error answer in JSON, which must not be cached. It contains the request id of
-/// base::RequestScope.
+using base::api::JsonMembers;
+using base::api::JsonWriter;
+
+/// Returns an error as an RFC 9457 problem document, which must not be cached. It contains the
+/// request id of base::RequestScope, and the \a extra members.
 HttpReply problemReply(int status, const QByteArray &code, const QByteArray &detail,
-                       const QJsonObject &extra = {});
+                       const JsonMembers &extra = {});
 /// Returns 503 with Retry-After.
 HttpReply unavailableReply(const QByteArray &code, const QByteArray &detail,
-                           const QJsonObject &extra = {});
+                           const JsonMembers &extra = {});
 /// The same for a request that may have changed something.
 HttpReply unknownOutcomeReply(const QByteArray &code, const QByteArray &detail);
 HttpReply refusalReply(const Refusal &refusal);
 
 HttpReply jsonReply(const QByteArray &body);
-HttpReply jsonReply(const QJsonObject &body);
-/// Returns \a unixMs in the time format of the API.
-QString timeOf(qint64 unixMs);
+/// Returns an object with the \a members.
+HttpReply jsonReply(const JsonMembers &members);
 
 } // namespace dynakv::http

@@ -132,7 +132,7 @@ HttpReply behindReply()
     return unavailableReply("catching_up", "This node may lack recent writes; ask another node.");
 }
 
-HttpReply notReadyReply(const core::ClusterView &view, const QJsonObject &extra)
+HttpReply notReadyReply(const core::ClusterView &view, const JsonMembers &extra)
 {
     // For example, a node with a full disk cannot catch up.
     const core::Problem *const refusal = view.writeRefusal();

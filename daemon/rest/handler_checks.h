@@ -3,9 +3,8 @@
 
 #include "daemon/core/coordinator.h"
 #include "daemon/rest/api_context.h"
+#include "daemon/rest/http_names.h"
 #include "shared/base/api/cluster_status.h"
-
-#include <QJsonObject>
 
 #include <optional>
 
@@ -49,7 +48,7 @@ HttpReply notListedReply(const core::ListingOutcome &outcome, const core::Cluste
 /// Returns 503 for a node that lacks recent writes.
 HttpReply behindReply();
 /// Returns 503 with the readiness of this node.
-HttpReply notReadyReply(const core::ClusterView &view, const QJsonObject &extra = {});
+HttpReply notReadyReply(const core::ClusterView &view, const JsonMembers &extra = {});
 /// Returns code and text for a readiness other than Ready.
 QByteArray readinessCode(core::Readiness readiness);
 QByteArray readinessDetail(const core::ClusterView &view);

@@ -10,10 +10,11 @@ namespace dynakv::rest {
 using http::Failure;
 using http::HttpReply;
 using http::HttpRequest;
+using http::JsonMembers;
 using http::jsonReply;
+using http::JsonWriter;
 using http::Method;
 using http::problemReply;
-using http::timeOf;
 using http::unavailableReply;
 
 } // namespace dynakv::rest

@@ -1,3 +1,5 @@
+find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h REQUIRED)
+
 if(WIN32)
     set(platform_sources platform_windows.cpp)
 else()
@@ -24,6 +26,7 @@ dynakv_library(dynakv_base
         api/amount_text.h api/amount_text.cpp
         api/hidden_keys.h
         api/json_reader.h api/json_reader.cpp
+        api/json_writer.h api/json_writer.cpp
         api/key_text.h api/key_text.cpp
         api/timestamp.h api/timestamp.cpp
         api/cluster_status.h api/cluster_status.cpp
@@ -34,6 +37,11 @@ dynakv_library(dynakv_base
         task_thread.h task_thread.cpp
         api/data_safety.h api/data_safety.cpp
     LINK Qt6::Core Threads::Threads)
+target_include_directories(dynakv_base SYSTEM PUBLIC "${RAPIDJSON_INCLUDE_DIR}")
+if(DYNAKV_SANITIZE MATCHES "undefined")
+    # RapidJSON 1.1 adds to the null pointer of a stack that is still empty.
+    set_source_files_properties(api/json_writer.cpp PROPERTIES COMPILE_OPTIONS -fno-sanitize=pointer-overflow)
+endif()
 
 # A library of its own: a new commit compiles one file, and links only the programs that show the commit.
 configure_file(commit.cpp.in commit.cpp @ONLY)

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/request.h"
 
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
-
-#include <QJsonDocument>
 
 #include <algorithm>
 
@@ -63,22 +62,21 @@ std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, b
 {
     if (!value.isRaw && (value.bytes.contains('\n') || text::findJsonFault(value.bytes)))
         return std::nullopt;
-    QJsonObject members{{QLatin1String("op"), QLatin1String("put")}};
-    base::api::putKey(members, key);
+    base::api::JsonWriter json(value.bytes.size() + key.size() + 100);
+    json.beginObject().text("op", "put").bytes("key", key);
     if (value.ttlSeconds > 0)
-        members.insert(QLatin1String("ttl"), value.ttlSeconds);
+        json.integer("ttl", value.ttlSeconds);
     else if (value.expiresAtMs > 0)
-        members.insert(QLatin1String("expires_at"),
-                       QLatin1String(base::api::toTimestamp(value.expiresAtMs)));
+        json.timestamp("expires_at", value.expiresAtMs);
     if (isCreate)
-        members.insert(QLatin1String("if_none_match"), QLatin1String("*"));
+        json.text("if_none_match", "*");
     if (value.isRaw && !value.contentType.isEmpty())
-        members.insert(QLatin1String("content_type"), QString::fromUtf8(value.contentType));
-    QByteArray line = QJsonDocument(members).toJson(QJsonDocument::Compact);
-    line.chop(1);
+        json.text("content_type", value.contentType);
     if (value.isRaw)
-        return line + ",\"value_b64\":\"" + value.bytes.toBase64() + "\"}\n";
-    return line + ",\"value\":" + value.bytes + "}\n";
+        json.base64("value_b64", value.bytes);
+    else
+        json.raw("value", value.bytes);
+    return json.endObject().endLine().take();
 }
 
 } // namespace dynakv::client

@@ -1,5 +1,3 @@
-find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h REQUIRED)
-
 # Strict readers for texts from outside: JSON, numbers, header fields and chunked bodies. Also the
 # layout of JSON, and the differences between texts.
 dynakv_library(dynakv_text
@@ -14,7 +12,6 @@ dynakv_library(dynakv_text
         strict_json.h strict_json.cpp json_string.cpp
         typed_value.h typed_value.cpp
     LINK dynakv_base Qt6::Core)
-target_include_directories(dynakv_text SYSTEM PRIVATE "${RAPIDJSON_INCLUDE_DIR}")
 if(DYNAKV_SANITIZE MATCHES "undefined")
     # RapidJSON 1.1 adds to the null pointer of a stack that is still empty.
     set_source_files_properties(strict_json.cpp json_string.cpp PROPERTIES

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/text/strict_json.h"
 
+#include "shared/base/api/json_writer.h"
+
 #include <algorithm>
 
 #include <rapidjson/memorystream.h>
@@ -55,29 +57,7 @@ QByteArray stringMember(const std::vector<JsonMember> &members, QByteArrayView n
 
 QByteArray toJsonString(QByteArrayView text)
 {
-    static constexpr char digits[] = "0123456789abcdef";
-    QByteArray json;
-    json.reserve(text.size() + 2);
-    json.append('"');
-    while (!text.isEmpty()) {
-        const auto end = std::find_if(text.begin(), text.end(),
-                                      [](char c) { return !isVerbatim(c) || c == 0x7f; });
-        json.append(text.first(end - text.begin()));
-        text = text.sliced(end - text.begin());
-        if (text.isEmpty())
-            break;
-        const auto u = static_cast<unsigned char>(text.front());
-        if (u == '"' || u == '\\')
-            json.append('\\').append(text.front());
-        else if (u == '\n')
-            json.append("\\n"); // Frequent in long texts, like tabs.
-        else if (u == '\t')
-            json.append("\\t");
-        else
-            json.append("\\u00").append(digits[u >> 4]).append(digits[u & 15]);
-        text = text.sliced(1);
-    }
-    return json.append('"');
+    return base::api::JsonWriter(text.size() + 2).text(text).take();
 }
 
 QByteArray toJsonLine(QByteArray json)

@@ -4,6 +4,7 @@
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
 #include "shared/text/typed_value.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
 
@@ -251,66 +252,51 @@ ExportRecord readUntyped(MemberReader &reader, const QByteArray &key)
     return {key, json.value_or(bytes), json ? "" : "application/octet-stream"};
 }
 
-/// Returns `"name":"text"`, or `"name_b64":"..."` if the bytes are not plain text.
-QByteArray textOrBase64(const QByteArray &name, const QByteArray &bytes)
-{
-    if (base::api::isPlainText(bytes))
-        return '"' + name + "\":" + text::toJsonString(bytes);
-    return '"' + name + "_b64\":\"" + bytes.toBase64() + '"';
-}
-
-QByteArray timeMember(const char *name, qint64 unixMs)
-{
-    return QByteArray(",\"") + name + "\":\"" + base::api::toTimestamp(unixMs) + '"';
-}
-
 QByteArray textOf(const ExportHeader &header)
 {
-    QByteArray line =
-        "{\"dynakv_export\":1,\"cluster_id\":" + text::toJsonString(header.clusterId) +
-        ",\"node\":" + text::toJsonString(header.nodeId) + ',' +
-        textOrBase64("prefix", header.prefix) + timeMember("started", header.startedMs);
-    QByteArrayList tokens;
-    for (const auto &[id, untilSeconds] : header.revokedTokens)
-        tokens += text::toJsonString(id) + ':' + QByteArray::number(untilSeconds);
-    if (header.copies != 0)
-        line += ",\"copies\":" + QByteArray::number(header.copies) + ",\"revoked_tokens\":{" +
-                tokens.join(',') + '}';
-    QByteArrayList rules;
-    for (const auto &[prefix, keep] : header.history)
-        rules += '"' + prefix.toPercentEncoding("/:") + "\":" + QByteArray::number(keep);
-    if (!rules.isEmpty())
-        line += ",\"history\":{" + rules.join(',') + '}';
-    return line + "}\n";
+    base::api::JsonWriter json;
+    json.beginObject().integer("dynakv_export", 1);
+    json.text("cluster_id", header.clusterId).text("node", header.nodeId);
+    json.bytes("prefix", header.prefix).timestamp("started", header.startedMs);
+    if (header.copies != 0) {
+        json.integer("copies", header.copies).beginObject("revoked_tokens");
+        for (const auto &[id, untilSeconds] : header.revokedTokens)
+            json.integer(id, untilSeconds);
+        json.endObject();
+    }
+    if (!header.history.empty()) {
+        json.beginObject("history");
+        for (const auto &[prefix, keep] : header.history)
+            json.integer(prefix.toPercentEncoding("/:"), keep);
+        json.endObject();
+    }
+    return json.endObject().endLine().take();
 }
 
 QByteArray textOf(const ExportRecord &record)
 {
-    QByteArray line;
-    line.reserve(record.value.size() + record.key.size() + 160);
-    line.append('{').append(textOrBase64("key", record.key));
+    base::api::JsonWriter json(record.value.size() + record.key.size() + 160);
+    json.beginObject().bytes("key", record.key);
     const bool isJson = record.contentType.isEmpty();
     if (isJson && !record.value.contains('\n') && !record.value.contains('\r'))
-        line.append(",\"value\":").append(record.value);
+        json.raw("value", record.value);
     else
-        line.append(",\"value_b64\":\"").append(record.value.toBase64()).append('"');
+        json.base64("value_b64", record.value);
     if (!isJson)
-        line.append(",\"content_type\":").append(text::toJsonString(record.contentType));
-    line.append(",\"version\":").append(text::toJsonString(record.version));
-    line.append(timeMember("updated_at", record.updatedAtMs));
+        json.text("content_type", record.contentType);
+    json.text("version", record.version).timestamp("updated_at", record.updatedAtMs);
     if (record.expiresAtMs)
-        line.append(timeMember("expires_at", *record.expiresAtMs));
-    return line.append("}\n");
+        json.timestamp("expires_at", *record.expiresAtMs);
+    return json.endObject().endLine().take();
 }
 
 QByteArray textOf(const ExportTrailer &trailer)
 {
-    QByteArray line =
-        "{\"count\":" + QByteArray::number(trailer.count) + ",\"sha256\":\"" + trailer.sha256 + '"';
+    base::api::JsonWriter json;
+    json.beginObject().integer("count", trailer.count).text("sha256", trailer.sha256);
     if (const auto [withoutMajority, unread] = trailer.coverage; withoutMajority != 0)
-        line += ",\"without_majority\":" + QByteArray::number(withoutMajority) +
-                ",\"unread\":" + QByteArray::number(unread);
-    return line + "}\n";
+        json.integer("without_majority", withoutMajority).integer("unread", unread);
+    return json.endObject().endLine().take();
 }
 
 } // namespace

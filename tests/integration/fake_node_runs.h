@@ -30,7 +30,7 @@ inline FakeNode::Handler nodeWith(const base::api::ClusterStatus &status,
 {
     return [=](const FakeRequest &request) -> QByteArray {
         if (request.target.startsWith("/v1/cluster"))
-            return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
+            return nodeAnswer(200, toJson(status));
         return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nContent-Length: 9999\r\n\r\n" + stream;
     };
 }

@@ -37,7 +37,7 @@ void TestCtrlC::interruptedBackupLeavesNoFile()
 #endif
     const test::FakeNode silent([](const test::FakeRequest &request) {
         if (request.target == "/v1/revoked-tokens")
-            return nodeAnswer(200, "{}");
+            return nodeAnswer(200, R"({"tokens":[]})");
         if (request.target == "/v1/admin/history")
             return nodeAnswer(200, R"({"prefixes":[]})");
         return request.target.startsWith("/v1/keys")
@@ -118,6 +118,8 @@ void TestCtrlC::ctrlCStopsDeletion()
     const test::FakeNode node([&](const test::FakeRequest &request) {
         if (request.target == "/v1/keys?all=true") // The first keys are being deleted.
             ::kill(static_cast<pid_t>(command->processId()), SIGINT);
+        if (request.target.contains("dry_run"))
+            return nodeAnswer(200, R"({"count":3000})");
         if (request.target.startsWith("/v1/keys"))
             return nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})");
         return nodeAnswer(200, request.method == "DELETE" ? R"({"state":"failed","records":2000})"
@@ -149,12 +151,13 @@ void TestCtrlC::deletionGoesToTheNextNodeUntilCtrlC()
     std::unique_ptr<QProcess> command;
     const test::FakeNode first([&](const test::FakeRequest &request) {
         if (request.target != "/v1/keys?all=true")
-            return nodeAnswer(200, "{}");
+            return nodeAnswer(200, R"({"count":1,"deleted":1})");
         if (isInterrupted)
             ::kill(static_cast<pid_t>(command->processId()), SIGINT);
         return nodeAnswer(503, "{}");
     });
-    const test::FakeNode second([](const test::FakeRequest &) { return nodeAnswer(200, "{}"); });
+    const test::FakeNode second(
+        [](const test::FakeRequest &) { return nodeAnswer(200, R"({"count":1,"deleted":1})"); });
     const QByteArray nodes = first.endpoint().toString() + ',' + second.endpoint().toString();
     command = test::startClient(
         QProcess::splitCommand(QString::fromLatin1("delete --all --yes --node " + nodes)),
@@ -169,9 +172,12 @@ void TestCtrlC::deletionGoesToTheNextNodeUntilCtrlC()
 void TestCtrlC::deletionIsNotSentTwice()
 {
     const test::FakeNode silent([](const test::FakeRequest &request) {
-        return request.target == "/v1/keys?all=true" ? QByteArray() : nodeAnswer(200, "{}");
+        return request.target == "/v1/keys?all=true"
+                   ? QByteArray()
+                   : nodeAnswer(200, R"({"count":1,"deleted":1})");
     });
-    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "{}"); });
+    const test::FakeNode other(
+        [](const test::FakeRequest &) { return nodeAnswer(200, R"({"count":1,"deleted":1})"); });
     const QByteArray nodes = silent.endpoint().toString() + ',' + other.endpoint().toString();
     const test::ExitResult result =
         test::runWithFakes("delete --all --yes --node " + nodes, m_directory.path());

@@ -163,8 +163,7 @@ void TestGrowingCluster::forgetDownSparesNodeThatFailsLater()
     const test::FakeNode node([&](const test::FakeRequest &request) {
         status.members.push_back(
             {.address = "n" + QByteArray::number(status.members.size()), .state = "down"});
-        return test::nodeAnswer(request.method == "GET" ? 200 : 500,
-                                QJsonDocument(toJson(status)).toJson());
+        return test::nodeAnswer(request.method == "GET" ? 200 : 500, toJson(status));
     });
     QCOMPARE(test::runWithFakes("forget down --yes --node " + node.endpoint().toString(),
                                 directory.path())

@@ -23,7 +23,7 @@ QByteArray kindOf(const client::Value &value);
 /// Returns a JSON string without its quotes and escapes, and any other value as it is stored.
 QByteArray plainBytes(const client::Value &value);
 
-/// Returns the bytes that base::api::putBytes() stored as \a name.
+/// Returns the bytes that JsonWriter::bytes() stored as \a name.
 QByteArray bytesMember(const std::vector<text::JsonMember> &members, const QByteArray &name);
 
 /// Reads a file, or standard input if \a path is `-`. Refuses more than the largest value.

@@ -27,28 +27,20 @@ constexpr qsizetype kLineMemoryBytes = 1024;
 /// lines could make it many times as large as the request.
 constexpr qsizetype kRepeatBytesMax = base::limits::kBatchBytesMax / 4 * 5;
 
-/// Returns `{"key":...,"status":...`; the caller adds the rest.
-void appendHead(QByteArray &json, const QByteArray &key, int status)
+/// Begins the object of a line. The caller adds the rest.
+void writeHead(JsonWriter &json, const QByteArray &key, int status)
 {
-    json.append('{');
-    if (!key.isEmpty() && json.size() < kRepeatBytesMax) {
-        appendKey(json, key);
-        json.append(',');
-    }
-    json.append("\"status\":").append(QByteArray::number(status));
+    json.beginObject();
+    if (!key.isEmpty() && json.size() < kRepeatBytesMax)
+        json.bytes("key", key);
+    json.integer("status", status);
 }
 
-void appendVersion(QByteArray &json, const core::Version &version)
+void writeFault(JsonWriter &json, const QByteArray &key, const Failure &fault)
 {
-    json.append(",\"version\":\"").append(version.toString()).append('"');
-}
-
-void appendFault(QByteArray &json, const QByteArray &key, const Failure &fault)
-{
-    appendHead(json, key, fault.status);
+    writeHead(json, key, fault.status);
     const QByteArray detail = json.size() < kRepeatBytesMax ? fault.detail : QByteArray();
-    json.append(",\"error\":{\"code\":\"").append(fault.code);
-    json.append("\",\"detail\":").append(text::toJsonString(detail)).append('}');
+    json.beginObject("error").text("code", fault.code).text("detail", detail).endObject();
 }
 
 Failure tooMuch()
@@ -261,49 +253,48 @@ QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
                          core::Readiness readiness) const
 {
     constexpr qsizetype kUsualLineBytes = 128;
-    QByteArray json;
-    json.reserve(static_cast<qsizetype>(m_rows.size()) * kUsualLineBytes);
+    JsonWriter json(std::ssize(m_rows) * kUsualLineBytes);
     bool isFull = false; // Skip the gets of a full answer. Encoding their values takes seconds.
     for (const Row &row : m_rows) {
         const qsizetype before = json.size();
         if (!isFull || !row.isGet())
-            appendRow(json, row, outcomes, readiness);
+            writeRow(json, row, outcomes, readiness);
         if (row.isGet() && (isFull || json.size() > base::limits::kBatchBytesMax)) {
             isFull = true;
             json.truncate(before);
-            appendFault(json, row.line.key, tooMuch());
+            writeFault(json, row.line.key, tooMuch());
         }
-        json.append("}\n");
+        json.endObject().endLine();
     }
-    return json;
+    return json.take();
 }
 
-void Batch::appendRow(QByteArray &json, const Row &row,
-                      const std::vector<core::WriteOutcome> &outcomes,
-                      core::Readiness readiness) const
+void Batch::writeRow(JsonWriter &json, const Row &row,
+                     const std::vector<core::WriteOutcome> &outcomes,
+                     core::Readiness readiness) const
 {
     if (row.line.fault) {
-        appendFault(json, row.line.key, *row.line.fault);
+        writeFault(json, row.line.key, *row.line.fault);
     } else if (row.line.op == BatchLine::Op::Get) {
-        appendRead(json, row, outcomes, readiness);
+        writeRead(json, row, outcomes, readiness);
     } else if (const auto &outcome = outcomes[row.write]; outcome.status == Status::Done) {
-        appendHead(json, row.line.key, 200);
-        appendVersion(json, etagOf(outcome));
+        writeHead(json, row.line.key, 200);
+        json.text("version", etagOf(outcome).toString());
         if (!outcome.reply.isEmpty())
-            json.append(",\"value\":").append(text::toJsonLine(outcome.reply));
+            json.raw("value", text::toJsonLine(outcome.reply));
     } else {
-        appendFault(json, row.line.key, failureOf(outcome, readiness));
+        writeFault(json, row.line.key, failureOf(outcome, readiness));
         if (isUnknown(outcome))
-            json.append(",\"outcome\":\"unknown\"");
+            json.text("outcome", "unknown");
         // The client learns the current version.
         if (outcome.status == Status::ConditionFailed && outcome.existed)
-            appendVersion(json, etagOf(outcome));
+            json.text("version", etagOf(outcome).toString());
     }
 }
 
-void Batch::appendRead(QByteArray &json, const Row &row,
-                       const std::vector<core::WriteOutcome> &outcomes,
-                       core::Readiness readiness) const
+void Batch::writeRead(JsonWriter &json, const Row &row,
+                      const std::vector<core::WriteOutcome> &outcomes,
+                      core::Readiness readiness) const
 {
     const Failure absent{404, "not_found", "There is no value under this key."};
     core::Record seen = row.found.value_or(core::Record{});
@@ -322,7 +313,7 @@ void Batch::appendRead(QByteArray &json, const Row &row,
             continue; // It changed nothing, so the previous write counts.
         case Status::TooFewReplicas:
         case Status::Failed:
-            return appendFault(json, row.line.key, failureOf(outcome, readiness));
+            return writeFault(json, row.line.key, failureOf(outcome, readiness));
         case Status::Done:
             break;
         }
@@ -331,17 +322,16 @@ void Batch::appendRead(QByteArray &json, const Row &row,
         seen.contentType = write.line.contentType;
         seen.value = write.line.op == BatchLine::Op::Put ? write.line.value : outcome.reply;
         if (write.line.op == BatchLine::Op::Merge && seen.value.isEmpty())
-            return appendFault(json, row.line.key, tooMuch());
+            return writeFault(json, row.line.key, tooMuch());
         break;
     }
     if (!isThere)
-        return appendFault(json, row.line.key, absent);
-    appendHead(json, row.line.key, 200);
-    appendVersion(json, seen.version);
-    json.append(',');
+        return writeFault(json, row.line.key, absent);
+    writeHead(json, row.line.key, 200);
+    json.text("version", seen.version.toString());
     if (seen.contentType.isEmpty())
         seen.value = text::toJsonLine(std::move(seen.value));
-    appendValue(json, seen);
+    writeValue(json, seen);
 }
 
 static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConcern &concern,

@@ -3,6 +3,7 @@
 
 #include "daemon/core/coordinator.h"
 #include "daemon/core/data/record.h"
+#include "daemon/rest/http_names.h"
 #include "daemon/rest/keys/batch_line.h"
 
 #include <QByteArray>
@@ -60,12 +61,11 @@ private:
     };
 
     void linkWrites();
-    void appendRow(QByteArray &json, const Row &row,
+    void writeRow(JsonWriter &json, const Row &row, const std::vector<core::WriteOutcome> &outcomes,
+                  core::Readiness readiness) const;
+    void writeRead(JsonWriter &json, const Row &row,
                    const std::vector<core::WriteOutcome> &outcomes,
                    core::Readiness readiness) const;
-    void appendRead(QByteArray &json, const Row &row,
-                    const std::vector<core::WriteOutcome> &outcomes,
-                    core::Readiness readiness) const;
 
     quint64 m_token;
     std::shared_ptr<base::Reservation> m_memory;

@@ -6,8 +6,6 @@
 #include "daemon/rest/keys/list_page.h"
 #include "daemon/rest/request_options.h"
 #include "shared/base/api/data_safety.h"
-#include "shared/base/api/timestamp.h"
-#include "shared/text/strict_json.h"
 
 #include <algorithm>
 #include <map>
@@ -34,10 +32,10 @@ struct HistoryRange
             entry && (isOneKey ? entry->key == name : entry->key.startsWith(name));
         return isInside ? entry : std::nullopt;
     }
-    /// Returns the JSON member with the cursor of the page behind \a recordKey.
-    [[nodiscard]] QByteArray nextMember(const QByteArray &recordKey) const
+    /// Adds the cursor of the page behind \a recordKey.
+    void writeNext(JsonWriter &json, const QByteArray &recordKey) const
     {
-        return ",\"next\":\"" + PageCursor{recordKey}.toText(list.prefix) + '"';
+        json.text("next", PageCursor{recordKey}.toText(list.prefix));
     }
 };
 
@@ -66,27 +64,26 @@ base::Result<HistoryRange> historyRangeOf(const Query &query)
 }
 
 /// \a record is null if the client wants no values.
-void appendEntry(QByteArray &json, const HistoryEntry &entry, qint64 valueBytes,
-                 const core::Record *record)
+void writeEntry(JsonWriter &json, const HistoryEntry &entry, qint64 valueBytes,
+                const core::Record *record)
 {
     const bool isDelete = entry.kind == HistoryEntry::Kind::Delete;
-    appendKey(json.append(json.isEmpty() ? "{" : ",{"), entry.key);
-    json += ",\"version\":\"" + entry.version.toString() + "\",\"updated_at\":\"" +
-            base::api::toTimestamp(entry.updatedAtMs) +
-            "\",\"deleted\":" + (isDelete ? "true" : "false") +
-            ",\"size\":" + QByteArray::number(isDelete ? 0 : valueBytes);
+    json.beginObject().bytes("key", entry.key).text("version", entry.version.toString());
+    json.timestamp("updated_at", entry.updatedAtMs).flag("deleted", isDelete);
+    json.integer("size", isDelete ? 0 : valueBytes);
     if (entry.author.token != 0)
-        json += ",\"token\":\"" + security::tokenIdText(entry.author.token) + '"';
+        json.text("token", security::tokenIdText(entry.author.token));
     if (security::isTokenName(entry.author.name))
-        json += ",\"name\":" + text::toJsonString(entry.author.name);
+        json.text("name", entry.author.name);
     if (record != nullptr && !isDelete)
-        appendValue(json.append(','), *record);
-    json.append('}');
+        writeValue(json, *record);
+    json.endObject();
 }
 
-QByteArray historyPageOf(const HistoryRange &range, const core::ListedPage &page, bool hasValues)
+void writeHistoryPage(JsonWriter &json, const HistoryRange &range, const core::ListedPage &page,
+                      bool hasValues)
 {
-    QByteArray entries;
+    json.beginArray("entries");
     QByteArray previous = range.list.after.value_or(QByteArray());
     auto value = page.values.begin();
     for (const core::ListedKey &row : page.listing.keys) {
@@ -96,11 +93,12 @@ QByteArray historyPageOf(const HistoryRange &range, const core::ListedPage &page
         if (!entry || hasValues != hasValue) // An entry without its value was just removed.
             continue;
         if (!previous.startsWith(core::versionPartOf(row.key)))
-            appendEntry(entries, *entry, row.valueBytes, record);
+            writeEntry(json, *entry, row.valueBytes, record);
         previous = row.key;
     }
-    return "\"entries\":[" + entries + ']' +
-           (page.listing.hasMore ? range.nextMember(page.listing.keys.back().key) : QByteArray());
+    json.endArray();
+    if (page.listing.hasMore)
+        range.writeNext(json, page.listing.keys.back().key);
 }
 
 /// Erases the entries of one listed page.
@@ -163,8 +161,11 @@ Answer Erasure::erase(const std::vector<QByteArray> &keys, const core::ReadGroup
             group.request.writes.emplace_back(options).key = row.key;
         last = row.key;
     }
-    const QByteArray body = "{\"erased\":" + QByteArray::number(group.request.writes.size()) +
-                            (hasMore ? range.nextMember(last) : QByteArray()) + '}';
+    const QByteArray body = base::api::toJsonObject([&](JsonWriter &json) {
+        json.integer("erased", std::ssize(group.request.writes));
+        if (hasMore)
+            range.writeNext(json, last);
+    });
     if (group.request.writes.empty())
         return jsonReply(body);
     group.toReply = [body, &context](const core::WriteGroup::Outcome &outcomes) {
@@ -203,9 +204,10 @@ Answer getHistory(const HttpRequest &request, const Query &query, const ApiConte
         const auto view = context.coordinator.clusterView();
         if (!outcome.page)
             return notListedReply(outcome, *view);
-        HttpReply reply =
-            jsonReply("{\"keep\":" + QByteArray::number(core::keepOf(view->history, range.name)) +
-                      ',' + historyPageOf(range, *outcome.page, hasValues) + '}');
+        HttpReply reply = jsonReply([&](JsonWriter &json) {
+            json.integer("keep", core::keepOf(view->history, range.name));
+            writeHistoryPage(json, range, *outcome.page, hasValues);
+        });
         markStale(reply, outcome.isStale);
         return reply;
     };

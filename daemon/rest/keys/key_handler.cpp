@@ -10,9 +10,6 @@
 #include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
 
-#include <QJsonArray>
-#include <QJsonObject>
-
 namespace dynakv::rest {
 namespace {
 
@@ -70,10 +67,11 @@ HttpReply readReply(const HttpRequest &request, KeyViewOptions view,
         // If no replica could be asked, the readiness of this node explains more.
         if (outcome.acked == 0 && !isReady)
             break;
-        return unavailableReply("too_few_replicas",
-                                "This read needs more members: " + outcome.detail + '.',
-                                {{QLatin1String("acked"), outcome.acked},
-                                 {QLatin1String("required"), outcome.required}});
+        return unavailableReply(
+            "too_few_replicas", "This read needs more members: " + outcome.detail + '.',
+            [&](JsonWriter &json) {
+                json.integer("acked", outcome.acked).integer("required", outcome.required);
+            });
     case core::ReadOutcome::Status::TooOld:
         return unavailableReply("version_not_reached",
                                 "No replica that could be asked holds the version of "
@@ -134,39 +132,33 @@ Answer pending(const HttpRequest &request, core::WriteRequest write, const ApiCo
     return Pending<core::WriteRequest>{std::move(write), std::move(reply)};
 }
 
-void addCopy(QJsonObject &object, const core::ReplicaCopy &copy, qint64 wallMs)
+void writeCopy(JsonWriter &json, const core::ReplicaCopy &copy, qint64 wallMs)
 {
-    object.insert(QStringLiteral("held"), copy.isHeld);
+    json.flag("held", copy.isHeld);
     if (!copy.isHeld)
         return;
-    const core::Version &version = copy.stamp.version;
     const bool hasExpired = copy.expiresAtMs > 0 && copy.expiresAtMs <= wallMs;
-    object.insert(QStringLiteral("version"), QString::fromLatin1(version.toString()));
-    object.insert(QStringLiteral("hash"),
-                  QString::fromLatin1(core::toHex16(copy.stamp.contentHash)));
-    object.insert(QStringLiteral("kind"), copy.kind == core::RecordKind::Tombstone
-                                              ? QStringLiteral("tombstone")
-                                          : hasExpired ? QStringLiteral("expired")
-                                                       : QStringLiteral("value"));
-    object.insert(QStringLiteral("updated_at"), timeOf(copy.updatedAtMs));
-    object.insert(QStringLiteral("age_ms"), wallMs - copy.updatedAtMs);
-    object.insert(QStringLiteral("size"), copy.valueBytes);
+    json.text("version", copy.stamp.version.toString());
+    json.text("hash", core::toHex16(copy.stamp.contentHash));
+    json.text("kind", copy.kind == core::RecordKind::Tombstone ? "tombstone"
+                      : hasExpired                             ? "expired"
+                                                               : "value");
+    json.timestamp("updated_at", copy.updatedAtMs).integer("age_ms", wallMs - copy.updatedAtMs);
+    json.integer("size", copy.valueBytes);
     if (copy.expiresAtMs > 0)
-        object.insert(QStringLiteral("expires_at"), timeOf(copy.expiresAtMs));
+        json.timestamp("expires_at", copy.expiresAtMs);
 }
 
-QJsonObject toJson(const core::ReplicaView &replica, qint64 wallMs)
+void writeReplica(JsonWriter &json, const core::ReplicaView &replica, qint64 wallMs)
 {
-    QJsonObject object{{QStringLiteral("id"), QString::fromLatin1(core::toHex16(replica.id))},
-                       {QStringLiteral("address"), QString::fromUtf8(replica.address)},
-                       {QStringLiteral("state"), QString::fromLatin1(toText(replica.state))},
-                       {QStringLiteral("self"), replica.isSelf},
-                       {QStringLiteral("answered"), replica.copy.has_value()}};
+    json.beginObject().text("id", core::toHex16(replica.id)).text("address", replica.address);
+    json.text("state", toText(replica.state)).flag("self", replica.isSelf);
+    json.flag("answered", replica.copy.has_value());
     if (replica.copy)
-        addCopy(object, *replica.copy, wallMs);
+        writeCopy(json, *replica.copy, wallMs);
     else
-        object.insert(QStringLiteral("detail"), QString::fromUtf8(replica.detail));
-    return object;
+        json.text("detail", replica.detail);
+    json.endObject();
 }
 
 /// Whether all members that answered hold the same version, or all hold none.
@@ -187,14 +179,13 @@ bool areEqual(const std::vector<core::ReplicaView> &replicas)
 HttpReply replicasReply(const QByteArray &key, const std::vector<core::ReplicaView> &replicas,
                         qint64 wallMs)
 {
-    QJsonArray list;
-    for (const core::ReplicaView &replica : replicas)
-        list.append(toJson(replica, wallMs));
-    QJsonObject object{{QStringLiteral("replicas"), list},
-                       {QStringLiteral("partition"), core::slotOf(key).partition},
-                       {QStringLiteral("equal"), areEqual(replicas)}};
-    base::api::putKey(object, key);
-    return jsonReply(object);
+    return jsonReply([&](JsonWriter &json) {
+        json.bytes("key", key).integer("partition", core::slotOf(key).partition);
+        json.flag("equal", areEqual(replicas)).beginArray("replicas");
+        for (const core::ReplicaView &replica : replicas)
+            writeReplica(json, replica, wallMs);
+        json.endArray();
+    });
 }
 
 } // namespace

@@ -4,12 +4,8 @@
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/request_options.h"
-#include "shared/base/api/key_text.h"
+#include "shared/base/api/key_page.h"
 #include "shared/text/field_text.h"
-#include "shared/text/strict_json.h"
-
-#include <QJsonDocument>
-#include <QJsonObject>
 
 #include <algorithm>
 #include <ctime>
@@ -39,31 +35,18 @@ HttpReply bytesReply(const core::Record &record)
              {"Content-Disposition", "attachment"}}};
 }
 
-QJsonObject metaOf(const core::Record &record)
-{
-    QJsonObject meta;
-    base::api::putKey(meta, record.key);
-    meta.insert(QStringLiteral("version"), QString::fromLatin1(tagOf(record).toString()));
-    meta.insert(QStringLiteral("updated_at"), timeOf(core::updatedAtMsOf(record)));
-    meta.insert(QStringLiteral("size"), static_cast<qint64>(record.value.size()));
-    if (record.expiresAtMs != 0)
-        meta.insert(QStringLiteral("expires_at"), timeOf(record.expiresAtMs));
-    return meta;
-}
-
 HttpReply jsonViewReply(const core::Record &record, bool withMeta)
 {
-    QByteArray body;
-    body.reserve(record.value.size() + 64);
-    body.append('{');
-    appendValue(body, record);
+    JsonWriter json(record.value.size() + (withMeta ? 256 : 64));
+    writeValue(json.beginObject(), record);
     if (withMeta) {
-        const QByteArray meta = QJsonDocument(metaOf(record)).toJson(QJsonDocument::Compact);
-        body.append(',').append(QByteArrayView(meta).sliced(1));
-    } else {
-        body.append('}');
+        base::api::writeMembers(
+            json, base::api::KeyEntry{record.key, tagOf(record).toString(), record.value.size(),
+                                      core::updatedAtMsOf(record),
+                                      record.expiresAtMs == 0 ? std::nullopt
+                                                              : std::optional(record.expiresAtMs)});
     }
-    return {200, QByteArrayLiteral("application/json"), body, {}};
+    return {200, QByteArrayLiteral("application/json"), json.endObject().take(), {}};
 }
 
 std::optional<HttpReply> conditionReply(const HttpRequest &request, const core::Record *record)
@@ -83,17 +66,6 @@ std::optional<HttpReply> conditionReply(const HttpRequest &request, const core::
     return std::nullopt;
 }
 
-/// Returns \a start and then `"key":...,"version":"..."}`. Written by hand, because a QJsonObject
-/// took a tenth of the time of a PUT.
-QByteArray bodyOf(const char *start, const QByteArray &key, const QByteArray &version)
-{
-    QByteArray body;
-    body.reserve(128 + key.size());
-    body.append(start);
-    appendKey(body, key);
-    return body.append(",\"version\":\"").append(version).append("\"}");
-}
-
 HttpReply doneReply(QByteArray body, const core::WriteOutcome &outcome)
 {
     HttpReply reply{200, QByteArrayLiteral("application/json"), std::move(body), {}};
@@ -108,9 +80,12 @@ HttpReply conditionFailedReply(const std::optional<core::Version> &version,
                                const QByteArray &detail)
 {
     const QByteArray text = version ? version->toString() : QByteArray();
-    const QJsonValue member = version ? QString::fromLatin1(text) : QJsonValue();
-    HttpReply reply =
-        problemReply(412, "precondition_failed", detail, {{QLatin1String("version"), member}});
+    HttpReply reply = problemReply(412, "precondition_failed", detail, [&](JsonWriter &json) {
+        if (version)
+            json.text("version", text);
+        else
+            json.null("version");
+    });
     if (version)
         reply.headers.emplace_back("ETag", '"' + text + '"');
     return reply;
@@ -148,23 +123,14 @@ HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyVi
     return *std::move(reply);
 }
 
-void appendValue(QByteArray &json, const core::Record &record)
+void writeValue(JsonWriter &json, const core::Record &record)
 {
-    json.append("\"value\":");
     if (record.contentType.isEmpty()) {
-        json.append(record.value);
+        json.raw("value", record.value);
         return;
     }
-    json.append('"').append(record.value.toBase64()).append("\",\"encoding\":\"base64\"");
-    json.append(",\"content_type\":").append(text::toJsonString(safeType(record)));
-}
-
-void appendKey(QByteArray &json, const QByteArray &key)
-{
-    if (base::api::isPlainText(key))
-        json.append("\"key\":").append(text::toJsonString(key));
-    else
-        json.append("\"key_b64\":\"").append(key.toBase64()).append('"');
+    json.base64("value", record.value).text("encoding", "base64");
+    json.text("content_type", safeType(record));
 }
 
 bool prefersBytes(QByteArrayView accept)
@@ -253,12 +219,12 @@ HttpReply failureReply(const core::WriteOutcome &outcome, core::Readiness readin
         return problemReply(failure.status, failure.code, failure.detail);
     if (!isUnknown(outcome))
         return unavailableReply(failure.code, failure.detail);
-    QJsonObject unknown{{QLatin1String("outcome"), QLatin1String("unknown")}};
     if (outcome.status == Status::Failed)
-        return unavailableReply(failure.code, failure.detail, unknown);
-    unknown.insert(QLatin1String("acked"), outcome.acked);
-    unknown.insert(QLatin1String("required"), outcome.required);
-    HttpReply reply = unavailableReply(failure.code, failure.detail, unknown);
+        return http::unknownOutcomeReply(failure.code, failure.detail);
+    HttpReply reply = unavailableReply(failure.code, failure.detail, [&](JsonWriter &json) {
+        json.text("outcome", "unknown");
+        json.integer("acked", outcome.acked).integer("required", outcome.required);
+    });
     addDurability(reply, outcome);
     return reply;
 }
@@ -293,12 +259,11 @@ HttpReply putReply(const QByteArray &key, const core::WriteOutcome &outcome,
     if (outcome.status != Status::Done)
         return failureReply(outcome, readiness);
     const QByteArray version = etagOf(outcome).toString();
-    QByteArray body = bodyOf("{", key, version);
-    if (!outcome.reply.isEmpty()) {
-        body.chop(1);
-        body.append(",\"value\":").append(outcome.reply).append('}');
-    }
-    HttpReply reply = doneReply(std::move(body), outcome);
+    JsonWriter json;
+    json.beginObject().bytes("key", key).text("version", version);
+    if (!outcome.reply.isEmpty())
+        json.raw("value", outcome.reply);
+    HttpReply reply = doneReply(json.endObject().take(), outcome);
     reply.headers.emplace_back(QByteArrayLiteral("ETag"), '"' + version + '"');
     return reply;
 }
@@ -308,8 +273,9 @@ HttpReply deleteReply(const QByteArray &key, const core::WriteOutcome &outcome,
 {
     if (outcome.status != Status::Done)
         return failureReply(outcome, readiness);
-    const char *const start = outcome.existed ? "{\"existed\":true," : "{\"existed\":false,";
-    return doneReply(bodyOf(start, key, outcome.version.toString()), outcome);
+    JsonWriter json;
+    json.beginObject().flag("existed", outcome.existed).bytes("key", key);
+    return doneReply(json.text("version", outcome.version.toString()).endObject().take(), outcome);
 }
 
 } // namespace dynakv::rest

@@ -39,10 +39,8 @@ core::Version etagOf(const core::WriteOutcome &outcome);
 std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> &outcomes);
 /// Adds the header `DynaKV-Durability`.
 void addDurability(HttpReply &reply, const core::WriteOutcome &outcome);
-/// Appends the JSON members of a value: `"value":` with the exact text, or for raw bytes with
-/// base64, `encoding` and `content_type`.
-void appendValue(QByteArray &json, const core::Record &record);
-/// Appends `"key":` with \a key as text, or `"key_b64":` if it is not valid UTF-8.
-void appendKey(QByteArray &json, const QByteArray &key);
+/// Adds the member `value` with the exact text. Raw bytes are in base64, and have the members
+/// `encoding` and `content_type` too.
+void writeValue(JsonWriter &json, const core::Record &record);
 
 } // namespace dynakv::rest

@@ -33,8 +33,9 @@ struct ListRequest
     bool hasValues = false;
     QByteArray search = {};
     bool isStale = false; ///< The page may lack acknowledged writes.
-    QByteArray coverage =
-        {}; ///< With `majority`: the members of the answer that say what it lacks.
+    /// With `majority`: the partitions that had no majority, and those that no member has listed.
+    qint64 withoutMajority = 0;
+    qint64 unread = 0;
 };
 
 /// Reads the parameters of a listing, except `after`.
@@ -108,17 +109,21 @@ HttpReply pageReply(const ListRequest &asked, const table::Listing &listing,
                     const ReadLive &readLive, const EventId &eventId, qint64 searched = 0)
 {
     const ListPage page = makeListPage(listing, asked.list.order, readLive);
-    QByteArray body = "{\"keys\":[" + page.keys + "],\"prefixes\":[" + page.prefixes + ']';
+    JsonWriter json(page.keys.size() + page.prefixes.size() + 200);
+    json.beginObject().raw("keys", page.keys).raw("prefixes", page.prefixes);
     QByteArray next;
     if (page.hasMore && !page.lastRow.isEmpty()) {
         next = PageCursor{page.lastRow}.toText(identityOf(asked.list));
-        body += ",\"next\":\"" + next + '"';
+        json.text("next", next);
     }
     if (!asked.search.isEmpty())
-        body += ",\"searched\":" + QByteArray::number(searched);
-    body +=
-        asked.coverage + ",\"total_estimate\":" + QByteArray::number(listing.totalEstimate) + '}';
-    HttpReply reply = jsonReply(body);
+        json.integer("searched", searched);
+    if (asked.list.hasDead) {
+        json.integer("partitions_without_majority", asked.withoutMajority);
+        json.integer("partitions_unread", asked.unread);
+    }
+    json.integer("total_estimate", listing.totalEstimate);
+    HttpReply reply = jsonReply(json.endObject().take());
     reply.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
     markStale(reply, asked.isStale);
     if (!next.isEmpty())
@@ -161,9 +166,8 @@ Answer listFromMajority(const ListRequest &asked, const table::ListQuery &list,
             return unavailableReply("overload", outcome.detail);
         ListRequest listed = asked;
         listed.isStale = outcome.withoutMajority > 0;
-        listed.coverage =
-            ",\"partitions_without_majority\":" + QByteArray::number(outcome.withoutMajority) +
-            ",\"partitions_unread\":" + QByteArray::number(outcome.unread);
+        listed.withoutMajority = outcome.withoutMajority;
+        listed.unread = outcome.unread;
         return listedReply(listed, *outcome.page, eventId);
     };
     return Pending<core::ListingRequest>{{list, true, base::limits::kMajorityPageMs}, toReply};
@@ -188,21 +192,19 @@ base::Result<QByteArray> prefixFrom(const Query &query)
 HttpReply countReply(const table::Listing &listing, bool isStale)
 {
     const auto listed = static_cast<qint64>(listing.keys.size());
-    QByteArray body = "{\"count\":";
-    if (listing.hasMore || isStale)
-        body += QByteArray::number(listing.hasMore ? std::max(listed + 1, listing.totalEstimate)
-                                                   : listed) +
-                ",\"estimated\":true}";
-    else
-        body += QByteArray::number(listed) + '}';
-    HttpReply reply = jsonReply(body);
+    HttpReply reply = jsonReply([&](JsonWriter &json) {
+        json.integer("count",
+                     listing.hasMore ? std::max(listed + 1, listing.totalEstimate) : listed);
+        if (listing.hasMore || isStale)
+            json.flag("estimated", true);
+    });
     markStale(reply, isStale);
     return reply;
 }
 
 HttpReply deletedReply(qint64 deleted)
 {
-    return jsonReply("{\"deleted\":" + QByteArray::number(deleted) + '}');
+    return jsonReply([deleted](JsonWriter &json) { json.integer("deleted", deleted); });
 }
 
 /// Answers for the first keys, which the request itself has deleted. Leaves the rest to a job.
@@ -233,7 +235,7 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
                             : std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version);
     rest.options.purpose = core::PrefixDeletion{newest->version.clock};
     if (const auto job = context.deletions.begin(rest))
-        return acceptedReply(toJson(*job), context);
+        return acceptedReply(viewOf(*job), context);
     return http::unknownOutcomeReply(
         "overload", "The node runs too many deletion jobs, or cannot start a thread: " +
                         QByteArray::number(rest.deleted) +

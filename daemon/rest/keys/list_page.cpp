@@ -6,7 +6,6 @@
 #include "shared/base/api/key_page.h"
 #include "shared/base/limits.h"
 
-#include <QJsonDocument>
 #include <QtEndian>
 
 namespace dynakv::rest {
@@ -38,18 +37,6 @@ base::api::KeyEntry entryOf(const table::ListedKey &listed)
     return entry;
 }
 
-QByteArray toText(const QJsonObject &object)
-{
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
-}
-
-void append(QByteArray &list, QByteArrayView entry)
-{
-    if (!list.isEmpty())
-        list.append(',');
-    list.append(entry);
-}
-
 /// Writes the rows of a page. add() returns false if the row has to wait for the next page.
 class PageWriter
 {
@@ -57,14 +44,17 @@ public:
     explicit PageWriter(const ReadLive &readLive)
         : m_readLive(readLive)
     {
+        m_keys.beginArray();
+        m_prefixes.beginArray();
     }
 
     bool add(const table::ListedPrefix &group)
     {
         if (isFullFor(jsonBytesAtMost(group.prefix)))
             return false;
-        append(page.prefixes, toText(base::api::toJson(base::api::PrefixEntry{
-                                  group.prefix, group.count, group.isEstimated})));
+        writeMembers(m_prefixes.beginObject(),
+                     base::api::PrefixEntry{group.prefix, group.count, group.isEstimated});
+        m_prefixes.endObject();
         return true;
     }
     bool add(const table::ListedKey &listed)
@@ -73,11 +63,14 @@ public:
             return addWithValue(listed.key);
         if (isFullFor(jsonBytesAtMost(listed.key)))
             return false;
-        append(page.keys, toText(toJson(entryOf(listed))));
+        writeMembers(m_keys.beginObject(), entryOf(listed));
+        m_keys.endObject();
         return true;
     }
-
-    ListPage page = {};
+    ListPage finish(const QByteArray &lastRow, bool hasMore)
+    {
+        return {m_keys.endArray().take(), m_prefixes.endArray().take(), lastRow, hasMore};
+    }
 
 private:
     bool addWithValue(const QByteArray &key)
@@ -87,24 +80,26 @@ private:
             return true;
         if (isFullFor(jsonBytesAtMost(*record)))
             return false;
-        QByteArray entry = toText(toJson(entryOf({record->key, tagOf(*record), record->value.size(),
-                                                  record->expiresAtMs, record->aheadS})));
-        entry.back() = ',';
-        appendValue(entry, *record);
-        append(page.keys, entry.append('}'));
+        writeMembers(m_keys.beginObject(),
+                     entryOf({record->key, tagOf(*record), record->value.size(),
+                              record->expiresAtMs, record->aheadS}));
+        writeValue(m_keys, *record);
+        m_keys.endObject();
         return true;
     }
     /// Whether a row of this size has to wait for the next page. The first one never does.
     [[nodiscard]] bool isFullFor(qsizetype bytes) const
     {
         constexpr qsizetype around = 4096; // For the cursor and the counts.
-        const qsizetype held = page.keys.size() + page.prefixes.size();
+        const qsizetype held = m_keys.size() + m_prefixes.size() - 2; // Without the two `[`.
         const qsizetype limit =
             m_readLive ? base::limits::kValuePageBytesMax : base::limits::kPageBytesMax;
         return held != 0 && held + bytes + around > limit;
     }
 
     const ReadLive &m_readLive;
+    JsonWriter m_keys;
+    JsonWriter m_prefixes;
 };
 
 // A cursor holds: the format (1 byte), the hash of the query (8 bytes, big endian), and the key.
@@ -131,18 +126,15 @@ ListPage makeListPage(const table::Listing &listing, table::Order order, const R
             return group == listing.prefixes.end();
         return (key->key < group->prefix) == (order == table::Order::Ascending);
     };
-    writer.page.hasMore = listing.hasMore;
+    QByteArray lastRow;
     while (key != listing.keys.end() || group != listing.prefixes.end()) {
         const bool isKey = isKeyNext();
-        if (!(isKey ? writer.add(*key) : writer.add(*group))) {
-            writer.page.hasMore = true;
-            return std::move(writer.page);
-        }
-        writer.page.lastRow = isKey ? (key++)->key : (group++)->prefix;
+        if (!(isKey ? writer.add(*key) : writer.add(*group)))
+            return writer.finish(lastRow, true);
+        lastRow = isKey ? (key++)->key : (group++)->prefix;
     }
-    if (!listing.lastRow.isEmpty()) // A search may have read keys after its last row.
-        writer.page.lastRow = listing.lastRow;
-    return std::move(writer.page);
+    // A search may have read keys after its last row.
+    return writer.finish(listing.lastRow.isEmpty() ? lastRow : listing.lastRow, listing.hasMore);
 }
 
 QByteArray PageCursor::toText(QByteArrayView query) const

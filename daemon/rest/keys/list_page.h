@@ -19,7 +19,7 @@ using ReadLive = std::function<std::optional<core::Record>(const QByteArray &key
 /// limits::kValuePageBytesMax.
 struct ListPage
 {
-    QByteArray keys = {};     ///< JSON objects, separated by commas.
+    QByteArray keys = {};     ///< A JSON array.
     QByteArray prefixes = {}; ///< The same for groups.
     QByteArray lastRow = {};  ///< The last key or group of the listing that this page covers.
     bool hasMore = false;

@@ -5,10 +5,6 @@
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/operations/job_view.h"
 #include "daemon/storage/file_keeper.h"
-#include "shared/base/api/key_text.h"
-
-#include <QJsonArray>
-#include <QJsonObject>
 
 namespace dynakv::rest {
 namespace {
@@ -44,30 +40,31 @@ HttpReply begunReply(const base::Result<quint64> &begun, const ApiContext &conte
     if (!begun)
         return errorReply(begun.error());
     const auto job = context.file.job(*begun);
-    return acceptedReply(job ? rest::toJson(*job) : QJsonObject(), context);
+    return acceptedReply(job ? viewOf(*job) : JobView(), context);
 }
 
 /// Returns whether the client may see \a job. A client that may delete keys may also see the job
 /// that deletes them.
-bool hasWriteRight(const security::Rights &rights, const QJsonObject &job)
+bool hasWriteRight(const security::Rights &rights, const JobView &job)
 {
-    const auto prefix = base::api::takeBytes(job, QLatin1String("prefix"));
-    return rights.isUnlimited || (prefix && rights.mayWrite(*prefix));
+    return rights.isUnlimited || (job.prefix && rights.mayWrite(*job.prefix));
 }
 
 /// Removes the prefix of a deletion if the client has no right to those keys.
-QJsonObject withoutHiddenPrefix(const security::Rights &rights, QJsonObject job)
+JobView withoutHiddenPrefix(const security::Rights &rights, JobView job)
 {
-    const auto prefix = base::api::takeBytes(job, QLatin1String("prefix"));
-    if (prefix && !rights.mayRead(*prefix) && !rights.mayWrite(*prefix)) {
-        job.remove(QLatin1String("prefix"));
-        job.remove(QLatin1String("prefix_b64"));
-    }
+    if (job.prefix && !rights.mayRead(*job.prefix) && !rights.mayWrite(*job.prefix))
+        job.prefix.reset();
     return job;
 }
 
+HttpReply jobReply(const JobView &job)
+{
+    return jsonReply([&job](JsonWriter &json) { writeJob(json, job); });
+}
+
 /// Returns the job that \a request names, if its client may see it.
-std::optional<QJsonObject> jobFor(const HttpRequest &request, const ApiContext &context)
+std::optional<JobView> jobFor(const HttpRequest &request, const ApiContext &context)
 {
     auto job = findJob(context, QByteArrayView(request.path).sliced(kJobsPath.size()));
     return job && (request.rights->canMonitor || hasWriteRight(*request.rights, *job))
@@ -98,16 +95,20 @@ Answer postCompact(const HttpRequest &, const Query &, const ApiContext &context
 
 Answer getJobs(const HttpRequest &request, const Query &, const ApiContext &context)
 {
-    QJsonArray jobs = allJobs(context);
-    for (QJsonValueRef job : jobs)
-        job = withoutHiddenPrefix(*request.rights, job.toObject());
-    return jsonReply({{QStringLiteral("jobs"), jobs}});
+    return jsonReply([&](JsonWriter &json) {
+        json.beginArray("jobs");
+        for (const JobView &job : allJobs(context)) {
+            writeJob(json.beginObject(), withoutHiddenPrefix(*request.rights, job));
+            json.endObject();
+        }
+        json.endArray();
+    });
 }
 
 Answer getJob(const HttpRequest &request, const Query &, const ApiContext &context)
 {
     const auto job = jobFor(request, context);
-    return job ? jsonReply(*job) : noSuchJobReply();
+    return job ? jobReply(*job) : noSuchJobReply();
 }
 
 Answer deleteJob(const HttpRequest &request, const Query &, const ApiContext &context)
@@ -119,7 +120,7 @@ Answer deleteJob(const HttpRequest &request, const Query &, const ApiContext &co
         return problemReply(403, "forbidden", "The token does not allow this.");
     if (!cancelJob(context, QByteArrayView(request.path).sliced(kJobsPath.size())))
         return problemReply(400, "bad_parameter", "Only a deletion by prefix can be stopped.");
-    return jsonReply(*job);
+    return jobReply(*job);
 }
 
 Answer postLogLevel(const HttpRequest &, const Query &query, const ApiContext &context)
@@ -130,8 +131,9 @@ Answer postLogLevel(const HttpRequest &, const Query &query, const ApiContext &c
     const auto changed = context.settings.process.changeLogRules(rules.value_or(QByteArray()));
     if (!changed)
         return errorReply(changed.error());
-    return jsonReply({{QStringLiteral("level"), QString::fromUtf8(changed->now)},
-                      {QStringLiteral("before"), QString::fromUtf8(changed->before)}});
+    return jsonReply([&](JsonWriter &json) {
+        json.text("level", changed->now).text("before", changed->before);
+    });
 }
 
 } // namespace dynakv::rest

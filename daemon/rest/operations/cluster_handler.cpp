@@ -5,12 +5,7 @@
 #include "daemon/rest/http_names.h"
 #include "daemon/table/table.h"
 #include "shared/base/api/cluster_status.h"
-#include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
-
-#include <QJsonArray>
-#include <QJsonDocument>
-#include <QJsonObject>
 
 #include <algorithm>
 #include <set>
@@ -127,17 +122,8 @@ base::api::ClusterStatus toStatus(const core::ClusterView &view)
     return status;
 }
 
-template <typename List>
-QJsonArray listOf(const List &texts)
-{
-    QJsonArray list;
-    for (const QByteArray &text : texts)
-        list.append(QString::fromUtf8(text));
-    return list;
-}
-
-/// Returns the request \a wanted for the node thread. \a describe converts the outcome to JSON if
-/// the request succeeded.
+/// Returns the request \a wanted for the node thread. If the request succeeds, \a describe writes
+/// the members of the response.
 template <typename Describe>
 Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
 {
@@ -152,16 +138,14 @@ Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
         case OperatorOutcome::Status::Done:
             break;
         }
-        return jsonReply(describe(outcome));
+        return jsonReply([&](JsonWriter &json) { describe(json, outcome); });
     };
     return Pending<OperatorRequest>{wanted, toReply};
 }
 
-QJsonObject ruleToJson(const core::HistoryRule &rule)
+void writeRule(JsonWriter &json, const core::HistoryRule &rule)
 {
-    QJsonObject object{{QStringLiteral("keep"), rule.keep}};
-    base::api::putBytes(object, QLatin1String("prefix"), rule.prefix);
-    return object;
+    json.bytes("prefix", rule.prefix).integer("keep", rule.keep);
 }
 
 } // namespace
@@ -188,7 +172,11 @@ Answer getMembership(const HttpRequest &, const Query &, const ApiContext &conte
         if (member.state == core::MemberState::Alive || member.state == core::MemberState::Suspect)
             addresses.insert(member.address);
     }
-    return jsonReply(QJsonDocument(listOf(addresses)).toJson(QJsonDocument::Compact));
+    JsonWriter json;
+    json.beginArray();
+    for (const QByteArray &address : addresses)
+        json.text(address);
+    return jsonReply(json.endArray().take());
 }
 
 Answer getCluster(const HttpRequest &, const Query &query, const ApiContext &context)
@@ -211,9 +199,8 @@ Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)
                             "Name the number of copies: ?count= and 2 to 1024.");
     const int copies = static_cast<int>(*count);
     return operate({.kind = OperatorRequest::Kind::Copies, .copies = copies},
-                   [copies](const OperatorOutcome &outcome) {
-                       return QJsonObject{{QStringLiteral("copies"), copies},
-                                          {QStringLiteral("members"), outcome.members}};
+                   [copies](JsonWriter &json, const OperatorOutcome &outcome) {
+                       json.integer("copies", copies).integer("members", outcome.members);
                    });
 }
 
@@ -222,10 +209,14 @@ Answer getHistoryRules(const HttpRequest &, const Query &, const ApiContext &con
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);
     const auto view = context.coordinator.clusterView();
-    QJsonArray rules;
-    for (const core::HistoryRule &rule : view->history)
-        rules.append(ruleToJson(rule));
-    return jsonReply({{QStringLiteral("prefixes"), rules}});
+    return jsonReply([&view](JsonWriter &json) {
+        json.beginArray("prefixes");
+        for (const core::HistoryRule &rule : view->history) {
+            writeRule(json.beginObject(), rule);
+            json.endObject();
+        }
+        json.endArray();
+    });
 }
 
 Answer postHistoryRule(const HttpRequest &, const Query &query, const ApiContext &)
@@ -238,7 +229,7 @@ Answer postHistoryRule(const HttpRequest &, const Query &query, const ApiContext
                             "versions: 1 to 100, or 0 to turn the history off.");
     const core::HistoryRule rule{*prefix, static_cast<int>(*keep)};
     return operate({.kind = OperatorRequest::Kind::History, .history = rule},
-                   [rule](const OperatorOutcome &) { return ruleToJson(rule); });
+                   [rule](JsonWriter &json, const OperatorOutcome &) { writeRule(json, rule); });
 }
 
 Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
@@ -249,9 +240,8 @@ Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
         return problemReply(400, "bad_parameter", isForced.error().message);
     OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = *isForced};
     if (member == "down") {
-        return operate(forget, [](const OperatorOutcome &outcome) {
-            return QJsonObject{{QStringLiteral("members"), outcome.members},
-                               {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+        return operate(forget, [](JsonWriter &json, const OperatorOutcome &outcome) {
+            json.integer("members", outcome.members).text("detail", outcome.detail);
         });
     }
     const auto id = core::parseHex16(member);
@@ -261,16 +251,14 @@ Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
                             "lists it, or ?member=down for all that are down.");
     }
     forget.member = *id;
-    return operate(forget, [id = *id](const OperatorOutcome &outcome) {
-        QJsonObject object{{QStringLiteral("forgotten"), QString::fromLatin1(core::toHex16(id))},
-                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+    return operate(forget, [id = *id](JsonWriter &json, const OperatorOutcome &outcome) {
+        json.text("forgotten", core::toHex16(id)).text("detail", outcome.detail);
         if (outcome.contactMs)
-            object.insert(QStringLiteral("last_contact"), timeOf(*outcome.contactMs));
+            json.timestamp("last_contact", *outcome.contactMs);
         if (outcome.comparedMs) {
-            object.insert(QStringLiteral("compared_at"), timeOf(*outcome.comparedMs));
-            object.insert(QStringLiteral("partitions_equal"), outcome.partitionsEqual);
+            json.timestamp("compared_at", *outcome.comparedMs);
+            json.integer("partitions_equal", outcome.partitionsEqual);
         }
-        return object;
     });
 }
 
@@ -283,10 +271,10 @@ Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &cont
                             "it.");
     }
     const core::NodeId self = context.coordinator.clusterView()->self;
-    auto leave = operate({OperatorRequest::Kind::Leave, 0}, [self](const OperatorOutcome &outcome) {
-        return QJsonObject{{QStringLiteral("left"), QString::fromLatin1(core::toHex16(self))},
-                           {QStringLiteral("handed_to"), outcome.members},
-                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+    auto leave = operate({OperatorRequest::Kind::Leave, 0}, [self](JsonWriter &json,
+                                                                   const OperatorOutcome &outcome) {
+        json.text("left", core::toHex16(self));
+        json.integer("handed_to", outcome.members).text("detail", outcome.detail);
     });
     const auto toReply = [others = leave.toReply,
                           &node = context.coordinator](const OperatorOutcome &outcome) {
@@ -306,9 +294,10 @@ Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &cont
 
 Answer postRepair(const HttpRequest &, const Query &, const ApiContext &)
 {
-    return operate({OperatorRequest::Kind::Repair, 0}, [](const OperatorOutcome &outcome) {
-        return QJsonObject{{QStringLiteral("comparing_with"), outcome.members}};
-    });
+    return operate({OperatorRequest::Kind::Repair, 0},
+                   [](JsonWriter &json, const OperatorOutcome &outcome) {
+                       json.integer("comparing_with", outcome.members);
+                   });
 }
 
 Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &context)
@@ -322,25 +311,24 @@ Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &con
     if (!until)
         return problemReply(400, "bad_parameter", until.error().message);
     const OperatorRequest revoke{OperatorRequest::Kind::Revoke, 0, {*id, *until}};
-    return operate(revoke, [id = *id](const OperatorOutcome &outcome) {
-        return QJsonObject{{QStringLiteral("revoked"), QString::fromLatin1(core::toHex16(id))},
-                           {QStringLiteral("members"), outcome.members},
-                           {QStringLiteral("not_reached"), listOf(outcome.notReached)},
-                           {QStringLiteral("on_disk"), outcome.isOnDisk},
-                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+    return operate(revoke, [id = *id](JsonWriter &json, const OperatorOutcome &outcome) {
+        json.text("revoked", core::toHex16(id)).integer("members", outcome.members);
+        json.texts("not_reached", outcome.notReached).flag("on_disk", outcome.isOnDisk);
+        json.text("detail", outcome.detail);
     });
 }
 
 Answer getRevokedTokens(const HttpRequest &, const Query &, const ApiContext &context)
 {
-    QJsonArray tokens;
     const auto view = context.coordinator.clusterView();
-    for (const core::RevokedToken &each : view->revokedTokens) {
-        tokens.append(
-            QJsonObject{{QStringLiteral("id"), QString::fromLatin1(core::toHex16(each.id))},
-                        {QStringLiteral("expires_at"), timeOf(each.untilSeconds * 1000)}});
-    }
-    return jsonReply(QJsonObject{{QStringLiteral("tokens"), tokens}});
+    return jsonReply([&view](JsonWriter &json) {
+        json.beginArray("tokens");
+        for (const core::RevokedToken &each : view->revokedTokens) {
+            json.beginObject().text("id", core::toHex16(each.id));
+            json.timestamp("expires_at", each.untilSeconds * 1000).endObject();
+        }
+        json.endArray();
+    });
 }
 
 } // namespace dynakv::rest

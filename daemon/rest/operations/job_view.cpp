@@ -5,7 +5,6 @@
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/keys/prefix_deletions.h"
 #include "daemon/storage/file_keeper.h"
-#include "shared/base/api/key_text.h"
 #include "shared/text/field_text.h"
 
 #include <algorithm>
@@ -17,79 +16,79 @@ namespace {
 
 constexpr char kDeletionMark = 'd';
 
-QJsonObject progressOf(const base::Job &job, const QString &mark, const QByteArray &kind)
-{
-    QJsonObject object{
-        {QStringLiteral("id"), QString(mark + QString::number(job.id))},
-        {QStringLiteral("kind"), QString::fromLatin1(kind)},
-        {QStringLiteral("state"), QString::fromLatin1(toText(job.state))},
-        {QStringLiteral("started_at"), timeOf(job.startedMs)},
-        {QStringLiteral("records"), static_cast<qint64>(job.records)},
-        {QStringLiteral("records_expected"), static_cast<qint64>(job.recordsExpected)}};
-    if (job.endedMs != 0)
-        object.insert(QStringLiteral("ended_at"), timeOf(job.endedMs));
-    if (!job.detail.isEmpty())
-        object.insert(QStringLiteral("detail"), QString::fromUtf8(job.detail));
-    return object;
-}
-
 } // namespace
 
-QJsonObject toJson(const storage::StorageJob &job)
+JobView viewOf(const storage::StorageJob &job)
 {
-    QJsonObject object = progressOf(job, {}, toText(job.kind));
-    object.insert(QStringLiteral("bytes"), job.bytes);
-    if (job.endedMs != 0)
-        object.insert(QStringLiteral("writes_paused_us"), job.pausedUs);
-    return object;
+    return {.id = QByteArray::number(job.id),
+            .kind = toText(job.kind),
+            .progress = job,
+            .bytes = job.bytes,
+            .pausedUs = job.endedMs == 0 ? std::nullopt : std::optional(job.pausedUs)};
 }
 
-QJsonObject toJson(const PrefixDeletion &job)
+JobView viewOf(const PrefixDeletion &job)
 {
-    QJsonObject object = progressOf(job, QChar::fromLatin1(kDeletionMark), "delete_prefix");
-    base::api::putBytes(object, QLatin1String("prefix"), job.prefix);
+    return {kDeletionMark + QByteArray::number(job.id), "delete_prefix", job, job.prefix,
+            job.hasGivenUp};
+}
+
+void writeJob(JsonWriter &json, const JobView &job)
+{
+    const base::Job &progress = job.progress;
+    json.text("id", job.id).text("kind", job.kind).text("state", toText(progress.state));
+    json.timestamp("started_at", progress.startedMs);
+    if (progress.endedMs != 0)
+        json.timestamp("ended_at", progress.endedMs);
+    json.integer("records", static_cast<qint64>(progress.records));
+    json.integer("records_expected", static_cast<qint64>(progress.recordsExpected));
+    if (!progress.detail.isEmpty())
+        json.text("detail", progress.detail);
+    if (job.prefix)
+        json.bytes("prefix", *job.prefix);
     if (job.hasGivenUp)
-        object.insert(QStringLiteral("gave_up"), true);
-    return object;
+        json.flag("gave_up", true);
+    if (job.bytes)
+        json.integer("bytes", *job.bytes);
+    if (job.pausedUs)
+        json.integer("writes_paused_us", *job.pausedUs);
 }
 
-HttpReply acceptedReply(const QJsonObject &job, const ApiContext &context)
+HttpReply acceptedReply(const JobView &job, const ApiContext &context)
 {
     const QByteArray node = core::toHex16(context.coordinator.clusterView()->self);
-    HttpReply reply = jsonReply(QJsonObject{{QStringLiteral("job"), job},
-                                            {QStringLiteral("node"), QString::fromLatin1(node)}});
+    HttpReply reply = jsonReply([&](JsonWriter &json) {
+        writeJob(json.beginObject("job"), job);
+        json.endObject().text("node", node);
+    });
     reply.status = 202;
-    reply.headers.emplace_back("Location",
-                               "/v1/jobs/" + job.value(QLatin1String("id")).toString().toLatin1() +
-                                   "?node=" + node);
+    reply.headers.emplace_back("Location", "/v1/jobs/" + job.id + "?node=" + node);
     return reply;
 }
 
-QJsonArray allJobs(const ApiContext &context)
+std::vector<JobView> allJobs(const ApiContext &context)
 {
-    std::vector<std::pair<qint64, QJsonObject>> jobs;
+    std::vector<JobView> jobs;
     for (const storage::StorageJob &job : context.file.jobs())
-        jobs.emplace_back(job.startedMs, toJson(job));
+        jobs.push_back(viewOf(job));
     for (const PrefixDeletion &job : context.deletions.all())
-        jobs.emplace_back(job.startedMs, toJson(job));
-    std::ranges::stable_sort(jobs, std::greater(), [](const auto &job) { return job.first; });
-    QJsonArray rows;
-    for (const auto &[startedMs, job] : jobs)
-        rows.append(job);
-    return rows;
+        jobs.push_back(viewOf(job));
+    std::ranges::stable_sort(jobs, std::greater(),
+                             [](const JobView &job) { return job.progress.startedMs; });
+    return jobs;
 }
 
-std::optional<QJsonObject> findJob(const ApiContext &context, QByteArrayView id)
+std::optional<JobView> findJob(const ApiContext &context, QByteArrayView id)
 {
     const bool isDeletion = id.startsWith(kDeletionMark);
     const auto number = text::decimalFrom(isDeletion ? id.sliced(1) : id);
-    const auto toObject = [](const auto &job) {
-        return job ? std::optional(toJson(*job)) : std::nullopt;
+    const auto toView = [](const auto &job) {
+        return job ? std::optional(viewOf(*job)) : std::nullopt;
     };
     if (!number)
         return std::nullopt;
-    return isDeletion ? toObject(context.deletions.find(static_cast<quint64>(*number)))
-                      : toObject(context.file.job(static_cast<quint64>(*number)));
+    return isDeletion ? toView(context.deletions.find(static_cast<quint64>(*number)))
+                      : toView(context.file.job(static_cast<quint64>(*number)));
 }
 
 bool cancelJob(const ApiContext &context, QByteArrayView id)

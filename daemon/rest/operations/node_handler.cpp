@@ -8,8 +8,6 @@
 #include "daemon/table/table.h"
 #include "shared/base/api/data_safety.h"
 
-#include <QJsonArray>
-#include <QJsonObject>
 #include <QResource>
 
 namespace dynakv::rest {
@@ -20,32 +18,32 @@ HttpReply okReply()
     return {200, "text/plain; charset=utf-8", "ok\n", {{"Cache-Control", "no-store"}}};
 }
 
-QJsonArray checksOf(const core::ClusterView &view)
+void writeChecks(JsonWriter &json, const core::ClusterView &view)
 {
     using core::Readiness;
-    const auto check = [](const char *name, bool isOk) {
-        return QJsonObject{{QLatin1String("name"), QLatin1String(name)},
-                           {QLatin1String("ok"), isOk}};
+    const auto check = [&json](const char *name, bool isOk) {
+        json.beginObject().text("name", name).flag("ok", isOk).endObject();
     };
     const bool hasJoined =
         view.readiness != Readiness::Joining && view.readiness != Readiness::Left;
-    return {check("joined", hasJoined),
-            check("caught_up", hasJoined && view.readiness != Readiness::CatchingUp &&
-                                   view.readRefusal() == nullptr),
-            check("not_leaving", view.readiness != Readiness::Leaving),
-            check("not_stopping", view.readiness != Readiness::Stopping),
-            check("writable", view.writeRefusal() == nullptr)};
+    json.beginArray("checks");
+    check("joined", hasJoined);
+    check("caught_up",
+          hasJoined && view.readiness != Readiness::CatchingUp && view.readRefusal() == nullptr);
+    check("not_leaving", view.readiness != Readiness::Leaving);
+    check("not_stopping", view.readiness != Readiness::Stopping);
+    check("writable", view.writeRefusal() == nullptr);
+    json.endArray();
 }
 
-QJsonObject latency(const base::HistogramCounts &us)
+void writeLatency(JsonWriter &json, const base::HistogramCounts &us)
 {
-    return {{QStringLiteral("p50_us"), us.percentile(500)},
-            {QStringLiteral("p99_us"), us.percentile(990)},
-            {QStringLiteral("p999_us"), us.percentile(999)}};
+    json.integer("count", us.count).integer("p50_us", us.percentile(500));
+    json.integer("p99_us", us.percentile(990)).integer("p999_us", us.percentile(999));
 }
 
-/// Adds up the requests that \a handler has answered.
-QJsonObject operation(const AllMetrics &metrics, Handler *handler)
+/// Writes the sum of the requests that \a handler has answered.
+void writeOperation(JsonWriter &json, const char *name, const AllMetrics &metrics, Handler *handler)
 {
     base::HistogramCounts us;
     qint64 failed = 0;
@@ -57,53 +55,49 @@ QJsonObject operation(const AllMetrics &metrics, Handler *handler)
         for (const int status : EndpointMetrics::kStatuses)
             failed += status >= 500 || status == 0 ? metrics.answers(endpoint, status) : 0;
     }
-    QJsonObject object = latency(us);
-    object.insert(QStringLiteral("count"), us.count);
-    object.insert(QStringLiteral("failed"), failed);
-    return object;
+    writeLatency(json.beginObject(name), us);
+    json.integer("failed", failed).endObject();
 }
 
-QJsonObject operations(const AllMetrics &metrics)
+void writeOperations(JsonWriter &json, const AllMetrics &metrics)
 {
-    return {{QStringLiteral("get"), operation(metrics, getKey)},
-            {QStringLiteral("put"), operation(metrics, putKey)},
-            {QStringLiteral("delete"), operation(metrics, deleteKey)},
-            {QStringLiteral("list"), operation(metrics, getKeys)}};
+    json.beginObject("operations");
+    writeOperation(json, "get", metrics, getKey);
+    writeOperation(json, "put", metrics, putKey);
+    writeOperation(json, "delete", metrics, deleteKey);
+    writeOperation(json, "list", metrics, getKeys);
+    json.endObject();
 }
 
-QJsonObject connections(const AllMetrics &metrics)
+void writeConnections(JsonWriter &json, const AllMetrics &metrics)
 {
     qint64 refused = 0;
     for (const auto &thread : metrics.threads) {
         for (const base::Counter &each : thread->connections.refusals)
             refused += each.value();
     }
-    return {{QStringLiteral("open"), metrics.of(&http::ConnectionMetrics::open)},
-            {QStringLiteral("accepted"), metrics.of(&http::ConnectionMetrics::accepted)},
-            {QStringLiteral("requests_refused"), refused}};
+    json.beginObject("connections").integer("open", metrics.of(&http::ConnectionMetrics::open));
+    json.integer("accepted", metrics.of(&http::ConnectionMetrics::accepted));
+    json.integer("requests_refused", refused).endObject();
 }
 
-QJsonObject commits(const storage::StorageMetrics &metrics)
+void writeCommits(JsonWriter &json, const storage::StorageMetrics &metrics)
 {
-    const base::HistogramCounts syncs = metrics.syncUs.counts();
-    QJsonObject sync = latency(syncs);
-    sync.insert(QStringLiteral("count"), syncs.count);
-    return {
-        {QStringLiteral("count"), metrics.commits.value()},
-        {QStringLiteral("failed"), metrics.commitsFailed.value() + metrics.commitsNoSpace.value()},
-        {QStringLiteral("sync"), sync}};
+    json.beginObject("commits").integer("count", metrics.commits.value());
+    json.integer("failed", metrics.commitsFailed.value() + metrics.commitsNoSpace.value());
+    writeLatency(json.beginObject("sync"), metrics.syncUs.counts());
+    json.endObject().endObject();
 }
 
-QJsonObject about(const storage::FileStatus &file)
+void writeFileStatus(JsonWriter &json, const storage::FileStatus &file)
 {
-    QJsonObject object{{QStringLiteral("bytes"), file.fileBytes},
-                       {QStringLiteral("base_bytes"), file.baseBytes},
-                       {QStringLiteral("dead_bytes"), file.deadBytes},
-                       {QStringLiteral("generation"), static_cast<qint64>(file.generation)},
-                       {QStringLiteral("writable"), file.broken.isEmpty()}};
+    json.beginObject("file").integer("bytes", file.fileBytes);
+    json.integer("base_bytes", file.baseBytes).integer("dead_bytes", file.deadBytes);
+    json.integer("generation", static_cast<qint64>(file.generation));
+    json.flag("writable", file.broken.isEmpty());
     if (!file.broken.isEmpty())
-        object.insert(QStringLiteral("detail"), QString::fromUtf8(file.broken));
-    return object;
+        json.text("detail", file.broken);
+    json.endObject();
 }
 
 /// Returns the page for a browser. Without a token it shows no more than `/readyz` does.
@@ -146,22 +140,19 @@ HttpReply readinessReply(const core::ClusterView &view, bool isVerbose, bool isF
 {
     const core::Problem *const noReads = view.readRefusal();
     const core::Problem *const refusal = noReads || isForReads ? noReads : view.writeRefusal();
-    const QJsonArray checks = checksOf(view);
+    const auto checks = [&view](JsonWriter &json) { writeChecks(json, view); };
     if (isUnauthenticated) { // The details name other nodes.
         return view.readiness == core::Readiness::Ready && refusal == nullptr
                    ? okReply()
                    : unavailableReply("not_ready", "This node is not ready.");
     }
-    if (view.readiness != core::Readiness::Ready) {
-        return notReadyReply(view, {{QLatin1String("checks"), checks}});
-    }
+    if (view.readiness != core::Readiness::Ready)
+        return notReadyReply(view, checks);
     if (refusal != nullptr)
-        return unavailableReply(noReads ? "not_ready" : "read_only", refusal->text,
-                                {{QLatin1String("checks"), checks}});
+        return unavailableReply(noReads ? "not_ready" : "read_only", refusal->text, checks);
     if (!isVerbose)
         return okReply();
-    HttpReply reply = jsonReply(
-        {{QLatin1String("status"), QLatin1String("ready")}, {QLatin1String("checks"), checks}});
+    HttpReply reply = jsonReply([&](JsonWriter &json) { checks(json.text("status", "ready")); });
     reply.headers = {{"Cache-Control", "no-store"}};
     return reply;
 }
@@ -221,10 +212,10 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
 
 Answer getVersion(const HttpRequest &, const Query &, const ApiContext &context)
 {
-    return jsonReply(
-        {{QLatin1String("name"), QLatin1String("dynakvd")},
-         {QLatin1String("version"), QString::fromUtf8(context.settings.programVersion)},
-         {QLatin1String("qt"), QLatin1String(qVersion())}});
+    return jsonReply([&context](JsonWriter &json) {
+        json.text("name", "dynakvd").text("version", context.settings.programVersion);
+        json.text("qt", qVersion());
+    });
 }
 
 Answer getIndex(const HttpRequest &request, const Query &, const ApiContext &context)
@@ -233,13 +224,13 @@ Answer getIndex(const HttpRequest &request, const Query &, const ApiContext &con
         return startPage(request, context);
     if (!request.rights)
         return problemReply(403, "forbidden", "The list of paths needs a token.");
-    QJsonArray paths;
-    for (const Route &each : routes())
-        paths.append(QString::fromLatin1(toText(each.method).toByteArray() + ' ' + each.path));
-    return jsonReply(
-        {{QLatin1String("name"), QLatin1String("DynaKV")},
-         {QLatin1String("version"), QString::fromUtf8(context.settings.programVersion)},
-         {QLatin1String("endpoints"), paths}});
+    return jsonReply([&context](JsonWriter &json) {
+        json.text("name", "DynaKV").text("version", context.settings.programVersion);
+        json.beginArray("endpoints");
+        for (const Route &each : routes())
+            json.text(QByteArray(toText(each.method).toByteArray() + ' ' + each.path));
+        json.endArray();
+    });
 }
 
 Answer getDocument(const HttpRequest &, const Query &, const ApiContext &)
@@ -250,22 +241,20 @@ Answer getDocument(const HttpRequest &, const Query &, const ApiContext &)
 Answer getStats(const HttpRequest &, const Query &, const ApiContext &context)
 {
     const table::TableStats stats = context.table.stats();
-    QJsonObject object{{QStringLiteral("keys"), context.table.liveCount()},
-                       {QStringLiteral("tombstones"), stats.tombstones},
-                       {QStringLiteral("bytes"), stats.bytes},
-                       {QStringLiteral("memory_bytes"), stats.memoryBytes},
-                       {QStringLiteral("operations"), operations(context.allMetrics)},
-                       {QStringLiteral("connections"), connections(context.allMetrics)},
-                       {QStringLiteral("commits"), commits(context.file.metrics())}};
+    JsonWriter json;
+    json.beginObject().integer("keys", context.table.liveCount());
+    json.integer("tombstones", stats.tombstones).integer("bytes", stats.bytes);
+    json.integer("memory_bytes", stats.memoryBytes);
     if (context.settings.process.memoryBytesMax > 0)
-        object.insert(QStringLiteral("memory_limit_bytes"),
-                      context.settings.process.memoryBytesMax);
+        json.integer("memory_limit_bytes", context.settings.process.memoryBytesMax);
     if (const auto resident = context.settings.process.stats().residentBytes)
-        object.insert(QStringLiteral("resident_bytes"), *resident);
-    const storage::FileStatus file = context.file.status();
-    if (file.generation != 0)
-        object.insert(QStringLiteral("file"), about(file));
-    return jsonReply(object);
+        json.integer("resident_bytes", *resident);
+    writeOperations(json, context.allMetrics);
+    writeConnections(json, context.allMetrics);
+    writeCommits(json, context.file.metrics());
+    if (const storage::FileStatus file = context.file.status(); file.generation != 0)
+        writeFileStatus(json, file);
+    return jsonReply(json.endObject().take());
 }
 
 } // namespace dynakv::rest

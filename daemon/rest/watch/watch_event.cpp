@@ -4,7 +4,6 @@
 #include "daemon/core/data/version.h"
 #include "daemon/rest/keys/key_reply.h"
 #include "daemon/table/watch_demand.h"
-#include "shared/base/api/timestamp.h"
 
 #include <QRandomGenerator>
 #include <QtEndian>
@@ -30,9 +29,13 @@ void appendHead(QByteArray &text, const char *name, EventId id)
     text.append("event: ").append(name).append("\nid: ").append(id.toText()).append("\ndata: ");
 }
 
-/// Appends JSON as event data. Each of its lines needs its own `data:`.
-void appendInLines(QByteArray &text, QByteArrayView json)
+/// Appends JSON as the data that ends an event. Each of its lines needs its own `data:`.
+void appendData(QByteArray &text, QByteArrayView json)
 {
+    if (!json.contains('\n') && !json.contains('\r')) {
+        text.append(json).append("\n\n");
+        return;
+    }
     for (qsizetype i = 0; i < json.size(); ++i) {
         const bool isPair = json[i] == '\r' && i + 1 < json.size() && json[i + 1] == '\n';
         if (isPair)
@@ -42,6 +45,7 @@ void appendInLines(QByteArray &text, QByteArrayView json)
         else
             text.append(json[i]);
     }
+    text.append("\n\n");
 }
 
 /// Size of the encrypted part of an event id: one block of AES.
@@ -84,32 +88,27 @@ void appendChange(QByteArray &text, EventId id, const table::KeyChange &change,
                   const core::Record *record)
 {
     appendHead(text, nameOf(change.kind), id);
-    text.append('{');
-    appendKey(text, change.key.toByteArray());
-    text.append(",\"version\":\"").append(change.version.toString());
-    text.append("\",\"updated_at\":\"").append(base::api::toTimestamp(core::updatedAtMsOf(change)));
-    text.append('"');
+    JsonWriter json;
+    json.beginObject().bytes("key", change.key.toByteArray());
+    json.text("version", change.version.toString());
+    json.timestamp("updated_at", core::updatedAtMsOf(change));
     if (change.kind == table::ChangeKind::Put)
-        text.append(",\"size\":").append(QByteArray::number(change.valueBytes));
-    if (record) {
-        QByteArray value;
-        appendValue(value, *record);
-        text.append(',');
-        appendInLines(text, value);
-    }
-    text.append("}\n\n");
+        json.integer("size", change.valueBytes);
+    if (record)
+        writeValue(json, *record);
+    appendData(text, json.endObject().take());
 }
 
 void appendBookmark(QByteArray &text, EventId id)
 {
     appendHead(text, "bookmark", id);
-    text.append("{}\n\n");
+    appendData(text, "{}");
 }
 
 void appendReset(QByteArray &text, EventId id, QByteArrayView reason)
 {
     appendHead(text, "reset", id);
-    text.append("{\"reason\":\"").append(reason).append("\"}\n\n");
+    appendData(text, JsonWriter().beginObject().text("reason", reason).endObject().take());
 }
 
 void appendComment(QByteArray &text)

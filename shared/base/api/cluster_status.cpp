@@ -2,7 +2,7 @@
 #include "shared/base/api/cluster_status.h"
 
 #include "shared/base/api/json_reader.h"
-#include "shared/base/api/timestamp.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/limits.h"
 
 #include <QDateTime>
@@ -13,21 +13,6 @@
 namespace dynakv::base::api {
 namespace {
 
-void putText(QJsonObject &object, const char *name, const QByteArray &text)
-{
-    object.insert(QLatin1String(name), QString::fromUtf8(text));
-}
-
-/// Leaves an empty list out.
-void putTexts(QJsonObject &object, const char *name, const QByteArrayList &texts)
-{
-    QJsonArray array;
-    for (const QByteArray &text : texts)
-        array.append(QString::fromUtf8(text));
-    if (!array.isEmpty())
-        object.insert(QLatin1String(name), array);
-}
-
 QByteArrayList textsOf(const QJsonValue &array)
 {
     QByteArrayList texts;
@@ -36,19 +21,18 @@ QByteArrayList textsOf(const QJsonValue &array)
     return texts;
 }
 
-QJsonArray groupsToJson(const QList<GroupStatus> &groups)
+void writeGroups(JsonWriter &json, const QList<GroupStatus> &groups)
 {
-    QJsonArray array;
+    json.beginArray("groups");
     for (const GroupStatus &group : groups) {
-        QJsonObject object{{QLatin1String("voters"), QJsonArray()}};
-        putTexts(object, "voters", group.voters);
+        json.beginObject().texts("voters", group.voters);
         if (!group.incoming.isEmpty())
-            putText(object, "incoming", group.incoming);
+            json.text("incoming", group.incoming);
         if (!group.outgoing.isEmpty())
-            putText(object, "outgoing", group.outgoing);
-        array.append(object);
+            json.text("outgoing", group.outgoing);
+        json.endObject();
     }
-    return array;
+    json.endArray();
 }
 
 QList<GroupStatus> groupsFromJson(const QJsonArray &array)
@@ -60,73 +44,75 @@ QList<GroupStatus> groupsFromJson(const QJsonArray &array)
     return groups;
 }
 
-QJsonObject memberToJson(const MemberStatus &member)
+void writeMember(JsonWriter &json, const MemberStatus &member)
 {
-    QJsonObject object;
-    putText(object, "id", member.id);
-    putText(object, "address", member.address);
-    putText(object, "cluster_address", member.clusterAddress);
-    putText(object, "state", member.state);
-    putText(object, "since", toTimestamp(member.sinceMs));
-    object.insert(QLatin1String("self"), member.isSelf);
+    json.beginObject();
+    json.text("id", member.id);
+    json.text("address", member.address);
+    json.text("cluster_address", member.clusterAddress);
+    json.text("state", member.state);
+    json.timestamp("since", member.sinceMs);
+    json.flag("self", member.isSelf);
     if (!member.version.isEmpty())
-        putText(object, "version", member.version);
+        json.text("version", member.version);
     if (member.keys)
-        object.insert(QLatin1String("keys"), *member.keys);
+        json.integer("keys", *member.keys);
     if (member.bytes)
-        object.insert(QLatin1String("bytes"), *member.bytes);
+        json.integer("bytes", *member.bytes);
     if (member.rttMs)
-        object.insert(QLatin1String("rtt_ms"), *member.rttMs);
+        json.number("rtt_ms", *member.rttMs);
     if (member.memoryUsedPermille)
-        object.insert(QLatin1String("memory_used_permille"), *member.memoryUsedPermille);
+        json.integer("memory_used_permille", *member.memoryUsedPermille);
     if (member.diskUsedPermille)
-        object.insert(QLatin1String("disk_used_permille"), *member.diskUsedPermille);
+        json.integer("disk_used_permille", *member.diskUsedPermille);
     if (member.mayLack)
-        object.insert(QLatin1String("may_lack"), true);
+        json.flag("may_lack", true);
     if (member.clockOffsetMs)
-        object.insert(QLatin1String("clock_offset_ms"), *member.clockOffsetMs);
+        json.number("clock_offset_ms", *member.clockOffsetMs);
     if (member.replicationLagMs)
-        object.insert(QLatin1String("replication_lag_ms"), *member.replicationLagMs);
+        json.integer("replication_lag_ms", *member.replicationLagMs);
     if (member.hintsPending)
-        object.insert(QLatin1String("hints_pending"), *member.hintsPending);
+        json.integer("hints_pending", *member.hintsPending);
     if (member.areHintsDropped)
-        object.insert(QLatin1String("hints_dropped"), true);
+        json.flag("hints_dropped", true);
     if (member.partitionsEqual)
-        object.insert(QLatin1String("partitions_equal"), *member.partitionsEqual);
+        json.integer("partitions_equal", *member.partitionsEqual);
     if (member.comparedMs)
-        putText(object, "compared_at", toTimestamp(*member.comparedMs));
+        json.timestamp("compared_at", *member.comparedMs);
     if (member.holdsPurgeBack)
-        object.insert(QLatin1String("holds_purge_back"), true);
-    object.insert(QLatin1String("partitions"), member.partitions);
+        json.flag("holds_purge_back", true);
+    json.integer("partitions", member.partitions);
     if (!member.zone.isEmpty())
-        putText(object, "zone", member.zone);
+        json.text("zone", member.zone);
     if (member.isGivingAway)
-        object.insert(QLatin1String("giving_away"), true);
+        json.flag("giving_away", true);
     if (member.holdsMovesBack)
-        object.insert(QLatin1String("holds_moves_back"), true);
+        json.flag("holds_moves_back", true);
     if (member.requestsPerSecond) {
-        object.insert(QLatin1String("requests_per_second"), *member.requestsPerSecond);
-        object.insert(QLatin1String("mean_latency_us"), member.meanLatencyUs);
+        json.integer("requests_per_second", *member.requestsPerSecond);
+        json.integer("mean_latency_us", member.meanLatencyUs);
     }
     if (member.redisPort != 0)
-        object.insert(QLatin1String("redis_port"), member.redisPort);
+        json.integer("redis_port", member.redisPort);
     if (member.memory) {
-        object.insert(QLatin1String("memory_value_bytes"), member.memory->valueBytes);
-        object.insert(QLatin1String("memory_history_bytes"), member.memory->historyBytes);
-        object.insert(QLatin1String("memory_deleted_bytes"), member.memory->deletedBytes);
+        json.integer("memory_value_bytes", member.memory->valueBytes);
+        json.integer("memory_history_bytes", member.memory->historyBytes);
+        json.integer("memory_deleted_bytes", member.memory->deletedBytes);
     }
-    putTexts(object, "unreached", member.unreached);
-    putTexts(object, "slow", member.slow);
-    QJsonArray problems;
-    for (const MemberProblem &problem : member.problems) {
-        QJsonObject each;
-        putText(each, "code", problem.code);
-        putText(each, "detail", problem.detail);
-        problems.append(each);
+    if (!member.unreached.isEmpty())
+        json.texts("unreached", member.unreached);
+    if (!member.slow.isEmpty())
+        json.texts("slow", member.slow);
+    if (!member.problems.empty()) {
+        json.beginArray("problems");
+        for (const MemberProblem &problem : member.problems)
+            json.beginObject()
+                .text("code", problem.code)
+                .text("detail", problem.detail)
+                .endObject();
+        json.endArray();
     }
-    if (!problems.isEmpty())
-        object.insert(QLatin1String("problems"), problems);
-    return object;
+    json.endObject();
 }
 
 Result<MemberStatus> memberFromJson(const QJsonObject &object)
@@ -178,19 +164,19 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     return member;
 }
 
-QJsonObject placementToJson(const PlacementStatus &placement)
+void writePlacement(JsonWriter &json, const PlacementStatus &placement)
 {
-    QJsonObject object{
-        {QLatin1String("copies"), placement.copies},      {QLatin1String("step"), placement.step},
-        {QLatin1String("moving"), placement.moving},      {QLatin1String("full"), placement.full},
-        {QLatin1String("copies_up"), placement.copiesUp}, {QLatin1String("keys"), placement.keys},
-        {QLatin1String("bytes"), placement.bytes}};
+    json.beginObject("placement");
+    json.integer("copies", placement.copies).integer("copies_up", placement.copiesUp);
+    json.integer("step", placement.step).integer("moving", placement.moving);
+    json.integer("full", placement.full);
+    json.integer("keys", placement.keys).integer("bytes", placement.bytes);
     if (const auto &room = placement.room) {
-        object.insert(QLatin1String("room_used_bytes"), room->usedBytes);
-        object.insert(QLatin1String("room_max_bytes"), room->maxBytes);
-        object.insert(QLatin1String("survives_loss"), room->survivesLoss);
+        json.integer("room_used_bytes", room->usedBytes);
+        json.integer("room_max_bytes", room->maxBytes);
+        json.flag("survives_loss", room->survivesLoss);
     }
-    return object;
+    json.endObject();
 }
 
 Result<PlacementStatus> placementFromJson(const QJsonObject &object)
@@ -246,26 +232,27 @@ std::vector<MemberProblem> problemsOf(const ClusterStatus &status)
     return problems;
 }
 
-QJsonObject toJson(const ClusterStatus &status)
+QByteArray toJson(const ClusterStatus &status)
 {
-    QJsonArray members;
-    for (const MemberStatus &member : status.members)
-        members.append(memberToJson(member));
-    QJsonObject object;
-    putText(object, "cluster_id", status.clusterId);
-    putText(object, "node_id", status.nodeId);
-    putText(object, "time", toTimestamp(status.timeMs));
-    putText(object, "state", status.state);
+    JsonWriter json;
+    json.beginObject();
+    json.text("cluster_id", status.clusterId);
+    json.text("node_id", status.nodeId);
+    json.timestamp("time", status.timeMs);
+    json.text("state", status.state);
     if (!status.detail.isEmpty())
-        putText(object, "detail", status.detail);
-    object.insert(QLatin1String("takes_writes"), status.takesWrites);
-    object.insert(QLatin1String("members"), members);
-    object.insert(QLatin1String("placement"), placementToJson(status.placement));
+        json.text("detail", status.detail);
+    json.flag("takes_writes", status.takesWrites);
+    json.beginArray("members");
+    for (const MemberStatus &member : status.members)
+        writeMember(json, member);
+    json.endArray();
+    writePlacement(json, status.placement);
     if (status.groups)
-        object.insert(QLatin1String("groups"), groupsToJson(*status.groups));
+        writeGroups(json, *status.groups);
     if (status.purgedUpToMs)
-        putText(object, "purged_up_to", toTimestamp(*status.purgedUpToMs));
-    return object;
+        json.timestamp("purged_up_to", *status.purgedUpToMs);
+    return json.endObject().take();
 }
 
 Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)

@@ -134,7 +134,7 @@ struct ClusterStatus
 /// Returns the problems of all members.
 std::vector<MemberProblem> problemsOf(const ClusterStatus &status);
 
-QJsonObject toJson(const ClusterStatus &status);
+QByteArray toJson(const ClusterStatus &status);
 /// Fails with Invalid if a required field is missing or a field has the wrong type. Ignores unknown
 /// fields, so that an older client can read the answer of a newer node.
 Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object);

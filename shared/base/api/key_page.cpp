@@ -2,8 +2,8 @@
 #include "shared/base/api/key_page.h"
 
 #include "shared/base/api/json_reader.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
-#include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
 
 #include <QJsonArray>
@@ -49,42 +49,19 @@ Result<PrefixEntry> prefixFromJson(const QJsonObject &object)
 
 } // namespace
 
-QJsonObject toJson(const KeyEntry &entry)
+void writeMembers(JsonWriter &json, const KeyEntry &entry)
 {
-    QJsonObject object;
-    putKey(object, entry.key);
-    object.insert(QLatin1String("version"), QString::fromUtf8(entry.version));
-    object.insert(QLatin1String("size"), entry.size);
-    object.insert(QLatin1String("updated_at"), QString::fromLatin1(toTimestamp(entry.updatedAtMs)));
+    json.bytes("key", entry.key).text("version", entry.version).integer("size", entry.size);
+    json.timestamp("updated_at", entry.updatedAtMs);
     if (entry.expiresAtMs)
-        object.insert(QLatin1String("expires_at"),
-                      QString::fromLatin1(toTimestamp(*entry.expiresAtMs)));
-    return object;
+        json.timestamp("expires_at", *entry.expiresAtMs);
 }
 
-QJsonObject toJson(const PrefixEntry &entry)
+void writeMembers(JsonWriter &json, const PrefixEntry &entry)
 {
-    QJsonObject object{{QLatin1String("count"), entry.count}};
-    putBytes(object, kPrefix, entry.prefix);
+    json.bytes("prefix", entry.prefix).integer("count", entry.count);
     if (entry.isEstimated)
-        object.insert(QLatin1String("estimated"), true);
-    return object;
-}
-
-QJsonObject toJson(const KeyPage &page)
-{
-    QJsonArray keys;
-    for (const KeyEntry &entry : page.keys)
-        keys.append(toJson(entry));
-    QJsonArray prefixes;
-    for (const PrefixEntry &entry : page.prefixes)
-        prefixes.append(toJson(entry));
-    QJsonObject object{{QLatin1String("keys"), keys},
-                       {QLatin1String("prefixes"), prefixes},
-                       {QLatin1String("total_estimate"), page.totalEstimate}};
-    if (!page.next.isEmpty())
-        object.insert(QLatin1String("next"), QString::fromUtf8(page.next));
-    return object;
+        json.flag("estimated", true);
 }
 
 Result<KeyPage> keyPageFromJson(const QJsonObject &object)

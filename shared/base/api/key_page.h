@@ -43,9 +43,10 @@ struct KeyPage
     bool operator==(const KeyPage &) const = default;
 };
 
-QJsonObject toJson(const KeyEntry &entry);
-QJsonObject toJson(const PrefixEntry &entry);
-QJsonObject toJson(const KeyPage &page);
+class JsonWriter;
+/// Adds the members of a row to the open object of \a json.
+void writeMembers(JsonWriter &json, const KeyEntry &entry);
+void writeMembers(JsonWriter &json, const PrefixEntry &entry);
 Result<KeyPage> keyPageFromJson(const QJsonObject &object);
 
 } // namespace dynakv::base::api

@@ -17,14 +17,6 @@ bool isPlainText(QByteArrayView bytes)
     return bytes.isValidUtf8() && !bytes.startsWith("\xEF\xBB\xBF");
 }
 
-void putBytes(QJsonObject &object, QLatin1String name, const QByteArray &bytes)
-{
-    if (isPlainText(bytes))
-        object.insert(name, QString::fromUtf8(bytes));
-    else
-        object.insert(name + kBase64, QString::fromLatin1(bytes.toBase64()));
-}
-
 Result<QByteArray> takeBytes(const QJsonObject &object, QLatin1String name)
 {
     const QJsonValue plain = object.value(name);

@@ -12,17 +12,11 @@ namespace dynakv::base::api {
 /// Returns whether \a bytes can be a JSON string: well-formed UTF-8 that no parser changes.
 bool isPlainText(QByteArrayView bytes);
 
-/// Adds \a bytes as text under \a name if isPlainText(), else as base64 under `<name>_b64`.
-void putBytes(QJsonObject &object, QLatin1String name, const QByteArray &bytes);
-/// Reads what putBytes() wrote. Fails with Invalid if it is missing or the base64 is malformed.
+/// Reads what JsonWriter::bytes() wrote. Fails with Invalid if it is missing or the base64 is
+/// malformed.
 Result<QByteArray> takeBytes(const QJsonObject &object, QLatin1String name);
 
-/// Adds \a key under the name `key` or `key_b64`, like putBytes().
-inline void putKey(QJsonObject &object, const QByteArray &key)
-{
-    putBytes(object, QLatin1String("key"), key);
-}
-/// Reads what putKey() wrote, like takeBytes().
+/// Reads the member `key` or `key_b64`, like takeBytes().
 inline Result<QByteArray> takeKey(const QJsonObject &object)
 {
     return takeBytes(object, QLatin1String("key"));

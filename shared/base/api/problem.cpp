@@ -15,30 +15,7 @@ constexpr const char *kDetail = "detail";
 constexpr const char *kCode = "code";
 constexpr const char *kRequestId = "request_id";
 
-void setOrRemove(QJsonObject &object, const char *name, const QByteArray &text)
-{
-    if (text.isEmpty())
-        object.remove(QLatin1String(name));
-    else
-        object.insert(QLatin1String(name), QString::fromUtf8(text));
-}
-
 } // namespace
-
-QByteArray toJsonBytes(const Problem &problem)
-{
-    QJsonObject object = problem.extra;
-    // RFC 9457: about:blank means that the problem has no more meaning than the HTTP status.
-    setOrRemove(object, kType,
-                problem.code.isEmpty() ? QByteArray("about:blank")
-                                       : "urn:dynakv:problem:" + problem.code);
-    setOrRemove(object, kTitle, problem.title);
-    object.insert(QLatin1String(kStatus), problem.status);
-    setOrRemove(object, kDetail, problem.detail);
-    setOrRemove(object, kCode, problem.code);
-    setOrRemove(object, kRequestId, problem.requestId);
-    return QJsonDocument(object).toJson(QJsonDocument::Compact);
-}
 
 Result<Problem> problemFromJson(const QByteArray &body)
 {

@@ -21,7 +21,6 @@ struct Problem
     bool operator==(const Problem &) const = default;
 };
 
-QByteArray toJsonBytes(const Problem &problem);
 /// Fails with Invalid if \a body is not a JSON object with a valid `status`.
 Result<Problem> problemFromJson(const QByteArray &body);
 

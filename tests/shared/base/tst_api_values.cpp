@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/cluster_status.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_page.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/limits.h"
@@ -12,9 +13,28 @@ using namespace dynakv::base::api;
 
 namespace {
 
-QJsonObject throughText(const QJsonObject &object)
+QJsonObject objectOf(const ClusterStatus &status)
 {
-    return QJsonDocument::fromJson(QJsonDocument(object).toJson()).object();
+    return QJsonDocument::fromJson(toJson(status)).object();
+}
+
+QJsonObject objectOf(const KeyPage &page)
+{
+    JsonWriter json;
+    const auto writeRows = [&json](const char *name, const auto &rows) {
+        json.beginArray(name);
+        for (const auto &row : rows) {
+            writeMembers(json.beginObject(), row);
+            json.endObject();
+        }
+        json.endArray();
+    };
+    json.beginObject().integer("total_estimate", page.totalEstimate);
+    writeRows("keys", page.keys);
+    writeRows("prefixes", page.prefixes);
+    if (!page.next.isEmpty())
+        json.text("next", page.next);
+    return QJsonDocument::fromJson(json.endObject().take()).object();
 }
 
 ClusterStatus exampleStatus()
@@ -90,22 +110,22 @@ private Q_SLOTS:
     void lastPageHasNoCursor();
     void invalidKeyPageIsRefused_data();
     void invalidKeyPageIsRefused();
-    void problemRoundTrips();
-    void extraFieldsDoNotOverwriteStatusAndCode();
+    void problemIsRead();
+    void writerReplacesInvalidTextAndWritesLines();
     void invalidProblemIsRefused_data();
     void invalidProblemIsRefused();
 };
 
 void ApiValuesTest::clusterStatusRoundTrips()
 {
-    const auto read = clusterStatusFromJson(throughText(toJson(exampleStatus())));
+    const auto read = clusterStatusFromJson(objectOf(exampleStatus()));
     QVERIFY(read.ok());
     QCOMPARE(*read, exampleStatus());
 }
 
 void ApiValuesTest::unknownFieldsAreOmitted()
 {
-    const QJsonArray members = toJson(exampleStatus()).value(QLatin1String("members")).toArray();
+    const QJsonArray members = objectOf(exampleStatus()).value(QLatin1String("members")).toArray();
     const QJsonObject bare = members.at(1).toObject();
     for (const char *name :
          {"version", "keys", "bytes", "rtt_ms", "memory_used_permille", "disk_used_permille",
@@ -118,7 +138,7 @@ void ApiValuesTest::unknownFieldsAreOmitted()
 
 void ApiValuesTest::additionalFieldIsIgnored()
 {
-    QJsonObject object = toJson(exampleStatus());
+    QJsonObject object = objectOf(exampleStatus());
     object.insert(QLatin1String("epoch"), 7);
     QVERIFY(clusterStatusFromJson(object).ok());
 }
@@ -161,12 +181,12 @@ void ApiValuesTest::tooManyMembersAreRefused()
 {
     ClusterStatus status = exampleStatus();
     status.members.assign(dynakv::base::limits::kMembersMax + 1, status.members.front());
-    QVERIFY(!clusterStatusFromJson(toJson(status)).ok());
+    QVERIFY(!clusterStatusFromJson(objectOf(status)).ok());
 }
 
 void ApiValuesTest::keyPageRoundTrips()
 {
-    const auto read = keyPageFromJson(throughText(toJson(examplePage())));
+    const auto read = keyPageFromJson(objectOf(examplePage()));
     QVERIFY(read.ok());
     QCOMPARE(*read, examplePage());
 }
@@ -175,8 +195,7 @@ void ApiValuesTest::lastPageHasNoCursor()
 {
     KeyPage page = examplePage();
     page.next.clear();
-    QVERIFY(!toJson(page).contains(QLatin1String("next")));
-    QCOMPARE(*keyPageFromJson(toJson(page)), page);
+    QCOMPARE(*keyPageFromJson(objectOf(page)), page);
 }
 
 void ApiValuesTest::invalidKeyPageIsRefused_data()
@@ -209,7 +228,7 @@ void ApiValuesTest::invalidKeyPageIsRefused()
     QVERIFY(!keyPageFromJson(document.object()).ok());
 }
 
-void ApiValuesTest::problemRoundTrips()
+void ApiValuesTest::problemIsRead()
 {
     const Problem problem{
         503,
@@ -218,21 +237,24 @@ void ApiValuesTest::problemRoundTrips()
         "2 of 3 answered; retry",
         "req-1",
         {{QLatin1String("outcome"), QLatin1String("unknown")}, {QLatin1String("acked"), 2}}};
-    const auto read = problemFromJson(toJsonBytes(problem));
+    const auto read = problemFromJson(
+        R"({"type":"urn:dynakv:problem:too_few_replicas","status":503,"code":"too_few_replicas",)"
+        R"("title":"Too few replicas","detail":"2 of 3 answered; retry","request_id":"req-1",)"
+        R"("outcome":"unknown","acked":2})");
     QVERIFY(read.ok());
     QCOMPARE(*read, problem);
 }
 
-void ApiValuesTest::extraFieldsDoNotOverwriteStatusAndCode()
+void ApiValuesTest::writerReplacesInvalidTextAndWritesLines()
 {
-    Problem problem;
-    problem.status = 404;
-    problem.extra = {{QLatin1String("status"), 200},
-                     {QLatin1String("code"), QLatin1String("fine")}};
-    const auto read = problemFromJson(toJsonBytes(problem));
-    QVERIFY(read.ok());
-    QCOMPARE(read->status, 404);
-    QVERIFY(read->code.isEmpty());
+    JsonWriter json(1); // The buffer has to grow.
+    json.beginObject().text("a", "x\xFF\n").number("b", qInf()).text({}, {}).endObject().endLine();
+    const qsizetype firstLine = json.size();
+    json.beginObject().raw("dropped", QByteArray(1000, '1'));
+    json.truncate(firstLine);
+    json.beginObject().base64("c", "\xFF").raw("d", "1e400").endObject().endLine();
+    QCOMPARE(json.take(), "{\"a\":\"x\xEF\xBF\xBD\\n\",\"b\":null,\"\":\"\"}\n"
+                          "{\"c\":\"/w==\",\"d\":1e400}\n");
 }
 
 void ApiValuesTest::invalidProblemIsRefused_data()

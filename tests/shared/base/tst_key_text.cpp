@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
 
 #include <QJsonDocument>
@@ -72,21 +73,18 @@ void KeyTextTest::keyRoundTripsThroughJson_data()
 void KeyTextTest::keyRoundTripsThroughJson()
 {
     QFETCH(QByteArray, key);
-    QJsonObject written;
-    putKey(written, key);
+    const QByteArray text = toJsonObject([&key](JsonWriter &json) { json.bytes("key", key); });
+    const QJsonObject written = QJsonDocument::fromJson(text).object();
     QCOMPARE(written.size(), 1);
-    const QByteArray text = QJsonDocument(written).toJson(QJsonDocument::Compact);
-    const auto read = takeKey(QJsonDocument::fromJson(text).object());
+    const auto read = takeKey(written);
     QVERIFY(read.ok());
     QCOMPARE(*read, key);
 }
 
 void KeyTextTest::utf8KeyIsStoredAsText()
 {
-    QJsonObject object;
-    putKey(object, "gr\xC3\xBC\xC3\x9F");
-    QCOMPARE(object.value(QLatin1String("key")).toString().toUtf8(),
-             QByteArray("gr\xC3\xBC\xC3\x9F"));
+    QCOMPARE(toJsonObject([](JsonWriter &json) { json.bytes("key", "gr\xC3\xBC\xC3\x9F"); }),
+             "{\"key\":\"gr\xC3\xBC\xC3\x9F\"}");
 }
 
 void KeyTextTest::invalidKeyFieldsAreRefused()

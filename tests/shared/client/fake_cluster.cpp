@@ -2,7 +2,9 @@
 #include "tests/shared/client/fake_cluster.h"
 
 #include "shared/base/api/cluster_status.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_page.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/api/timestamp.h"
@@ -18,16 +20,20 @@ namespace {
 
 constexpr qint64 kSomeTimeMs = 1'767'225'600'000; // 2026-01-01
 
-QByteArray problem(int status, const QByteArray &code, const QByteArray &detail,
-                   const QJsonObject &extra = {})
-{
-    const base::api::Problem body{status, code, code, detail, "req-1", extra};
-    return FakeNode::response(status, base::api::toJsonBytes(body), {}, "application/problem+json");
-}
-
 QByteArray json(const QJsonObject &object)
 {
     return QJsonDocument(object).toJson(QJsonDocument::Compact);
+}
+
+QByteArray problem(int status, const QByteArray &code, const QByteArray &detail,
+                   QJsonObject members = {})
+{
+    members.insert(u"status", status);
+    members.insert(u"code", QString::fromUtf8(code));
+    members.insert(u"title", QString::fromUtf8(code));
+    members.insert(u"detail", QString::fromUtf8(detail));
+    members.insert(u"request_id", QLatin1String("req-1"));
+    return FakeNode::response(status, json(members), {}, "application/problem+json");
 }
 
 QByteArray parameter(const QByteArray &query, const QByteArray &name)
@@ -245,19 +251,25 @@ QByteArray FakeCluster::answerList(const QByteArray &query)
         entry.size = value ? value->bytes.size() : 100;
         entry.updatedAtMs = kSomeTimeMs;
     }
-    if (parameter(query, "values") != "true")
-        return FakeNode::response(200, json(toJson(page)));
-    QByteArray entries;
+    const bool hasValues = parameter(query, "values") == "true";
+    QByteArrayList entries;
     for (const base::api::KeyEntry &entry : page.keys) {
-        QByteArray text = json(toJson(entry));
-        text.chop(1);
-        entries +=
-            (entries.isEmpty() ? "" : ", ") + text + ", " + valueMembers(*find(entry.key)) + '}';
+        QByteArray text = base::api::toJsonObject([&](auto &row) { writeMembers(row, entry); });
+        if (hasValues)
+            text.insert(text.size() - 1, QByteArray(", " + valueMembers(*find(entry.key))));
+        entries += text;
     }
-    page.keys.clear();
-    QByteArray body = json(toJson(page));
-    body.replace("\"keys\":[]", "\"keys\": [" + entries + ']');
-    return FakeNode::response(200, body);
+    return FakeNode::response(
+        200, base::api::toJsonObject([&](base::api::JsonWriter &body) {
+            body.raw("keys", QByteArray('[' + entries.join(", ") + ']')).beginArray("prefixes");
+            for (const base::api::PrefixEntry &entry : page.prefixes) {
+                writeMembers(body.beginObject(), entry);
+                body.endObject();
+            }
+            body.endArray().integer("total_estimate", page.totalEstimate);
+            if (!page.next.isEmpty())
+                body.text("next", page.next);
+        }));
 }
 
 QByteArray FakeCluster::answerCluster(int index) const
@@ -294,7 +306,7 @@ QByteArray FakeCluster::answerCluster(int index) const
             member.problems = {{m_problems.at(index), member.address + " has a problem"}};
         status.members.push_back(member);
     }
-    return json(toJson(status));
+    return toJson(status);
 }
 
 } // namespace dynakv::test

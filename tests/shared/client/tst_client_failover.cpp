@@ -432,7 +432,7 @@ void ClientFailoverTest::silentWatchBeginsAgainAfterItsLastEvent()
     m_client = clientOf({node.endpoint()});
     const Watch watch(*m_client, "", false, [](const Event &) {});
     QTRY_VERIFY_WITH_TIMEOUT(node.seen().size() > 1, 35'000); // Other streams get 40 s.
-    QCOMPARE(node.seen()[1].target, QByteArray("/v1/watch?heartbeat=2&prefix=&after=7"));
+    QCOMPARE(node.seen()[1].target, QByteArray("/v1/watch?heartbeat=2&after=7"));
 }
 
 void ClientFailoverTest::watchOutlastsNodeOfOtherCluster()

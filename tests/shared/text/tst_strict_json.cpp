@@ -277,7 +277,7 @@ void TestStrictJson::decodesStringsOnly()
 void TestStrictJson::quotesForJson()
 {
     QCOMPARE(text::toJsonString("a\"b\\c\n\t\r\x7f\xc3\xa9"),
-             "\"a\\\"b\\\\c\\n\\t\\u000d\\u007f\xc3\xa9\"");
+             "\"a\\\"b\\\\c\\n\\t\\r\x7f\xc3\xa9\"");
 }
 
 QTEST_APPLESS_MAIN(TestStrictJson)
