@@ -268,18 +268,14 @@ void ClusterPage::addNode()
             ? tr("Run this command. The node joins, and copies its share of the data.")
             : tr("Run this command on the new machine. The node joins, and copies its share of the "
                  "data.");
-    ask(this,
-        {Tone::Accent,
-         tr("Add a node"),
-         m_session.isProtected()
-             ? text + u' ' + tr("It needs the file with the secret of the cluster.")
-             : text,
-         {{tr("Copy"), Question::Kind::Main}, {tr("Close")}},
-         command},
-        [line = command->text()](int choice) {
-            if (choice == 0)
-                QGuiApplication::clipboard()->setText(line);
-        });
+    const auto copy = [line = command->text()] { QGuiApplication::clipboard()->setText(line); };
+    ask(this, {Tone::Accent,
+               tr("Add a node"),
+               m_session.isProtected()
+                   ? text + u' ' + tr("It needs the file with the secret of the cluster.")
+                   : text,
+               {{tr("Copy"), Question::Kind::Main, copy}, {tr("Close")}},
+               command});
 }
 
 } // namespace dynakv::admin

@@ -165,18 +165,17 @@ void NewKeyDialog::reject()
 {
     if (m_key->text() == m_suggested && !m_value->document()->isModified())
         return QDialog::reject();
-    const Question unsaved{Tone::Warning,
-                           tr("Discard the new key?"),
-                           tr("What you typed has not been saved."),
-                           {{tr("Discard"), Question::Kind::Destructive}, {tr("Keep editing")}}};
+    const auto close = [this] { QDialog::reject(); };
+    const Question unsaved{
+        Tone::Warning,
+        tr("Discard the new key?"),
+        tr("What you typed has not been saved."),
+        {{tr("Discard"), Question::Kind::Destructive, close}, {tr("Keep editing")}}};
     const Question unanswered{Tone::Warning,
                               tr("Close without an answer?"),
                               tr("No node has answered yet. The key may still be created."),
-                              {{tr("Close")}, {tr("Wait")}}};
-    ask(this, m_isBusy ? unanswered : unsaved, [this](int choice) {
-        if (choice == 0)
-            QDialog::reject();
-    });
+                              {{tr("Close"), Question::Kind::Plain, close}, {tr("Wait")}}};
+    ask(this, m_isBusy ? unanswered : unsaved);
 }
 
 } // namespace dynakv::admin

@@ -16,7 +16,7 @@ namespace dynakv::admin {
 constexpr int kIconSize = 32;
 constexpr int kTextWidth = 400;
 
-void ask(QWidget *parent, const Question &question, std::function<void(int)> answered)
+void ask(QWidget *parent, const Question &question)
 {
     auto *dialog = named(new QDialog(parent), "questionDialog");
     dialog->setAttribute(Qt::WA_DeleteOnClose);
@@ -76,25 +76,25 @@ void ask(QWidget *parent, const Question &question, std::function<void(int)> ans
     layout->setRowMinimumHeight(3, space::kSmall);
     layout->addLayout(buttons, 4, 0, 1, 2);
     layout->setSizeConstraint(QLayout::SetFixedSize);
-    QObject::connect(dialog, &QDialog::finished, parent,
-                     [last, answered = std::move(answered)](int result) {
-                         answered(result > 0 ? result - 1 : last);
-                     });
+    QObject::connect(dialog, &QDialog::finished, parent, [choices = question.choices](int result) {
+        const Question::Choice &choice =
+            result > 0 ? choices[std::size_t(result - 1)] : choices.back();
+        if (choice.run)
+            choice.run();
+    });
     dialog->open();
 }
 
 void confirm(QWidget *parent, Question question, std::function<void()> run)
 {
+    question.choices.front().run = std::move(run);
     question.choices.push_back({QDialog::tr("Cancel")});
-    ask(parent, question, [run = std::move(run)](int choice) {
-        if (choice == 0)
-            run();
-    });
+    ask(parent, question);
 }
 
 void showText(QWidget *parent, const QString &title, const QString &text, Tone tone)
 {
-    ask(parent, {tone, title, text, {{QDialog::tr("Close")}}}, [](int) {});
+    ask(parent, {tone, title, text, {{QDialog::tr("Close")}}});
 }
 
 void askForFile(QWidget *parent, const QString &title, const QString &newName,

@@ -21,6 +21,7 @@ struct Question
     {
         QString text = {};
         Kind kind = Kind::Plain;
+        std::function<void()> run = {}; ///< What the choice does. Empty if it does nothing.
     };
 
     Tone tone = Tone::Warning;
@@ -34,9 +35,9 @@ struct Question
 };
 
 /// Shows a question and returns immediately. The buttons are named `choice0`, `choice1` and so on.
-/// The last one has the focus, so that an accidental Enter does no harm. Calls \a answered with the
-/// index of the choice, unless \a parent was deleted.
-void ask(QWidget *parent, const Question &question, std::function<void(int)> answered);
+/// The last one has the focus, so that an accidental Enter does no harm. Runs the
+/// choice of the user, unless \a parent was deleted.
+void ask(QWidget *parent, const Question &question);
 
 /// Asks a question with one choice and Cancel. Calls \a run unless the user cancels.
 void confirm(QWidget *parent, Question question, std::function<void()> run);

@@ -13,6 +13,8 @@ dynakv_library(dynakv_admin_views
         key_tree.h key_tree.cpp
         key_view.h key_view.cpp
         main_window.h main_window.cpp main_menus.cpp
-        value_panel.h value_panel.cpp value_files.cpp value_saving.cpp
+        value_files.h value_files.cpp
+        value_panel.h value_panel.cpp
+        value_saver.h value_saver.cpp value_conflicts.cpp
     LINK dynakv_admin_cluster dynakv_admin_dialogs dynakv_admin_values dynakv_admin_widgets dynakv_admin_session
         dynakv_admin_models dynakv_commit dynakv_transfer Qt6::Widgets)

@@ -177,7 +177,7 @@ void BrowserPage::buildMenu()
     add(tr("Show as &list"), Folder, [this](Ranges all) { m_keys->showAsList(all[0].name); });
     add(tr("&New key here…"), Folder | Write, [this](Ranges all) { newKey(all[0].name); });
     add(tr("&Rename…"), One | Write, [this](Ranges all) {
-        m_value->finishEditing([this, range = all[0], wasModified = m_value->isModified()] {
+        m_value->saver().finishEditing([this, range = all[0], wasModified = m_value->isModified()] {
             if (wasModified) // Discarded text must leave the editor.
                 m_document.reload();
             m_actions->duplicate(range, true, m_keys->delimiter());
@@ -195,7 +195,7 @@ void BrowserPage::buildMenu()
         const bool isOpenKey =
             all.size() == 1 && !all[0].isFolder() && all[0].name == m_document.key();
         if (isOpenKey)
-            m_value->askToDelete();
+            m_value->saver().askToDelete();
         else
             m_actions->remove(all);
     });
@@ -267,7 +267,7 @@ void BrowserPage::showUndoResult(const QByteArray &key, const QString &why, bool
     if (!m_value->isModified())
         m_document.open(key);
     else if (key == m_document.key())
-        m_value->handleNewerVersion();
+        m_value->saver().handleNewerVersion();
 }
 
 /// Returns a preview of \a value that shows its first difference from \a other.
@@ -328,7 +328,7 @@ void BrowserPage::openKey(const QByteArray &key)
         return;
     if (m_value->isModified())
         m_keys->markOpen(m_document.key()); // The old key stays highlighted during the question.
-    m_value->finishEditing([this, key] {
+    m_value->saver().finishEditing([this, key] {
         m_document.open(key);
         m_keys->markOpen(key);
     });
@@ -374,7 +374,7 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
 
 void BrowserPage::showNewKey(const QByteArray &key)
 {
-    m_value->finishEditing([this, key] {
+    m_value->saver().finishEditing([this, key] {
         m_document.open(key);
         m_keys->reveal(key);
     });

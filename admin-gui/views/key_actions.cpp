@@ -388,23 +388,19 @@ void KeyActions::importFrom(const QString &path)
     new KeyJob(
         m_page, tr("Check the file"), recordsIn(path), step,
         [=, this](qint64 count, bool isComplete) {
-            const Question question{Tone::Accent,
-                                    tr("Import %1?").arg(displayKeyCount(count)),
-                                    displayCount(*existing, tr("1 of them exists already."),
-                                                 tr("%1 of them exist already.")),
-                                    {{tr("Keep existing"), Question::Kind::Main},
-                                     {tr("Replace existing"), Question::Kind::Destructive},
-                                     {tr("Cancel")}}};
-            const auto answered = [=, this](int choice) {
-                if (choice != 2)
-                    writeRecords(path, choice == 1);
-            };
-            if (isComplete) {
-                if (*existing == 0)
-                    answered(0);
-                else
-                    ask(m_page, question, answered);
-            }
+            const auto keep = [=, this] { writeRecords(path, false); };
+            const auto replace = [=, this] { writeRecords(path, true); };
+            if (!isComplete)
+                return;
+            if (*existing == 0)
+                return keep();
+            ask(m_page, {Tone::Accent,
+                         tr("Import %1?").arg(displayKeyCount(count)),
+                         displayCount(*existing, tr("1 of them exists already."),
+                                      tr("%1 of them exist already.")),
+                         {{tr("Keep existing"), Question::Kind::Main, keep},
+                          {tr("Replace existing"), Question::Kind::Destructive, replace},
+                          {tr("Cancel")}}});
         },
         tr("Nothing was imported"));
 }

@@ -70,7 +70,7 @@ void MainWindow::buildMenus()
     addAction(file, "lock", tr("&Tokens…"), {}, cluster,
               [this] { (new TokenDialog(m_session, m_connection.accessFile, this))->open(); });
     addAction(file, "disconnect", tr("&Disconnect"), {}, cluster, [this] {
-        m_browser->value().finishEditing([this] {
+        m_browser->value().saver().finishEditing([this] {
             m_browser->stop();
             m_session.disconnectFromCluster();
             m_connectPage->showFailure({});
@@ -84,10 +84,12 @@ void MainWindow::buildMenus()
         showPage(HeaderBar::KeysPage);
         m_browser->newKey(keys.prefix());
     });
-    addAction(key, "save", tr("&Save"), QKeySequence::Save, ownKey, [&value] { value.save(); });
+    addAction(key, "save", tr("&Save"), QKeySequence::Save, ownKey,
+              [&value] { value.saver().save(); });
     addAction(key, nullptr, tr("Re&view changes…"), QKeySequence(tr("Ctrl+Shift+S")), edits,
-              [&value] { value.review(); });
-    addAction(key, "discard", tr("&Discard changes…"), {}, edits, [&value] { value.discard(); });
+              [&value] { value.saver().review(); });
+    addAction(key, "discard", tr("&Discard changes…"), {}, edits,
+              [&value] { value.saver().askToDiscard(); });
     key->addSeparator();
     addAction(key, "format", tr("&Format"), QKeySequence(tr("Ctrl+Shift+F")), json,
               [&value] { value.format(); });
@@ -99,14 +101,14 @@ void MainWindow::buildMenus()
     addAction(key, "download", tr("Save value to a f&ile…"), {}, openKey,
               [&value] { value.saveToFile(); });
     addAction(key, "upload", tr("&Replace value by a file…"), {}, ownKey,
-              [&value] { value.replaceFromFile(); });
+              [&value] { value.saver().replaceFromFile(); });
     addAction(key, nullptr, tr("Im&port keys…"), {}, rights, [this] { m_browser->importKeys(); });
     key->addSeparator();
     m_undo->setDefaultAction(addAction(
         key, "discard", m_browser->undoText(), QKeySequence(tr("Ctrl+Alt+Z")),
         [=, this] { return rights() && m_browser->canUndo(); }, [this] { m_browser->undo(); }));
     addAction(key, "delete", tr("D&elete key…"), QKeySequence(tr("Ctrl+Shift+Del")), ownKey,
-              [&value] { value.askToDelete(); });
+              [&value] { value.saver().askToDelete(); });
 
     menuBar()->addMenu(m_browser->menu());
     QMenu *node = menuBar()->addMenu(tr("&Node"));

@@ -171,7 +171,7 @@ void MainWindow::setAccessFile(const QString &path)
 
 void MainWindow::connectTo(const base::Endpoint &node)
 {
-    m_browser->value().finishEditing([this, node] {
+    m_browser->value().saver().finishEditing([this, node] {
         m_browser->stop();
         m_connectPage->setAddress(QString::fromUtf8(node.toString()));
         const auto credentials = m_connectPage->credentials();
@@ -326,7 +326,7 @@ void MainWindow::closeEvent(QCloseEvent *event)
     }
     if (!m_mayClose && m_browser->value().isModified()) {
         event->ignore();
-        m_browser->value().finishEditing([this] {
+        m_browser->value().saver().finishEditing([this] {
             m_mayClose = true;
             close();
         });

@@ -4,22 +4,24 @@
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/heap.h"
 #include "admin-gui/values/value_editor.h"
-#include "shared/text/json_text.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_find_bar.h"
 #include "admin-gui/values/value_kind_button.h"
+#include "admin-gui/views/value_files.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/empty_state.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/pill.h"
 #include "admin-gui/widgets/text_label.h"
+#include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
 
 #include <QDateTime>
 #include <QLabel>
 #include <QPushButton>
 #include <QStackedWidget>
+#include <QTextBlock>
 #include <QToolButton>
 
 #include <utility>
@@ -42,6 +44,7 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     , m_notice(named(new Banner(this), "valueNotice"))
     , m_display(new ValueDisplay(this))
     , m_editor(m_display->editor())
+    , m_saver(new ValueSaver(document, *m_display, *m_notice, this))
     , m_checkIcon(new QLabel(this))
     , m_check(named(new TextLabel(this), "valueCheck"))
     , m_save(named(new QPushButton(tr("Save"), this), "saveButton", "primary"))
@@ -72,13 +75,14 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     connect(m_kind, &ValueKindButton::chosen, this, [this](const ValueChoice &choice) {
         m_display->showValue(m_document.key(), m_document.value(), false, choice);
     });
-    connect(m_save, &QPushButton::clicked, this, &ValuePanel::save);
-    connect(m_discard, &QPushButton::clicked, this, &ValuePanel::discard);
+    connect(m_save, &QPushButton::clicked, m_saver, &ValueSaver::save);
+    connect(m_discard, &QPushButton::clicked, m_saver, &ValueSaver::askToDiscard);
     connect(m_empty, &EmptyState::actionTriggered, this, [this] { m_document.reload(); });
     returnLargeBlocksAtOnce();
     m_expiryTimer.start(1000);
     connect(&m_expiryTimer, &QTimer::timeout, this, &ValuePanel::updateExpiry);
     connectDocument();
+    connectSaver();
     showDocument();
 }
 
@@ -114,8 +118,8 @@ QWidget *ValuePanel::newHeader()
     connect(stringTool, &QToolButton::clicked, this, &ValuePanel::editString);
     connect(m_find, &QToolButton::clicked, &m_display->findBar(), &ValueFindBar::open);
     connect(m_toFile, &QToolButton::clicked, this, &ValuePanel::saveToFile);
-    connect(fromFile, &QToolButton::clicked, this, &ValuePanel::replaceFromFile);
-    connect(remove, &QToolButton::clicked, this, &ValuePanel::askToDelete);
+    connect(fromFile, &QToolButton::clicked, m_saver, &ValueSaver::replaceFromFile);
+    connect(remove, &QToolButton::clicked, m_saver, &ValueSaver::askToDelete);
 
     fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
             space::kTiny,
@@ -149,17 +153,10 @@ void ValuePanel::connectDocument()
             m_empty->setContent("warning", tr("The value could not be read"), why, tr("Try again"));
     });
     connect(&m_document, &KeyDocument::outdated, this, &ValuePanel::showOutdated);
-    connect(&m_document, &KeyDocument::saved, this, &ValuePanel::saved);
-    connect(&m_document, &KeyDocument::saveDelayed, this, [this](const QString &why) {
-        Q_EMIT statusMessage(tr("Not saved yet, trying again. %1").arg(why));
-    });
-    connect(&m_document, &KeyDocument::saveFailed, this, &ValuePanel::showSaveFailure);
-    connect(&m_document, &KeyDocument::conflictFound, this, &ValuePanel::showConflict);
     connect(&m_document, &KeyDocument::removed, this, [this](const QByteArray &key) {
         Q_EMIT statusMessage(tr("Deleted “%1”").arg(displayKey(key)));
     });
     connect(&m_document, &KeyDocument::removeRefused, this, [this] {
-        m_isOutdated = false;
         Q_EMIT statusMessage(tr("The key was not deleted"));
         m_notice->showMessage(Tone::Warning,
                               tr("Not deleted: the value has changed since you opened it."),
@@ -175,12 +172,23 @@ void ValuePanel::connectDocument()
             });
 }
 
+void ValuePanel::connectSaver()
+{
+    connect(m_saver, &ValueSaver::statusMessage, this, &ValuePanel::statusMessage);
+    connect(m_saver, &ValueSaver::faultFound, this, &ValuePanel::checkText);
+    connect(m_saver, &ValueSaver::discarded, this, [this] { showValue(true); });
+    connect(m_saver, &ValueSaver::saveStarted, this, [this] { m_news.clear(); });
+    connect(m_saver, &ValueSaver::saved, this, [this] {
+        showFacts();
+        showNotice();
+        updateControls();
+    });
+}
+
 void ValuePanel::showDocument()
 {
     using State = KeyDocument::State;
     const State state = m_document.state();
-    if (state == State::Empty || state == State::Loading)
-        cancelFollowUps();
     if (state == State::Removing)
         Q_EMIT statusMessage(tr("Deleting “%1”…").arg(displayKey(m_document.key())));
     if (state == State::Empty) {
@@ -203,7 +211,6 @@ void ValuePanel::showDocument()
 void ValuePanel::clearValue()
 {
     const bool wasLarge = m_display->shownBytes() > kEditBytesAtOnce;
-    m_sent = {};
     m_news.clear();
     m_display->clear();
     m_notice->hide();
@@ -252,11 +259,10 @@ void ValuePanel::updateExpiry()
     const qint64 expiry = m_document.expiresAtMs();
     if (m_document.state() != KeyDocument::State::Ready || m_facts->fullText() == tr("Loading…"))
         return;
-    if (!m_isAsking && std::exchange(m_isOutdated, false))
-        m_document.check();
+    m_saver->checkMissedChange();
     showFacts();
     if (expiry != 0 && expiry <= QDateTime::currentMSecsSinceEpoch() && !isModified() &&
-        !m_isAsking)
+        !m_saver->isAsking())
         m_document.reload();
 }
 
@@ -276,26 +282,15 @@ void ValuePanel::showNotice()
 
 void ValuePanel::showOutdated(const std::optional<client::Value> &stored)
 {
-    m_isOutdated = m_isAsking;
     if (!stored && isModified())
         return m_notice->showMessage(
             Tone::Warning, tr("This key was deleted or has expired. Your text is kept here."));
-    if (!stored || isModified() || m_isAsking)
-        return handleNewerVersion();
+    if (!stored || isModified() || m_saver->isAsking())
+        return m_saver->handleNewerVersion();
     m_document.markAsSeen(*stored, KeyDocument::expiryOf(stored->ttlSeconds));
     m_news = tr("This key was changed at %1. You see the new value.")
                  .arg(displayTime(stored->updatedAtMs));
     m_display->showUpdate(*stored);
-}
-
-void ValuePanel::handleNewerVersion()
-{
-    if (m_isAsking || m_document.state() != KeyDocument::State::Ready)
-        return;
-    if (!isModified())
-        return m_document.reload();
-    m_notice->showMessage(Tone::Warning, tr("This key was changed after you opened it."),
-                          {tr("Discard mine and reload"), [this] { discardAndReload(); }});
 }
 
 void ValuePanel::checkText()
@@ -350,12 +345,6 @@ void ValuePanel::updateControls()
     Q_EMIT stateChanged();
 }
 
-bool ValuePanel::isModified() const
-{
-    return m_document.isOpen() && m_display->view().isEditable() &&
-           m_editor->document()->isModified();
-}
-
 void ValuePanel::format()
 {
     if (canReformat())
@@ -394,10 +383,58 @@ void ValuePanel::find(int step)
         m_display->findBar().find(step);
 }
 
-void ValuePanel::discardAndReload()
+void ValuePanel::editString()
 {
-    m_editor->document()->setModified(false);
-    m_document.reload();
+    if (!canReformat())
+        return;
+    const QString json = m_editor->document()->toRawText();
+    const QByteArray latin = json.toLatin1(); // Has the same positions as the editor.
+    QTextCursor cursor = m_editor->textCursor();
+    const qsizetype from = cursor.selectionStart();
+    const qsizetype lineEnd = cursor.block().position() + cursor.block().length();
+    cursor.clearSelection();
+    for (qsizetype at = 0, end = 0; (at = latin.indexOf('"', end)) >= 0;) {
+        end = text::afterString(latin, at);
+        const bool isAtCursor =
+            at < lineEnd && end >= from && !latin.mid(end, 9).trimmed().startsWith(':');
+        if (isAtCursor || (!cursor.hasSelection() && latin.mid(at, end - at).contains("\\n"))) {
+            cursor.setPosition(int(at));
+            cursor.setPosition(int(end), QTextCursor::KeepAnchor);
+        }
+        if (isAtCursor)
+            break;
+    }
+    const ValueView view = viewOf({cursor.selectedText().toUtf8()}, true, {ValueKind::Text});
+    if (!view.isString || !view.isEditable())
+        return Q_EMIT statusMessage(view.isString ? view.fault : tr("Click into a string first"));
+    auto *text = named(new ValueEditor, "stringEditor");
+    text->setAccessibleName(tr("String"));
+    text->setSyntax(syntaxOf({}, {}, view.text));
+    text->setPlainText(toEditorText(view.text));
+    text->setMinimumSize(640, 280);
+    const auto apply = [=]() mutable {
+        if (text->document()->isModified())
+            cursor.insertText(toEditorText(view.toStored(text->utf8())));
+    };
+    m_saver->askAboutValue({Tone::Accent,
+                            tr("Edit the string as text"),
+                            tr("Line breaks and quotes are escaped for you."),
+                            {{tr("&Apply"), Question::Kind::Main, apply}, {tr("Cancel")}},
+                            text});
+}
+
+void ValuePanel::saveToFile()
+{
+    if (m_document.state() != KeyDocument::State::Ready)
+        return;
+    const auto write = [this, bytes = m_document.value().bytes](const QString &path) {
+        if (const auto written = writeValueFile(path, bytes))
+            Q_EMIT statusMessage(tr("Saved %1 to %2").arg(displaySize(bytes.size()), path));
+        else
+            m_notice->showMessage(Tone::Bad, QString::fromUtf8(written.error().message));
+    };
+    askForFile(this, tr("Save the stored value to a file"),
+               fileNameFor(m_document.value(), m_document.key()), write);
 }
 
 } // namespace dynakv::admin

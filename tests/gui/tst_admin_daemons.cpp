@@ -122,7 +122,7 @@ void AdminDaemonsTest::saveAsksBeforeOverwritingOtherClient()
     write("a", "\"theirs\"");
     QVERIFY(m_cluster->waitForValue("a", "\"theirs\""));
     m_driver->shortcut(Qt::Key_S);
-    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Somebody else changed this key"));
+    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Another client changed this key"));
     QCOMPARE(m_cluster->rest(0).value("a"), QByteArray("\"theirs\""));
     QVERIFY(m_driver->answer(0)); // Replace with mine.
     QVERIFY(m_cluster->waitForValue("a", "\"mine\""));

@@ -125,7 +125,7 @@ void UnsavedTextTest::saveAsksBeforeOverwritingOtherClient()
     m_driver->type(QStringLiteral("\"mine\""));
     m_cluster->putJson("a", "\"theirs\"");
     m_driver->shortcut(Qt::Key_S);
-    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Somebody else changed this key"));
+    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Another client changed this key"));
     QVERIFY(m_driver->answer(2)); // Keep editing.
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("\"theirs\""));
     QCOMPARE(m_driver->editor().utf8(), QByteArray("\"mine\""));
@@ -277,7 +277,7 @@ void UnsavedTextTest::valueIsNotReloadedDuringQuestion()
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Replace the value?"));
     otherClientSaves("\"theirs\"");
     QVERIFY(m_driver->answer(0));
-    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Somebody else changed this key"));
+    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Another client changed this key"));
     otherClientSaves("\"theirs again\"");
     QCOMPARE(m_driver->editor().utf8(), QByteArray("1"));
     QVERIFY(m_driver->answer(0)); // Replace with mine.
