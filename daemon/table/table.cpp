@@ -488,14 +488,15 @@ void Table::drop(quint8 partition)
         [this](const PackedRecord &record) { m_impl->removeFromStats(record); });
 }
 
-void Table::setTreeKey(quint64 clusterId)
+bool Table::setTreeKey(quint64 clusterId)
 {
     const std::scoped_lock lock(m_impl->writer);
     if (m_impl->treeKey == clusterId)
-        return;
+        return false;
     m_impl->treeKey = clusterId;
     for (Partition &partition : m_impl->partitions)
         partition.rebuildTree(clusterId);
+    return true;
 }
 
 } // namespace dynakv::table

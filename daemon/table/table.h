@@ -123,7 +123,8 @@ public:
     void drop(quint8 partition);
 
     /// Sets the key of the hash tree. If it changes, the tree is rebuilt, which takes O(records).
-    void setTreeKey(quint64 clusterId);
+    /// Returns whether it has changed.
+    bool setTreeKey(quint64 clusterId);
 
 private:
     friend class TableLoader;

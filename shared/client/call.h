@@ -65,8 +65,8 @@ private:
 
     std::size_t m_place = 0;     ///< The index in the route.
     RoundTrip *m_trip = nullptr; ///< The current attempt. Null during a pause.
-    QTimer m_clock;
-    QTimer m_silence;
+    QTimer m_clock{this};
+    QTimer m_silence{this};
     qint64 m_usedMs = 0; ///< The time that m_clock has counted.
     qint64 m_silentMs = 0;
     int m_pauseMs = 0;

@@ -93,21 +93,11 @@ void ClusterPageTest::newNodeGetsPartitionsAndKeysAreFound()
     QCOMPARE(words.size(), 3);
     QCOMPARE(words[0] + ' ' + words[2], "dynakvd " + address(0));
 
-    // An empty cluster moves its partitions between two polls. So there is much data to copy.
-    const QByteArray large = '"' + QByteArray(500'000, 'x') + '"';
-    for (int i = 0; i < 100; ++i)
-        QVERIFY(rest().putValue("large" + QByteArray::number(i), large));
     const QByteArray redisPort = QByteArray::number(freeAddress().port);
     m_cluster->add().setOptions(
         {QStringLiteral("--zone=east"), QString::fromLatin1("--redis-port=" + redisPort)});
-    bool hasSeenMove = false;
-    QObject context;
-    connect(&m_driver->window().session(), &Session::clusterUpdated, &context, [&] {
-        hasSeenMove |= m_driver->find<QProgressBar>("moveProgress").isVisible() &&
-                       count(Copies::Moving) > 0 && label("clusterCauses").contains("Moving");
-    });
     QVERIFY(m_cluster->node(3).launch({words[2]}));
-    VERIFY_SOON(hasSeenMove);
+    VERIFY_SOON(label("safetyHeadline").contains("4 nodes") && count(Copies::Moving) == 0);
     COMPARE_SOON(label("clusterHeadline"), "All is well. 4 nodes are up");
     QCOMPARE(card(3).face().zone, u"east");
     QVERIFY(!m_driver->find<QProgressBar>("moveProgress").isVisible());

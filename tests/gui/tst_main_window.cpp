@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/app/theme.h"
+#include "admin-gui/cluster/partition_map.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/session/connections.h"
 #include "admin-gui/values/value_editor.h"
@@ -10,9 +11,11 @@
 #include <QAction>
 #include <QApplication>
 #include <QClipboard>
+#include <QLabel>
 #include <QLineEdit>
 #include <QMenu>
 #include <QMenuBar>
+#include <QProgressBar>
 #include <QPushButton>
 #include <QScreen>
 #include <QSignalSpy>
@@ -57,6 +60,7 @@ private Q_SLOTS:
 
     void memberTableUpdatesAndKeepsSelection();
     void lateStatusIsNotShownAsHealthy();
+    void moveIsShownUntilItEnds();
     void failedNodeIsReplacedByAnother();
     void bannerHidesWhenFailedNodeReturns();
     void contentStaysWhenAllNodesFail();
@@ -384,6 +388,27 @@ void MainWindowTest::lateStatusIsNotShownAsHealthy()
     for (int i = 0; i < 3; ++i)
         m_cluster->node(i).setHolding(false);
     QTRY_COMPARE(health.text().toUtf8(), "3 of 3 nodes up");
+}
+
+/// Real nodes can finish a move between two polls, so fake ones report it.
+void MainWindowTest::moveIsShownUntilItEnds()
+{
+    m_cluster->editStatus([](dynakv::base::api::ClusterStatus &status) {
+        const auto &members = status.members;
+        status.placement = {.copies = 2, .step = 2, .moving = 10, .copiesUp = 2};
+        status.groups.emplace(256, dynakv::base::api::GroupStatus{{members[0].id, members[1].id}});
+        for (int partition = 0; partition < 10; ++partition)
+            (*status.groups)[partition].incoming = members[2].id;
+    });
+    connectToCluster();
+    m_driver->shortcut(Qt::Key_2);
+    const auto &progress = m_driver->find<QProgressBar>("moveProgress");
+    QTRY_VERIFY(progress.isVisible());
+    QVERIFY(m_driver->find<QLabel>("clusterCauses").text().contains(u"Moving"));
+    const auto &states = m_driver->find<PartitionMap>("partitionMap").content().states;
+    QCOMPARE(std::ranges::count(states, Copies::Moving), 10);
+    m_cluster->editStatus({});
+    QTRY_VERIFY(!progress.isVisible());
 }
 
 void MainWindowTest::failedNodeIsReplacedByAnother()

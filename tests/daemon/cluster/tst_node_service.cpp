@@ -469,9 +469,19 @@ void TestNodeService::slowDiskSlowsDownFastPeer()
     constexpr int kCount = 60;
     {
         Gate gate(a.storage);
-        for (int i = 0; i < kCount; ++i)
-            b.put("big" + QByteArray::number(i), QByteArray(1 << 20, 'b'));
-        QTRY_COMPARE_WITH_TIMEOUT(b.table.recordCount(), kCount + 1, 15'000);
+        // On a busy machine a write can time out before it is stored. Then it is sent again.
+        std::size_t sent = b.answers.count();
+        const auto storeAll = [&] {
+            const bool hasAllOutcomes = b.answers.count() == sent;
+            for (int i = 0; hasAllOutcomes && i < kCount; ++i) {
+                if (const QByteArray key = "big" + QByteArray::number(i); !b.table.find(key)) {
+                    b.put(key, QByteArray(1 << 20, 'b'));
+                    ++sent;
+                }
+            }
+            return b.table.recordCount() == kCount + 1;
+        };
+        QVERIFY(QTest::qWaitFor(storeAll, 180'000));
         QVERIFY(a.table.recordCount() == 1);
         // The node with the slow disk goes on listening, so it learns of a new member.
         TestNode c;

@@ -2,7 +2,6 @@
 #include "tests/daemon/rest/raw_client.h"
 #include "tests/daemon/rest/server_fixture.h"
 
-#include <QElapsedTimer>
 #include <QTest>
 #include <QThread>
 
@@ -26,6 +25,7 @@ private Q_SLOTS:
     void survivesOutcomeAfterStop();
     void servesOnAllThreads();
     void stopsWithClientsOnAllThreads();
+    void closesBusyClientsAfterGraceTime();
     void finishesAnswersBeforeStop();
     void answersRequestThatMeetsTheStop();
     void stopsInTimeWithRequestsInFlight();
@@ -88,26 +88,47 @@ void TestRestStop::servesOnAllThreads()
         QVERIFY2(metrics->body.contains(line), line);
 }
 
+/// The grace time is for all threads together. If they stopped one after the other, the first
+/// thread would keep the idle clients of the others waiting.
 void TestRestStop::stopsWithClientsOnAllThreads()
 {
     rest::RestServerConfig config;
     config.threads = 3;
+    config.server.stopGraceMs = 3'600'000;
     ServerFixture fixture(config);
     fixture.coordinator.hold();
-    std::vector<std::unique_ptr<RawClient>> clients;
+    std::vector<std::unique_ptr<RawClient>> busy;
+    std::vector<std::unique_ptr<RawClient>> idle;
     for (int i = 0; i < 9; ++i) {
-        clients.push_back(std::make_unique<RawClient>(fixture.server.port()));
+        auto client = std::make_unique<RawClient>(fixture.server.port());
+        QCOMPARE(client->ask(getRequest("/livez")).status, 200);
         if (i % 2 == 0)
-            clients.back()->send(putRequest("/key/k", "{\"value\":1}"));
+            client->send(putRequest("/key/k", "{\"value\":1}"));
+        (i % 2 == 0 ? busy : idle).push_back(std::move(client));
     }
     QTRY_COMPARE(fixture.coordinator.submittedCount(), 5);
-    QElapsedTimer clock;
-    clock.start();
-    fixture.server.stop();
-    // The grace time of two seconds is for all clients together.
-    QVERIFY(clock.elapsed() < 3500);
-    for (const auto &client : clients)
+    const auto stopped = std::async(std::launch::async, [&fixture] { fixture.server.stop(); });
+    const bool areIdleClosed =
+        std::ranges::all_of(idle, [](const auto &client) { return client->isClosedByServer(); });
+    fixture.coordinator.release();
+    QVERIFY(areIdleClosed);
+    for (const auto &client : busy) {
+        QCOMPARE(client->receive().value_or(test::RawAnswer()).status, 200);
         QVERIFY(client->isClosedByServer());
+    }
+    busy.clear();
+    idle.clear();
+}
+
+void TestRestStop::closesBusyClientsAfterGraceTime()
+{
+    ServerFixture fixture(test::withServer([](auto &server) { server.stopGraceMs = 1; }));
+    fixture.coordinator.hold();
+    RawClient client(fixture.server.port());
+    client.send(putRequest("/key/k", "{\"value\":1}"));
+    QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);
+    fixture.server.stop();
+    QVERIFY(client.isClosedByServer());
     fixture.coordinator.release();
 }
 

@@ -290,17 +290,10 @@ private Q_SLOTS:
     void settingTheSameTreeKeyDoesNotRebuildTheTree()
     {
         Table table;
-        for (int i = 0; i < 50'000; ++i)
-            table.apply(makeRecord(QByteArray::number(i), 1));
-        QElapsedTimer timer;
-        timer.start();
-        table.setTreeKey(42);
-        const qint64 onceNs = timer.nsecsElapsed();
+        table.apply(makeRecord("k", 1));
+        QVERIFY(table.setTreeKey(42));
         const core::TreeRoots roots = table.treeRoots();
-        timer.start();
-        for (int i = 0; i < 100; ++i)
-            table.setTreeKey(42);
-        QVERIFY(timer.nsecsElapsed() < onceNs * 10);
+        QVERIFY(!table.setTreeKey(42));
         QCOMPARE(table.treeRoots(), roots);
     }
 

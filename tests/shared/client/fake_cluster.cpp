@@ -306,6 +306,8 @@ QByteArray FakeCluster::answerCluster(int index) const
             member.problems = {{m_problems.at(index), member.address + " has a problem"}};
         status.members.push_back(member);
     }
+    if (m_editStatus)
+        m_editStatus(status);
     return toJson(status);
 }
 

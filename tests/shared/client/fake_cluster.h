@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/cluster_status.h"
 #include "shared/client/answer.h"
 #include "tests/shared/client/fake_listing.h"
 #include "tests/shared/client/fake_node.h"
@@ -29,6 +30,12 @@ public:
 
     /// Lets the node report a problem of its own.
     void setProblem(int index, const QByteArray &code) { m_problems[index] = code; }
+
+    /// Lets \a edit change each status before a node sends it.
+    void editStatus(std::function<void(base::api::ClusterStatus &)> edit)
+    {
+        m_editStatus = std::move(edit);
+    }
 
     void put(const QByteArray &key, const client::Value &value);
     void putJson(const QByteArray &key, const QByteArray &text) { put(key, {text, false, {}, {}}); }
@@ -73,6 +80,7 @@ private:
     std::map<QByteArray, client::Value> m_table;
     std::optional<std::map<QByteArray, client::Value>> m_staleTable;
     std::map<int, QByteArray> m_problems;
+    std::function<void(base::api::ClusterStatus &)> m_editStatus;
     Home m_home = Home::Judges;
     FakeKeys m_generated = {};
     int m_versions = 0;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/call.h"
 #include "shared/client/watch.h"
 #include "tests/shared/client/answer_waiter.h"
 #include "tests/shared/client/fake_cluster.h"
@@ -190,15 +191,28 @@ void ClientFailoverTest::deadNodeCausesFailover()
     QVERIFY(changed[0][2].toByteArray().size() > 0);
 }
 
+/// A call counts the ticks of its timers, and reads no clock. After a pause of any length, a timer
+/// ticks only once. Here the timers would take an hour, and the test makes them tick.
 void ClientFailoverTest::ownPauseCausesNoTimeout()
 {
-    m_client->setDeadlineMs(120);
+    m_client->setDeadlineMs(12 * 3'600'000);
+    m_client->setOneRound(true);
     m_cluster->node(0).setSilent(true);
     Waiter<Value> read;
     m_client->get("k", &read, read.callback());
-    QTest::qSleep(60);
-    QCoreApplication::processEvents();
-    QCOMPARE(read.calls(), 0);
+    QTRY_VERIFY(!m_cluster->node(0).seen().empty());
+    const auto timers =
+        m_client->findChild<Call *>()->findChildren<QTimer *>(Qt::FindDirectChildrenOnly);
+    QCOMPARE(timers.size(), 2);
+    const int ticksOfSilence = 4; // A third of the deadline.
+    for (int tick = 0; tick < ticksOfSilence; ++tick) {
+        QCoreApplication::processEvents();
+        QCOMPARE(read.calls(), 0);
+        for (QTimer *timer : timers) {
+            QTimerEvent event(timer->timerId());
+            QCoreApplication::sendEvent(timer, &event);
+        }
+    }
     QCOMPARE(read.wait().failure.kind, FailureKind::TimedOut);
 }
 
