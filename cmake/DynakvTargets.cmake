@@ -41,6 +41,7 @@ endfunction()
 # The tests of one call share a program, because Qt and our headers take most of a compile. The program
 # has a hard link for each test and runs the test that matches the name it was started with. So ctest
 # and a debugger can use each test like a program of its own, and `ninja tst_NAME` builds it.
+# A test can be in a subfolder, as in `repair/tst_purge`. Its name and its link are without that folder.
 function(dynakv_tests program)
     cmake_parse_arguments(ARG "" "TIMEOUT" "TESTS;SOURCES;LINK;LABELS" ${ARGN})
     if(NOT ARG_TIMEOUT)
@@ -57,9 +58,11 @@ function(dynakv_tests program)
         OUTPUT_VARIABLE folder)
     set(generated "${CMAKE_CURRENT_BINARY_DIR}/${program}_generated")
 
+    list(TRANSFORM ARG_TESTS REPLACE ".*/" "" OUTPUT_VARIABLE names)
+
     set(declarations)
     set(calls)
-    foreach(test IN LISTS ARG_TESTS)
+    foreach(test IN LISTS names)
         string(APPEND declarations "namespace ${test} { int main(int, char **); }\n")
         string(APPEND calls "    if (name == \"${test}\") return ${test}::main(argc, argv);\n")
     endforeach()
@@ -88,6 +91,7 @@ int main(int argc, char **argv)
         list(SUBLIST rest 0 6 some)
         list(REMOVE_ITEM rest ${some})
         list(GET some 0 first)
+        cmake_path(GET first FILENAME first)
         set(joined "${generated}/${first}_joined.cpp")
         list(TRANSFORM some APPEND .cpp)
         list(TRANSFORM some PREPEND "${folder}/" OUTPUT_VARIABLE sources)
@@ -101,9 +105,9 @@ int main(int argc, char **argv)
         target_sources(${program} PRIVATE "${joined}")
     endwhile()
 
-    foreach(test IN LISTS ARG_TESTS)
+    foreach(path test IN ZIP_LISTS ARG_TESTS names)
         # The class of a test is in its source, which AUTOMOC does not read.
-        qt_generate_moc("${CMAKE_CURRENT_SOURCE_DIR}/${test}.cpp" "${generated}/${test}.moc"
+        qt_generate_moc("${CMAKE_CURRENT_SOURCE_DIR}/${path}.cpp" "${generated}/${test}.moc"
             TARGET ${program})
         target_sources(${program} PRIVATE "${generated}/${test}.moc")
         add_custom_command(TARGET ${program} POST_BUILD VERBATIM
@@ -114,8 +118,17 @@ int main(int argc, char **argv)
     endforeach()
     # Qt 6.4 applies its limit for a function to the whole program. It must not come before that of
     # ctest, which some tests raise.
-    set_tests_properties(${ARG_TESTS} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
+    set_tests_properties(${names} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
         ENVIRONMENT "QT_QPA_PLATFORM=offscreen;LC_ALL=C.UTF-8;QTEST_FUNCTION_TIMEOUT=3600000")
+endfunction()
+
+# Runs the tests a second time with TLS, as NAME_tls.
+function(dynakv_tests_with_tls)
+    foreach(test IN LISTS ARGN)
+        add_test(NAME ${test}_tls COMMAND "${CMAKE_CURRENT_BINARY_DIR}/${test}")
+        set_tests_properties(${test}_tls PROPERTIES
+            LABELS unit TIMEOUT 360 ENVIRONMENT "LC_ALL=C.UTF-8;DYNAKV_TEST_TLS=1")
+    endforeach()
 endfunction()
 
 # Gives tests the label `slow`, which leaves them to `./test.sh --all` and `.ci/run all`.

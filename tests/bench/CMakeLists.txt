@@ -20,6 +20,12 @@ if(UNIX)
     target_link_libraries(bench_answer PRIVATE dynakv_options dynakv_http)
     set_target_properties(bench_answer PROPERTIES EXCLUDE_FROM_ALL ON)
 
+    if(TARGET dynakv_window_driver)
+        qt_add_executable(bench_window bench_window.cpp)
+        target_link_libraries(bench_window PRIVATE dynakv_options dynakv_test_options dynakv_window_driver)
+        set_target_properties(bench_window PROPERTIES EXCLUDE_FROM_ALL ON)
+    endif()
+
     add_executable(bench_replication bench_replication.cpp)
     target_link_libraries(bench_replication PRIVATE dynakv_options)
     set_target_properties(bench_replication PROPERTIES EXCLUDE_FROM_ALL ON)

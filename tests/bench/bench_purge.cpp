@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/table/table.h"
-#include "tests/sim/sim_cluster.h"
+#include "tests/sim/support/sim_cluster.h"
 
 #include <QElapsedTimer>
 

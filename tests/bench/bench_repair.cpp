@@ -4,7 +4,7 @@
 #include "daemon/core/repair/sync_session.h"
 #include "daemon/core/replication/hinted_handoff.h"
 #include "daemon/table/table.h"
-#include "tests/sim/sim_cluster.h"
+#include "tests/sim/support/sim_cluster.h"
 
 #include <QElapsedTimer>
 #include <QFile>

@@ -1,34 +1,38 @@
 set(tests
-    tst_backup_restore tst_batch_cluster tst_becoming_a_cluster tst_behind_proxies
-    tst_client_histories tst_cluster_secret tst_counters tst_ctrl_c tst_curl tst_damaged_file tst_dead_nodes
-    tst_everyday_tasks tst_fenced_node tst_growing_cluster tst_key_history
-    tst_forgotten_node tst_full_disk tst_full_nodes tst_host_names tst_key_ranges tst_kill_loop
-    tst_keys_of_others tst_load_balancer tst_locks tst_membership tst_names_in_commands
-    tst_operations tst_other_nodes tst_protocol_versions tst_purge_cluster tst_quick_start tst_replaced_machine
-    tst_replica_reads
-    tst_standard_streams tst_start_errors tst_transfer tst_watch_and_edit tst_watch_cluster)
+    commands/tst_backup_restore commands/tst_ctrl_c commands/tst_everyday_tasks commands/tst_locks
+    commands/tst_names_in_commands commands/tst_operations commands/tst_other_nodes commands/tst_quick_start
+    commands/tst_standard_streams commands/tst_start_errors commands/tst_transfer commands/tst_watch_and_edit
+    faults/tst_client_histories faults/tst_damaged_file faults/tst_fenced_node faults/tst_full_disk
+    faults/tst_full_nodes faults/tst_kill_loop
+    http/tst_behind_proxies http/tst_curl http/tst_load_balancer
+    keys/tst_batch_cluster keys/tst_counters keys/tst_key_history keys/tst_key_ranges keys/tst_keys_of_others
+    keys/tst_purge_cluster keys/tst_replica_reads keys/tst_watch_cluster
+    membership/tst_becoming_a_cluster membership/tst_cluster_secret membership/tst_dead_nodes
+    membership/tst_forgotten_node membership/tst_growing_cluster membership/tst_host_names
+    membership/tst_membership membership/tst_protocol_versions membership/tst_replaced_machine)
 if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same code.
-    list(APPEND tests tst_memory tst_namespaces tst_write_sessions)
-    list(APPEND tests tst_system_limits) # Sanitizers need more address space than it allows.
-    list(APPEND tests tst_corrected_clock) # Sanitizers do not work with a preloaded library.
+    list(APPEND tests faults/tst_memory faults/tst_namespaces faults/tst_write_sessions)
+    list(APPEND tests faults/tst_system_limits) # Sanitizers need more address space than it allows.
+    list(APPEND tests faults/tst_corrected_clock) # Sanitizers do not work with a preloaded library.
 endif()
-qt_wrap_cpp(mocs naive_backend.h named_machines.h)
+qt_wrap_cpp(mocs http/naive_backend.h support/named_machines.h)
 dynakv_tests(integration_tests
     TESTS ${tests}
     SOURCES
-        curl_cases.h curl_cases.cpp
-        fake_node_runs.h
-        frame_relay.h frame_relay.cpp
-        front_proxy.h front_proxy.cpp
-        naive_backend.h naive_backend.cpp ${mocs}
-        named_machines.h named_machines.cpp
-        smuggling_cases.h smuggling_cases.cpp
-        smuggling_judge.h smuggling_judge.cpp
-        wire_client.h wire_client.cpp
+        http/curl_cases.h http/curl_cases.cpp
+        support/fake_node_runs.h
+        support/frame_relay.h support/frame_relay.cpp
+        http/front_proxy.h http/front_proxy.cpp
+        http/naive_backend.h http/naive_backend.cpp ${mocs}
+        support/named_machines.h support/named_machines.cpp
+        http/smuggling_cases.h http/smuggling_cases.cpp
+        http/smuggling_judge.h http/smuggling_judge.cpp
+        support/wire_client.h support/wire_client.cpp
     LINK dynakv_process_support dynakv_api_checks dynakv_fake_cluster dynakv_cluster
     LABELS integration
     TIMEOUT 300)
 # They take long because they wait a lot, so start them first. Of these, the longest ones.
+list(TRANSFORM tests REPLACE ".*/" "")
 set_tests_properties(${tests} PROPERTIES COST 1000)
 set_tests_properties(tst_behind_proxies tst_transfer PROPERTIES COST 2000)
 if(NOT DYNAKV_SANITIZE)
@@ -41,7 +45,7 @@ dynakv_slow_tests(ALWAYS tst_behind_proxies tst_host_names)
 
 find_program(DYNAKV_PYTHON python3)
 if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
-    add_test(NAME tst_web_pages COMMAND "${DYNAKV_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/tst_web_pages.py")
+    add_test(NAME tst_web_pages COMMAND "${DYNAKV_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/http/tst_web_pages.py")
     set_tests_properties(tst_web_pages PROPERTIES
         LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION
         "PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakvd>;PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakv>")

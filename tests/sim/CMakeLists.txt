@@ -1,22 +1,27 @@
 dynakv_library(dynakv_sim
     SOURCES
-        sim_cluster.h sim_cluster.cpp sim_storage.cpp sim_checks.cpp sim_network.cpp sim_questions.h
-        random_clients.h random_clients.cpp random_faults.h random_faults.cpp
-        retiring_cluster.h split_cluster.h write_sessions.h write_sessions.cpp
-        node_store.h real_store.h real_store.cpp real_wire.h real_wire.cpp
+        support/sim_cluster.h support/sim_cluster.cpp support/sim_storage.cpp support/sim_checks.cpp support/sim_network.cpp support/sim_questions.h
+        support/random_clients.h support/random_clients.cpp support/random_faults.h support/random_faults.cpp
+        support/retiring_cluster.h support/split_cluster.h support/write_sessions.h support/write_sessions.cpp
+        support/node_store.h support/real_store.h support/real_store.cpp support/real_wire.h support/real_wire.cpp
     LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_updates dynakv_sim_disk)
 
 dynakv_tests(sim_tests
     TESTS
-        tst_availability tst_backup_pages tst_cluster_sim tst_common_list tst_conditional_writes tst_copies
-        tst_false_downs tst_fenced_reads tst_forget tst_founding tst_full_members tst_history tst_homes
-        tst_joining_node
-        tst_large_cluster tst_later_writes tst_leases tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
-        tst_move_steps tst_moves tst_names tst_new_addresses tst_overload tst_partitions tst_plain_reads tst_room
-        tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_renewed_keys tst_repair
-        tst_replaced_nodes tst_retiring tst_retiring_faults
-        tst_returns tst_revocations tst_single_nodes tst_slow_clusters tst_slow_members tst_stand_ins
-        tst_truncated_files tst_two_faults tst_updates tst_wrong_clocks
+        faults/tst_availability faults/tst_overload faults/tst_random_faults faults/tst_slow_clusters
+        faults/tst_slow_members faults/tst_two_faults faults/tst_wrong_clocks
+        membership/tst_cluster_sim membership/tst_common_list membership/tst_false_downs membership/tst_forget
+        membership/tst_founding membership/tst_joining_node membership/tst_large_cluster membership/tst_leave
+        membership/tst_lone_accuser membership/tst_monitors membership/tst_names membership/tst_new_addresses
+        membership/tst_replaced_nodes membership/tst_revocations membership/tst_single_nodes
+        placement/tst_copies placement/tst_full_members placement/tst_move_steps placement/tst_moves
+        placement/tst_partitions placement/tst_room
+        repair/tst_missed_writes repair/tst_purge repair/tst_purge_faults repair/tst_repair repair/tst_retiring
+        repair/tst_retiring_faults repair/tst_returns repair/tst_truncated_files
+        requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history
+        requests/tst_homes requests/tst_later_writes requests/tst_leases requests/tst_linearizable
+        requests/tst_plain_reads requests/tst_quorum_reads requests/tst_renewed_keys requests/tst_stand_ins
+        requests/tst_updates
     LINK dynakv_sim
     LABELS sim
     TIMEOUT 600)

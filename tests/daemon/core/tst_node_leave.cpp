@@ -46,7 +46,7 @@ struct Pair : Bench
 
 } // namespace
 
-/// tests/sim/tst_leave.cpp has the cases that need a whole cluster.
+/// tests/sim/membership/tst_leave.cpp has the cases that need a whole cluster.
 class TestNodeLeave : public QObject
 {
     Q_OBJECT

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/cluster/node_card.h"
+#include "admin-gui/session/connections.h"
+#include "tests/gui/support/window_driver.h"
+#include "tests/support/daemon_process.h"
+
+#include <QFileInfo>
+#include <QLineEdit>
+#include <QPushButton>
+
+using namespace dynakv;
+using namespace dynakv::admin;
+using namespace dynakv::test;
+
+/// The first minute of a newcomer: a cluster that the window starts itself.
+class SampleClusterTest final : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void dataSurvivesAKilledNode();
+    void missingServerIsExplained();
+    void failedStartIsExplained();
+    void nodeExitsWhenItsInputIsClosed();
+};
+
+void SampleClusterTest::dataSurvivesAKilledNode()
+{
+    qputenv("PATH", QFileInfo(daemonPath()).path().toUtf8());
+    qputenv("DYNAKV_JOIN", "192.0.2.1:6660"); // Meant for a real node.
+    auto driver = std::make_unique<WindowDriver>();
+    driver->press("startSample");
+    const auto headline = [&driver] {
+        return driver->find<QLabel>("clusterHeadline").text().toUtf8();
+    };
+    VERIFY_SOON(driver->isConnected() && driver->find<QWidget>("nodePicture").isVisible());
+    driver->window().session().setPollIntervalMs(100);
+    COMPARE_SOON(headline(), "All is well. 3 nodes are up");
+    QVERIFY(connections::all().empty());
+
+    const base::Endpoint first = driver->window().session().nodeInUse();
+    auto *power = driver->card(first)->findChild<QPushButton *>(QStringLiteral("cardPower"));
+    QTest::mouseClick(power, Qt::LeftButton);
+    COMPARE_SOON(headline(), "1 node is down. All data is available");
+    driver->shortcut(Qt::Key_1);
+    QVERIFY(driver->open("flags/dark-mode"));
+    QVERIFY(driver->waitForValue("true"));
+    driver->shortcut(Qt::Key_2);
+    QCOMPARE(power->text(), u"Start");
+    QTest::keyClick(power, Qt::Key_Space);
+    COMPARE_SOON(headline(), "All is well. 3 nodes are up");
+    driver->press("addNode");
+    COMPARE_SOON(headline(), "All is well. 4 nodes are up");
+
+    const auto members = driver->window().session().status().members;
+    driver.reset();
+    for (const auto &member : members)
+        QCOMPARE(RestProbe(*base::parseEndpoint(member.address)).get("/livez").status, 0);
+}
+
+void SampleClusterTest::missingServerIsExplained()
+{
+    qputenv("PATH", "/nowhere");
+    WindowDriver driver;
+    driver.press("startSample");
+    const auto &command = driver.find<QLineEdit>("installCommand");
+    QVERIFY(command.isVisible() && command.selectedText().contains(u"dynakv-"));
+    QVERIFY(driver.find<QWidget>("connectAddress").isEnabled());
+}
+
+void SampleClusterTest::failedStartIsExplained()
+{
+    const QTemporaryDir directory;
+    QFile program(directory.filePath(QStringLiteral("dynakvd")));
+    QVERIFY(program.open(QIODevice::WriteOnly));
+    program.write("#!/bin/sh\necho no room >&2\nexit 73\n");
+    program.close();
+    QVERIFY(program.setPermissions(QFile::ReadOwner | QFile::ExeOwner));
+    qputenv("PATH", directory.path().toUtf8());
+    WindowDriver driver;
+    driver.press("startSample");
+    VERIFY_SOON(driver.find<QLabel>("connectMessage").text().endsWith(u"did not start: no room"));
+    QVERIFY(driver.find<QWidget>("startSample").isEnabled());
+}
+
+/// So no node stays behind if the window crashes.
+void SampleClusterTest::nodeExitsWhenItsInputIsClosed()
+{
+    qunsetenv("DYNAKV_JOIN");
+    const QTemporaryDir directory;
+    const base::Endpoint address = freeAddress();
+    QProcess node;
+    node.setWorkingDirectory(directory.path());
+    node.start(daemonPath(),
+               {QString::fromUtf8(address.toString()), QStringLiteral("--exit-with-stdin")});
+    COMPARE_SOON(RestProbe(address).get("/livez").status, 200);
+    node.closeWriteChannel();
+    COMPARE_SOON(node.state(), QProcess::NotRunning);
+}
+
+QTEST_MAIN(SampleClusterTest)
+#include "tst_sample_cluster.moc"
