@@ -44,7 +44,7 @@ int runProcess(int argc, char **argv)
     qputenv("QT_NO_GLIB", "1");
     const QCoreApplication application(argc, argv);
     const auto options =
-        parseOptions(console::realArguments(argc, argv), console::realSurroundings());
+        parseOptions(console::realArguments(argc, argv), console::realEnvironment());
     if (!options)
         return reportFailure({ExitCode::Usage, options.error().message});
     return console::finishOutput(run(*options));

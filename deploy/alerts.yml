@@ -48,7 +48,7 @@ groups:
         expr: min by (job) (dynakv_placement_survives_loss) == 0
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "If a machine is lost, the others have no room for its data. Add a machine."}
+        annotations: {summary: "If a machine is lost, the others have no space for its data. Add a machine."}
       - alert: DynaKVDiskErrors
         expr: increase(dynakv_storage_sync_failures_total[5m]) > 0
         labels: {severity: critical}

@@ -43,7 +43,7 @@ ClusterBanner::ClusterBanner(QLayout *tools, QWidget *parent)
     m_progress->setAccessibleName(tr("Progress of the move"));
     m_progress->setFormat(tr("about %p %"));
     m_progress->hide();
-    // There is always room for one cause, so that the picture stays in place when a node fails.
+    // There is always space for one cause, so that the picture stays in place when a node fails.
     setMinimumHeight(68);
     fillBox(new QHBoxLayout(this),
             {kMarkSize + 2 * space::kMedium, space::kSmall, space::kMedium, space::kSmall},

@@ -42,7 +42,7 @@ static QStringList factsOf(const base::api::ClusterStatus &status,
     for (const auto &reason : safety.reasons)
         if (reason.code != base::api::DataSafety::Reason::Code::Down)
             facts += displayKey(reason.text);
-    facts += displayKey(roomText(status));
+    facts += displayKey(capacityText(status));
     QStringList unaware;
     for (const auto &member : status.members)
         if (member.holdsPurgeBack)
@@ -120,7 +120,7 @@ void DataPanel::askForCopies()
 {
     if (m_key.isEmpty() || !m_session.client() || std::exchange(m_isAsking, true))
         return;
-    const auto done = [this, key = m_key](const client::Answer<client::Replicas> &answer) {
+    const auto done = [this, key = m_key](const client::Result<client::Replicas> &answer) {
         if (key != m_key)
             return;
         m_isAsking = false;

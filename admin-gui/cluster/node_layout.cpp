@@ -25,22 +25,22 @@ NodeLayout ringOf(int count, QSize area)
     constexpr double pi = std::numbers::pi;
     NodeLayout layout{.zones = {QRect({}, area)}, .heightMin = count > 2 ? 320 : 160};
     area = area.expandedTo({0, layout.heightMin});
-    const QSizeF room =
+    const QSizeF available =
         QSizeF(area - kLargeCard - QSize(32, 2 * kTitleHeight)).boundedTo({640, 400});
-    // With an even number, two nodes are at the top. The ring is then stretched to fill the room.
+    // With an even number, two nodes are at the top. The ring is then stretched to fill the space.
     QPolygonF ring;
     for (int i = 0; i < count; ++i) {
         const double angle = (2 * i - (count + 1) % 2) * pi / count;
         ring += QPointF(std::sin(angle), -std::cos(angle));
     }
     const QRectF box = ring.boundingRect();
-    const double width = count > 4 ? room.width() : std::min(room.width(), 420.0);
+    const double width = count > 4 ? available.width() : std::min(available.width(), 420.0);
     for (const QPointF &point : ring) {
         const QPointF offset = point - box.center();
-        layout.cards +=
-            cardAt({area.width() / 2.0 + offset.x() * width / std::max(box.width(), 1.0),
-                    area.height() / 2.0 + offset.y() * room.height() / std::max(box.height(), 1.0)},
-                   kLargeCard);
+        layout.cards += cardAt(
+            {area.width() / 2.0 + offset.x() * width / std::max(box.width(), 1.0),
+             area.height() / 2.0 + offset.y() * available.height() / std::max(box.height(), 1.0)},
+            kLargeCard);
     }
     return layout;
 }
@@ -53,7 +53,7 @@ NodeLayout gridOf(const QList<int> &counts, QSize card, QSize area)
     const int zoneWidth = (area.width() + kGap) / zonesInRow - kGap;
     const int columnsMax = std::max((zoneWidth - kGap) / (card.width() + kGap), 1);
     const int rowsMax = (std::ranges::max(counts) + columnsMax - 1) / columnsMax;
-    // Large cards need room for the lines between them.
+    // Large cards need space for the lines between them.
     const int rowHeight = card.height() + (card == kLargeCard ? 4 * kGap : kGap);
     NodeLayout layout;
     layout.heightMin = zoneRows * (kTitleHeight + rowsMax * rowHeight + 2 * kGap) - kGap;
@@ -65,7 +65,7 @@ NodeLayout gridOf(const QList<int> &counts, QSize card, QSize area)
         const int rows = (counts[zone] + columnsMax - 1) / columnsMax;
         const int columns = (counts[zone] + rows - 1) / rows;
         const QSizeF cell(inner.width() / columns, inner.height() / rows);
-        // Spare room makes the cards wider, for long addresses.
+        // Spare space makes the cards wider, for long addresses.
         const QSize wide(std::clamp(int(cell.width()) - 4 * kGap, card.width(), kLargeCard.width()),
                          card.height());
         for (int i = 0; i < counts[zone]; ++i) {

@@ -34,15 +34,15 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
         QString title, help;
         bool isFinal = false;
     };
-    const Button operations[] = {{Operation::Compact, "compact", tr("Compact"),
-                                  tr("Rewrites its data file without deleted data.")},
-                                 {Operation::Repair, "repair", tr("Repair"),
-                                  tr("Starts to compare its keys with all other nodes.")},
-                                 {Operation::Leave, "leave", tr("Leave"),
-                                  tr("The node hands over its data and leaves for ever."), true},
-                                 {Operation::Forget, "forget", tr("Forget"),
-                                  tr("Removes a dead node for ever, with writes that only it has."),
-                                  true}};
+    const Button operations[] = {
+        {Operation::Compact, "compact", tr("Compact"),
+         tr("Rewrites its data file without deleted data.")},
+        {Operation::Repair, "repair", tr("Repair"),
+         tr("Starts to compare its keys with all other nodes.")},
+        {Operation::Leave, "leave", tr("Leave"),
+         tr("The node hands over its data and leaves permanently."), true},
+        {Operation::Forget, "forget", tr("Forget"),
+         tr("Removes a dead node permanently, with writes that only it has."), true}};
     auto *buttons = new QHBoxLayout;
     for (const Button &each : operations) {
         auto *button = named(new QPushButton(each.title, this), each.name);
@@ -142,7 +142,7 @@ void NodePanel::run(const QString &title, Operation operation,
     node->setParent(this);
     const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
     setRole(m_result, "muted")->setText(what + tr("running…"));
-    runToEnd(*node, requestFor(operation, member), this, [=, this](const client::Exchange &end) {
+    runToEnd(*node, requestFor(operation, member), this, [=, this](const client::Response &end) {
         const QString state = operation == Operation::Repair ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);
         node->deleteLater();

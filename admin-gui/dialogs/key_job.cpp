@@ -65,7 +65,7 @@ KeyJob::Source KeyJob::valuesOf(Session &session, std::vector<KeyRange> ranges)
             after = QByteArray()](Items &items, const Next &next) mutable {
         if (at == all.size())
             return false;
-        const auto done = [&, next](const client::Answer<client::ValuePage> &page) {
+        const auto done = [&, next](const client::Result<client::ValuePage> &page) {
             if (!page.ok())
                 return next(page.failure.message);
             for (const client::ListedValue &each : page.value->keys)

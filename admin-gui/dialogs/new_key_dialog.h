@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 
 #include <QByteArray>
 #include <QDialog>

@@ -70,11 +70,11 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
     m_list->header()->moveSection(m_list->columnCount() - 1, 0);
     m_list->header()->setDefaultSectionSize(130);
     const auto button = [this](const char *name, const QString &text, bool isEnabled, auto run) {
-        auto *made = named(new QPushButton(text, this), name);
-        made->setAutoDefault(false);
-        made->setEnabled(isEnabled);
-        connect(made, &QPushButton::clicked, this, run);
-        return made;
+        auto *result = named(new QPushButton(text, this), name);
+        result->setAutoDefault(false);
+        result->setEnabled(isEnabled);
+        connect(result, &QPushButton::clicked, this, run);
+        return result;
     };
     const auto add = [this](const QString &path) {
         const auto file = client::readAccessFile(path);

@@ -76,7 +76,7 @@ bool addDownMembers(Verdict &verdict, const ClusterStatus &status)
     else if (down.size() == 1)
         addCause(
             verdict, Level::Warning, tr("1 node is down. All data is available"),
-            tr("%1 is down. Start it again, or forget it if it is lost for ever.").arg(down[0]));
+            tr("%1 is down. Start it again, or forget it if it is lost permanently.").arg(down[0]));
     else if (down.size() > 1)
         addCause(verdict, Level::Warning,
                  tr("%1 nodes are down. All data is available").arg(down.size()),

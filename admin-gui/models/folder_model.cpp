@@ -100,17 +100,17 @@ void FolderModel::fetchRows(Folder &folder, const QByteArray &from, int limit)
     ++folder.requests;
     fetch({folder.prefix, from, {}, limit, m_delimiter},
           [this, prefix = folder.prefix, from](const base::api::KeyPage *page) {
-              Folder *asked = openFolder(prefix);
-              if (!asked)
+              Folder *requested = openFolder(prefix);
+              if (!requested)
                   return;
-              asked->requests = std::max(asked->requests - 1, 0);
-              asked->hasFailed = !page;
-              if (page && from.isEmpty() && asked->parent && asked->rows.empty() &&
+              requested->requests = std::max(requested->requests - 1, 0);
+              requested->hasFailed = !page;
+              if (page && from.isEmpty() && requested->parent && requested->rows.empty() &&
                   onlyFolderIn(*page).startsWith(prefix) && onlyFolderIn(*page) != prefix)
-                  return join(*asked, onlyFolderIn(*page));
+                  return join(*requested, onlyFolderIn(*page));
               if (page)
-                  mergePage(*asked, from, *page);
-              updateRestRow(*asked);
+                  mergePage(*requested, from, *page);
+              updateRestRow(*requested);
               Q_EMIT progressed();
           });
 }

@@ -199,8 +199,8 @@ void KeyModel::fetchSegment(std::size_t index)
     segment.isFetching = true;
     const QByteArray after = segment.after;
     fetch({prefix(), {}, after, kPageRows}, [this, after](const KeyPage *page) {
-        for (Segment &asked : m_segments)
-            asked.isFetching = asked.isFetching && asked.after != after;
+        for (Segment &each : m_segments)
+            each.isFetching = each.isFetching && each.after != after;
         if (page)
             updateSegment(after, *page);
     });

@@ -43,7 +43,7 @@ void KeyRows::fetch(const client::ListQuery &query, std::function<void(const Key
 {
     m_source.fetchKeys(query, this,
                        [this, generation = m_generation,
-                        done = std::move(done)](const client::Answer<KeyPage> &answer) {
+                        done = std::move(done)](const client::Result<KeyPage> &answer) {
                            if (generation != m_generation)
                                return;
                            m_isOutdated = !answer.ok();

@@ -3,7 +3,7 @@
 
 #include "admin-gui/models/value_preview.h"
 #include "shared/base/api/key_page.h"
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 
 #include <QAbstractItemModel>
 

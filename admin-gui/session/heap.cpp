@@ -16,7 +16,7 @@ void returnFreeMemory()
 #endif
 }
 
-void returnLargeBlocksAtOnce()
+void returnLargeBlocksImmediately()
 {
 #ifdef __GLIBC__
     mallopt(M_MMAP_THRESHOLD, 1 << 20);

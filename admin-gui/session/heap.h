@@ -9,6 +9,6 @@ void returnFreeMemory();
 
 /// Makes glibc return each block of a megabyte or more to the system as soon as any thread frees
 /// it. returnFreeMemory() misses blocks that another thread frees later.
-void returnLargeBlocksAtOnce();
+void returnLargeBlocksImmediately();
 
 } // namespace dynakv::admin

@@ -47,9 +47,9 @@ client::Value withSameExpiry(client::Value value)
 
 } // namespace
 
-using client::Answer;
 using client::Failure;
 using client::Receipt;
+using client::Result;
 using client::Value;
 
 KeyDocument::KeyDocument(Session &session, QObject *parent)
@@ -93,7 +93,7 @@ void KeyDocument::open(const QByteArray &key)
                                               [this](const auto &event) { handleEvent(event); });
     m_value = {};
     setState(State::Loading);
-    m_session.client()->get(key, this, [this, generation](const Answer<Value> &answer) {
+    m_session.client()->get(key, this, [this, generation](const Result<Value> &answer) {
         if (generation != m_generation)
             return;
         if (answer.ok()) {
@@ -134,7 +134,7 @@ void KeyDocument::checkNow()
         return check();
     m_isChecking = true;
     const QByteArray announced = std::exchange(m_announced, {});
-    const auto done = [this, announced, known = m_value.version](const Answer<Value> &found) {
+    const auto done = [this, announced, known = m_value.version](const Result<Value> &found) {
         m_isChecking = false;
         // An older version without an event comes from a node that is behind.
         const bool isCurrent =
@@ -200,7 +200,7 @@ void KeyDocument::overwrite(const Value &value)
     if (!m_session.client() || m_state != State::Ready)
         return;
     setState(State::Saving);
-    fetchStored([this, value](const Answer<Value> &found) {
+    fetchStored([this, value](const Result<Value> &found) {
         if (!found.ok() && !found.hasStatus(kNotFound))
             return reportSaveFailure(found.failure.message, false);
         m_before = found.value;
@@ -215,7 +215,7 @@ void KeyDocument::overwrite(const Value &value)
 /// Saves \a value if the stored version is \a version. The text of a newer version sorts later.
 void KeyDocument::replace(const Value &value, const QByteArray &version)
 {
-    const auto done = [=, this, generation = m_generation](const Answer<Receipt> &answer) {
+    const auto done = [=, this, generation = m_generation](const Result<Receipt> &answer) {
         if (generation != m_generation)
             return;
         const QByteArray stored =
@@ -270,7 +270,7 @@ void KeyDocument::replaceSoon(const Value &value, const QByteArray &version, con
 void KeyDocument::checkSave(const Value &value, const QByteArray &version, const Failure &failure)
 {
     m_session.client()->getSettled(
-        m_key, this, [=, this, generation = m_generation](const Answer<Value> &found) {
+        m_key, this, [=, this, generation = m_generation](const Result<Value> &found) {
             if (generation != m_generation)
                 return;
             const bool isOld = found.ok() && found.value->version <= m_value.version;
@@ -290,12 +290,12 @@ void KeyDocument::checkSave(const Value &value, const QByteArray &version, const
 void KeyDocument::fetchStored(client::Callback<Value> found)
 {
     const auto done = [this, generation = m_generation,
-                       found = std::move(found)](const Answer<Value> &answer) {
+                       found = std::move(found)](const Result<Value> &answer) {
         if (generation == m_generation)
             found(answer);
     };
     m_session.client()->getSettled(m_key, this,
-                                   [this, key = m_key, done](const Answer<Value> &answer) {
+                                   [this, key = m_key, done](const Result<Value> &answer) {
                                        if (answer.hasStatus(kUnavailable) && m_session.client())
                                            m_session.client()->get(key, this, done);
                                        else
@@ -312,7 +312,7 @@ void KeyDocument::markAsSeen(const Value &stored, const QDeadlineTimer &expiry)
 
 void KeyDocument::put(const Value &value)
 {
-    const auto done = [=, this, generation = m_generation](const Answer<Receipt> &answer) {
+    const auto done = [=, this, generation = m_generation](const Result<Receipt> &answer) {
         if (generation != m_generation)
             return;
         if (answer.ok())
@@ -361,7 +361,7 @@ void KeyDocument::remove()
         return;
     const State before = m_state;
     setState(State::Removing);
-    fetchStored([this, before](const Answer<Value> &found) {
+    fetchStored([this, before](const Result<Value> &found) {
         if (!found.ok() && !found.hasStatus(kNotFound))
             return finishRemove(before, {}, {{}, found.failure});
         // Delete the version that the user has seen, also if the node has answered with another.
@@ -370,7 +370,7 @@ void KeyDocument::remove()
             value = withTimeLeft(m_value, m_expiry);
         if (!value)
             return finishRemove(before, {}, {Receipt()});
-        const auto done = [=, this, generation = m_generation](const Answer<Receipt> &answer) {
+        const auto done = [=, this, generation = m_generation](const Result<Receipt> &answer) {
             if (generation == m_generation)
                 finishRemove(before, value, answer);
         };
@@ -380,7 +380,7 @@ void KeyDocument::remove()
 
 /// Reports the \a answer to the deletion of \a value. After a failure, returns to \a before.
 void KeyDocument::finishRemove(State before, const std::optional<Value> &value,
-                               const Answer<Receipt> &answer)
+                               const Result<Receipt> &answer)
 {
     const Failure &failure = answer.failure;
     const bool isRefused = answer.hasStatus(kPreconditionFailed);
@@ -404,7 +404,7 @@ void KeyDocument::undo(const Change &change)
 {
     if (!m_session.client())
         return;
-    const auto done = [this, change](const Answer<Receipt> &answer) {
+    const auto done = [this, change](const Result<Receipt> &answer) {
         if (answer.failure.outcomeUnknown)
             checkUndo(change, answer.failure);
         else
@@ -422,7 +422,7 @@ void KeyDocument::undo(const Change &change)
 /// It is not known whether \a change was undone. Reads the stored value to find out.
 void KeyDocument::checkUndo(const Change &change, const Failure &failure)
 {
-    m_session.client()->getSettled(change.key, this, [=, this](const Answer<Value> &found) {
+    m_session.client()->getSettled(change.key, this, [=, this](const Result<Value> &found) {
         const bool isDone = found.ok() && isSameContent(*found.value, change.before);
         const QByteArray version = found.ok() ? found.value->version : QByteArray();
         const bool isKnown = found.ok() || found.hasStatus(kNotFound);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 #include "shared/client/watch.h"
 
 #include <QDeadlineTimer>
@@ -120,7 +120,7 @@ private:
                    const client::Failure &failure);
     void put(const client::Value &value);
     void finishRemove(State before, const std::optional<client::Value> &value,
-                      const client::Answer<client::Receipt> &answer);
+                      const client::Result<client::Receipt> &answer);
     void finishSave(const client::Value &value, const QByteArray &version);
     void checkUndo(const Change &change, const client::Failure &failure);
     void reportUndone(const Change &change, bool isDone, bool isChanged,

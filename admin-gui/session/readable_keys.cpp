@@ -41,7 +41,7 @@ void Listing::ask(qsizetype index) const
     part.after = index == first ? query.after.mid(colon + 1) : QByteArray();
     if (!isShown || !folder.isEmpty())
         part = {.prefix = part.prefix, .limit = 1};
-    client->keys(part, context, [=, next = *this](client::Answer<KeyPage> answer) mutable {
+    client->keys(part, context, [=, next = *this](client::Result<KeyPage> answer) mutable {
         if (!answer.ok())
             return next.done(answer);
         const qint64 count = answer.value->totalEstimate;

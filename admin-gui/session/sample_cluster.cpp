@@ -183,9 +183,9 @@ void SampleCluster::keepHistory(std::size_t index)
     if (m_hasSamples || index == prefixes.size())
         return writeSamples();
     m_client->ask(client::keepRequest(prefixes[index], 10), m_client.get(),
-                  [=, this, asked = m_client.get()](const client::Exchange &exchange) {
+                  [=, this, asked = m_client.get()](const client::Response &response) {
                       if (asked == m_client.get()) {
-                          if (exchange.status == 200)
+                          if (response.status == 200)
                               keepHistory(index + 1);
                           else
                               m_waitTimer.start();
@@ -204,7 +204,7 @@ void SampleCluster::writeSamples()
         return finish();
     m_client->batch(
         kSamples, m_client.get(), [=, this, asked = m_client.get()](const auto &answer) {
-            const auto isStored = [](const client::LineAnswer &line) { return line.status == 200; };
+            const auto isStored = [](const client::LineResult &line) { return line.status == 200; };
             if (asked == m_client.get()) {
                 if (answer.ok() && std::ranges::all_of(*answer.value, isStored))
                     finish();

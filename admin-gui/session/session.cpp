@@ -163,7 +163,7 @@ void Session::poll()
     });
 }
 
-void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
+void Session::handleAnswer(const client::Result<ClusterStatus> &answer)
 {
     m_isPolling = false;
     const QString why = displaySentence(answer.failure.message);
@@ -206,7 +206,7 @@ void Session::lookForBetterNode()
         return;
     m_probe = clientFor(nodes[m_probeCount++ % nodes.size()]);
     m_probe->setOneRound(true);
-    m_probe->cluster(this, [=, this](const client::Answer<ClusterStatus> &other) {
+    m_probe->cluster(this, [=, this](const client::Result<ClusterStatus> &other) {
         m_probe.release()->deleteLater();
         if (other.ok() && other.value->state == "ready" && whyOutdated(*other.value).isEmpty() &&
             from == nodeInUse() && from != m_chosenNode)

@@ -101,7 +101,7 @@ Q_SIGNALS:
 
 private:
     void poll();
-    void handleAnswer(const client::Answer<base::api::ClusterStatus> &answer);
+    void handleAnswer(const client::Result<base::api::ClusterStatus> &answer);
     bool useFallback();
     void lookForBetterNode();
     void setState(State state);

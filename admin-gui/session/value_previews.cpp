@@ -34,7 +34,7 @@ void ValuePreviews::loadNext()
         return;
     const base::api::KeyEntry entry = m_wanted.takeLast();
     m_loading += entry.key;
-    m_client.get(entry.key, this, [this, entry](const client::Answer<client::Value> &answer) {
+    m_client.get(entry.key, this, [this, entry](const client::Result<client::Value> &answer) {
         m_loading -= entry.key;
         // After another failure, the next refresh of the list asks again.
         const bool isGone = answer.hasStatus(404);

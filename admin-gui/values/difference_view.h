@@ -2,7 +2,7 @@
 #pragma once
 
 #include "admin-gui/values/value_editor.h"
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 
 namespace dynakv::admin {
 

@@ -72,7 +72,7 @@ void ValueDisplay::showValue(const QByteArray &key, const client::Value &value, 
     m_key = key;
     m_choice = choice;
     const int columns = m_viewer->columns();
-    const bool isShortJson = isStoredJson(value, choice) && value.bytes.size() <= kEditBytesAtOnce;
+    const bool isShortJson = isStoredJson(value, choice) && value.bytes.size() <= kAutoEditBytesMax;
     if (isShortJson || isForEditing || !m_thread.start())
         return showPrepared(prepare(key, value, isForEditing, choice, columns));
     m_thread.post([this, key, value, choice, columns, generation = m_generation] {
@@ -89,7 +89,7 @@ void ValueDisplay::showUpdate(const client::Value &value)
     const QByteArray before = m_editor->utf8();
     const int scrolled = m_editor->verticalScrollBar()->value();
     const int position = m_editor->textCursor().position();
-    showValue(m_key, value, m_view.isEditable() && value.bytes.size() <= kEditBytesAtOnce,
+    showValue(m_key, value, m_view.isEditable() && value.bytes.size() <= kAutoEditBytesMax,
               m_choice);
     QTextCursor cursor = m_editor->textCursor();
     cursor.setPosition(qMin(position, m_editor->document()->characterCount() - 1));

@@ -25,7 +25,7 @@ namespace {
 /// Longer lines get no colours, because many colours in one line make its layout slow.
 constexpr qsizetype kColouredLineMax = 8192;
 constexpr qsizetype kMarkedLinesMax = 500;
-constexpr qsizetype kSearchedBytesAtOnce = qsizetype{64} << 10;
+constexpr qsizetype kSearchStepBytes = qsizetype{64} << 10;
 
 class Highlighter final : public QSyntaxHighlighter
 {
@@ -160,7 +160,7 @@ ValueSearch ValueEditor::newSearch(const QString &pattern) const
     const auto nextLines = [this, number = 0]() mutable {
         QByteArray lines;
         for (QTextBlock block = document()->findBlockByNumber(number);
-             block.isValid() && lines.size() < kSearchedBytesAtOnce; block = block.next(), ++number)
+             block.isValid() && lines.size() < kSearchStepBytes; block = block.next(), ++number)
             lines += block.text().toUtf8() + '\n';
         return lines;
     };

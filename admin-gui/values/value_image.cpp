@@ -83,15 +83,15 @@ void ValueImage::paintEvent(QPaintEvent * /*event*/)
 {
     QPainter painter(this);
     painter.fillRect(rect(), tokens().surface);
-    const QRect room =
+    const QRect available =
         rect().adjusted(space::kLarge, space::kLarge, -space::kLarge, -space::kLarge);
-    if (m_image.isNull() || room.isEmpty())
+    if (m_image.isNull() || available.isEmpty())
         return;
     QSize size = m_image.size();
-    if (size.width() > room.width() || size.height() > room.height())
-        size.scale(room.size(), Qt::KeepAspectRatio);
+    if (size.width() > available.width() || size.height() > available.height())
+        size.scale(available.size(), Qt::KeepAspectRatio);
     QRect place(QPoint(), size.expandedTo({1, 1}));
-    place.moveCenter(room.center());
+    place.moveCenter(available.center());
     if (m_image.hasAlphaChannel())
         painter.fillRect(place, chequers());
     painter.setRenderHint(QPainter::SmoothPixmapTransform);

@@ -26,7 +26,7 @@ void setContent(ValueView &view, const ReadValue &content)
 bool isQuickToShow(const QByteArray &text)
 {
     return text.size() <= kLineBytesMax ||
-           (text.size() <= kEditBytesAtOnce && text::longestLine(text) <= 4096);
+           (text.size() <= kAutoEditBytesMax && text::longestLine(text) <= 4096);
 }
 
 ValueView::Edit editFor(const QByteArray &text, bool onRequest)

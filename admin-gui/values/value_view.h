@@ -5,7 +5,7 @@
 #include "admin-gui/values/syntax.h"
 #include "admin-gui/values/value_kind.h"
 #include "admin-gui/values/value_lines.h"
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 
 #include <QString>
 
@@ -54,7 +54,7 @@ struct ValueView
     [[nodiscard]] QByteArray toStored(const QByteArray &edited) const;
 };
 
-inline constexpr qsizetype kEditBytesAtOnce = qsizetype{256} << 10;
+inline constexpr qsizetype kAutoEditBytesMax = qsizetype{256} << 10;
 inline constexpr qsizetype kEditBytesMax = qsizetype{4} << 20;
 inline constexpr qsizetype kLineBytesMax = qsizetype{64} << 10;
 

@@ -286,7 +286,7 @@ static QString previewBeside(const client::Value &value, const client::Value &ot
 
 void BrowserPage::restore(const QByteArray &key, const client::Value &value)
 {
-    m_session.client()->getSettled(key, this, [=, this](const client::Answer<client::Value> &now) {
+    m_session.client()->getSettled(key, this, [=, this](const client::Result<client::Value> &now) {
         if (!now.ok() && !now.hasStatus(404))
             return showText(this, tr("Nothing was restored"), displaySentence(now.failure.message));
         const QString text =
@@ -351,7 +351,7 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
 {
     if (!m_session.client())
         return dialog->showFailure(tr("There is no connection any more."));
-    const auto done = [this, key, dialog](const client::Answer<client::Receipt> &answer) {
+    const auto done = [this, key, dialog](const client::Result<client::Receipt> &answer) {
         if (answer.hasStatus(kPreconditionFailed) && !answer.failure.outcomeUnknown)
             return dialog->showFailure(
                 tr("“%1” exists already. Choose another key, or edit that one.")

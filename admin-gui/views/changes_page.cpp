@@ -7,7 +7,7 @@
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <QJsonDocument>
 #include <QLabel>

@@ -129,7 +129,7 @@ void FolderChoice::recognise(KeySource &source)
 {
     if (m_isDecided)
         return;
-    const auto score = [](const client::Answer<base::api::KeyPage> &answer) {
+    const auto score = [](const client::Result<base::api::KeyPage> &answer) {
         qint64 sum = 0; // With the same number of keys, fewer folders are better.
         if (answer.ok())
             for (const base::api::PrefixEntry &folder : answer.value->prefixes)

@@ -8,7 +8,7 @@
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/text_label.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <QCheckBox>
 #include <QHeaderView>
@@ -33,12 +33,12 @@ QByteArray idOf(const client::HistoryEntry &entry)
     return entry.version + entry.key;
 }
 
-/// Returns the page in \a exchange, or why there is none.
-base::Result<client::HistoryPage> historyIn(const client::Exchange &exchange)
+/// Returns the page in \a response, or why there is none.
+base::Result<client::HistoryPage> historyIn(const client::Response &response)
 {
-    if (exchange.status != 200)
-        return {base::ErrorCode::Unavailable, exchange.failure.message};
-    return client::readHistoryPage(exchange);
+    if (response.status != 200)
+        return {base::ErrorCode::Unavailable, response.failure.message};
+    return client::readHistoryPage(response);
 }
 
 } // namespace
@@ -145,8 +145,8 @@ void HistoryPanel::reload()
 
 void HistoryPanel::loadPage(client::HistoryQuery query, Entries entries)
 {
-    const auto then = [this, query, entries](const client::Exchange &exchange) mutable {
-        const auto page = historyIn(exchange);
+    const auto then = [this, query, entries](const client::Response &response) mutable {
+        const auto page = historyIn(response);
         if (page) {
             entries.insert(entries.end(), page->entries.begin(), page->entries.end());
             query.after = page->next;
@@ -164,7 +164,7 @@ void HistoryPanel::loadPage(client::HistoryQuery query, Entries entries)
             text += u' ' + tr("The history begins with the next change.");
         if (!page->next.isEmpty())
             text += u' ' + tr("Only the first keys are shown. Choose a smaller folder.");
-        if (exchange.isStale)
+        if (response.isStale)
             text += u' ' + tr("Too few nodes answer, so recent versions may be missing.");
         showState(text, page->keep == 0);
         client::sortByTime(entries);
@@ -248,8 +248,8 @@ void HistoryPanel::selectionChanged()
 /// Reads the entries of a key until it has \a found that of \a version and the one before.
 void HistoryPanel::loadValues(client::HistoryQuery query, const QByteArray &version, Entries found)
 {
-    const auto then = [=, this](const client::Exchange &exchange) mutable {
-        const auto page = historyIn(exchange);
+    const auto then = [=, this](const client::Response &response) mutable {
+        const auto page = historyIn(response);
         if (!page) {
             m_shownId.clear(); // The next reload tries again.
             return m_difference->setPlainText(displaySentence(page.error().message));
@@ -275,10 +275,10 @@ void HistoryPanel::loadValues(client::HistoryQuery query, const QByteArray &vers
 void HistoryPanel::turnOn()
 {
     m_session.client()->ask(client::keepRequest(m_folder, kKeepAtFirst), this,
-                            [this](const client::Exchange &exchange) {
-                                if (exchange.status != 200)
+                            [this](const client::Response &response) {
+                                if (response.status != 200)
                                     showText(this, tr("History was not turned on"),
-                                             displaySentence(exchange.failure.message));
+                                             displaySentence(response.failure.message));
                                 reload();
                             });
 }

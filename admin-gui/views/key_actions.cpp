@@ -115,7 +115,7 @@ void KeyActions::copyText(const Ranges &ranges, Text form, const QString &access
 
 void KeyActions::copyValue(const QByteArray &key)
 {
-    m_session.client()->get(key, this, [this](const client::Answer<client::Value> &found) {
+    m_session.client()->get(key, this, [this](const client::Result<client::Value> &found) {
         const client::Value value = found.value.value_or(client::Value());
         if (!found.ok() || !value.bytes.isValidUtf8())
             return showText(m_page, tr("The value was not copied"),
@@ -161,7 +161,7 @@ void KeyActions::findKey(const QByteArray &key, QObject *context,
 void KeyActions::createCopy(const QByteArray &key, const client::Value &value, const Next &next,
                             int attempt)
 {
-    const auto compare = [=](const client::Answer<client::Value> &found) {
+    const auto compare = [=](const client::Result<client::Value> &found) {
         constexpr qint64 kSlackSeconds = 30; // The expiry of a copy counts from its write.
         if (!found.ok())
             return next(found.failure.message);
@@ -172,7 +172,7 @@ void KeyActions::createCopy(const QByteArray &key, const client::Value &value, c
                             qAbs(longer) <= kSlackSeconds;
         next(isSame ? "" : kTaken);
     };
-    m_session.client()->create(key, value, this, [=, this](client::Answer<client::Receipt> copy) {
+    m_session.client()->create(key, value, this, [=, this](client::Result<client::Receipt> copy) {
         if (copy.hasStatus(412))
             return m_session.client()->getSettled(key, this, compare);
         if (copy.failure.outcomeUnknown && attempt < kAttemptsMax)
@@ -187,7 +187,7 @@ void KeyActions::createCopy(const QByteArray &key, const client::Value &value, c
 void KeyActions::removeKey(const base::api::KeyEntry &entry, bool hasCopy, const Next &next,
                            int attempt)
 {
-    const auto done = [=, this](client::Answer<client::Receipt> answer) {
+    const auto done = [=, this](client::Result<client::Receipt> answer) {
         client::Failure &failure = answer.failure;
         if (!answer.hasStatus(412) && failure.outcomeUnknown && attempt < kAttemptsMax)
             return removeKey(entry, hasCopy, next, attempt + 1);
@@ -410,7 +410,7 @@ void KeyActions::writeRecords(const QString &path, bool mayReplace)
     const auto written = std::make_shared<qint64>(0);
     const auto created = std::make_shared<QSet<QByteArray>>(); // A later line replaces these.
     const auto step = [=, this](const Item &item, const Next &next) {
-        const auto done = [=, key = item.entry.key](const client::Answer<client::Receipt> &answer) {
+        const auto done = [=, key = item.entry.key](const client::Result<client::Receipt> &answer) {
             *written += answer.ok() ? 1 : 0;
             if (answer.ok() && !mayReplace)
                 created->insert(key);

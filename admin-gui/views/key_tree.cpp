@@ -47,12 +47,12 @@ public:
                                 .adjusted(margin, 0, -margin, 0);
         const QString name = std::exchange(frame.text, {});
         style.drawControl(QStyle::CE_ItemViewItem, &frame, painter, option.widget);
-        const int room =
+        const int available =
             inner.width() - option.fontMetrics.horizontalAdvance(count) - space::kSmall;
         painter->save();
         painter->setPen(tokens().text);
         painter->drawText(inner, Qt::AlignLeft | Qt::AlignVCenter,
-                          option.fontMetrics.elidedText(name, Qt::ElideLeft, room));
+                          option.fontMetrics.elidedText(name, Qt::ElideLeft, available));
         painter->setPen(tokens().muted);
         painter->drawText(inner, Qt::AlignRight | Qt::AlignVCenter, count);
         painter->restore();

@@ -68,8 +68,8 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
 void KeyView::fitColumns(int width)
 {
     m_header->setSectionHidden(KeyRows::ValueColumn, width < 380);
-    // The last number is the width that must be left for keys and values. The expiry takes its room
-    // from them, so that no other column vanishes when a key expires.
+    // The last number is the width that must be left for keys and values. The expiry takes its
+    // space from them, so that no other column vanishes when a key expires.
     const std::tuple<KeyRows::Column, const char *, int> columns[] = {
         {KeyRows::UpdatedColumn, "59 min ago", 380},
         {KeyRows::SizeColumn, "1023.9 KiB", 500},

@@ -115,14 +115,14 @@ void MainWindow::restoreLayout()
 {
     const bool isRestored = restoreGeometry(QSettings().value(kGeometry).toByteArray());
     const QScreen *at = QGuiApplication::screenAt(geometry().center());
-    const QRect room = (at ? at : screen())->availableGeometry();
-    if (isMaximized() || isFullScreen() || (isRestored && room.contains(geometry())))
+    const QRect available = (at ? at : screen())->availableGeometry();
+    if (isMaximized() || isFullScreen() || (isRestored && available.contains(geometry())))
         return;
     // A tenth of the screen is left for the title bar, whose height is not known yet.
-    const QSize wanted = isRestored ? size() : QSize(1280, 800);
-    resize(wanted.boundedTo(room.size() * 0.9));
+    const QSize preferred = isRestored ? size() : QSize(1280, 800);
+    resize(preferred.boundedTo(available.size() * 0.9));
     if (isRestored)
-        move(room.center() - rect().center());
+        move(available.center() - rect().center());
 }
 
 void MainWindow::connectSession()

@@ -89,7 +89,7 @@ void ValueSaver::showConflict(KeyDocument::Conflict conflict)
 {
     if (conflict != KeyDocument::Conflict::Changed || !m_sent.file.isEmpty())
         return askAboutValue(conflictQuestion(conflict));
-    m_document.fetchStored([this, conflict](const client::Answer<client::Value> &found) {
+    m_document.fetchStored([this, conflict](const client::Result<client::Value> &found) {
         if (found.ok() && found.value->isRaw == m_document.value().isRaw &&
             (m_editor.isJson() || textOf(*found.value)) &&
             found.value->bytes.size() <= kEditBytesMax)

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "shared/base/result.h"
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 
 #include <QString>
 

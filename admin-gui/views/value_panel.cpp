@@ -78,7 +78,7 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     connect(m_save, &QPushButton::clicked, m_saver, &ValueSaver::save);
     connect(m_discard, &QPushButton::clicked, m_saver, &ValueSaver::askToDiscard);
     connect(m_empty, &EmptyState::actionTriggered, this, [this] { m_document.reload(); });
-    returnLargeBlocksAtOnce();
+    returnLargeBlocksImmediately();
     m_expiryTimer.start(1000);
     connect(&m_expiryTimer, &QTimer::timeout, this, &ValuePanel::updateExpiry);
     connectDocument();
@@ -131,7 +131,7 @@ QWidget *ValuePanel::newHeader()
     return header;
 }
 
-/// Hides the texts of the tools in a narrow panel, to leave room for the facts about the value.
+/// Hides the texts of the tools in a narrow panel, to leave space for the facts about the value.
 void ValuePanel::resizeEvent(QResizeEvent *event)
 {
     QWidget::resizeEvent(event);
@@ -210,7 +210,7 @@ void ValuePanel::showDocument()
 
 void ValuePanel::clearValue()
 {
-    const bool wasLarge = m_display->shownBytes() > kEditBytesAtOnce;
+    const bool wasLarge = m_display->shownBytes() > kAutoEditBytesMax;
     m_news.clear();
     m_display->clear();
     m_notice->hide();

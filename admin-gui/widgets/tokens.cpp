@@ -38,10 +38,10 @@ constexpr struct
 
 Tokens newTokens(bool isDark)
 {
-    Tokens made;
+    Tokens result;
     for (const auto &each : kColours)
-        made.*each.colour = QColor(isDark ? each.dark : each.light);
-    return made;
+        result.*each.colour = QColor(isDark ? each.dark : each.light);
+    return result;
 }
 
 Tokens inForce = newTokens(false);

@@ -2,7 +2,7 @@
 #include "clients/cli/help.h"
 
 #include "clients/cli/output.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <QFile>
 
@@ -33,9 +33,9 @@ QByteArray commandNames(const std::vector<Command> &commands, const QByteArray &
 /// Returns the keys that begin with \a typed, up to the next `/`, like files in folders.
 QByteArray keys(Session &session, const QByteArray &typed)
 {
-    const Exchange exchange =
+    const Response response =
         session.ask(client::listRequest({.prefix = typed, .limit = 200, .delimiter = "/"}));
-    const auto page = client::readPage(exchange);
+    const auto page = client::readPage(response);
     QByteArray lines;
     if (!page)
         return lines;
@@ -52,8 +52,8 @@ QByteArray keys(Session &session, const QByteArray &typed)
 
 QByteArray nodes(Session &session, const QByteArray &typed)
 {
-    const Exchange exchange = session.ask(client::statusRequest());
-    const auto status = client::readCluster(exchange);
+    const Response response = session.ask(client::statusRequest());
+    const auto status = client::readCluster(response);
     QByteArray lines;
     if (!status)
         return lines;

@@ -25,7 +25,7 @@ int main(int argc, char **argv)
     cli::avoidGlib();
     const QCoreApplication application(argc, argv);
     const int code =
-        cli::runProgram(console::realArguments(argc, argv), console::realSurroundings());
+        cli::runProgram(console::realArguments(argc, argv), console::realEnvironment());
     console::StopSignals::passOnInterrupt();
 #ifndef Q_OS_WIN // There, _Exit() would end the threads and then run the destructors of Qt's DLLs.
     // A normal exit waits for name look-ups that hang.

@@ -13,7 +13,8 @@
 /// What a command prints. Results go to standard output, everything else to standard error.
 namespace dynakv::cli {
 
-/// Writes \a output to standard output at once and returns Done. Ends the program if that fails.
+/// Writes \a output to standard output immediately and returns Done. Ends the program if that
+/// fails.
 console::ExitCode print(const QByteArray &output);
 /// Prints a line to standard error. Escapes it, because it can contain text from a node.
 void printNote(const QByteArray &text);

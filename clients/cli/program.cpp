@@ -77,7 +77,7 @@ int showHelp(const std::vector<Command> &commands, const QByteArray &name)
 }
 
 int runCommand(const Command &command, std::span<const QByteArray> arguments, Target &target,
-               const console::Surroundings &surroundings)
+               const console::Environment &environment)
 {
     // Prefer an example that shows arguments.
     const auto hasArguments = [&command](const Example &each) {
@@ -101,7 +101,7 @@ int runCommand(const Command &command, std::span<const QByteArray> arguments, Ta
         return wrong(applied.error().message);
     const auto common = std::span<const console::Option>(syntax.options).last(kTargetOptions);
     if (const auto completed =
-            completeTarget(target, common, decided, surroundings, savedTargetPath());
+            completeTarget(target, common, decided, environment, savedTargetPath());
         !completed) {
         // This command can repair the saved file, but without arguments it only shows it.
         if (command.name != "use" || line->settings.empty())
@@ -123,11 +123,11 @@ int runCommand(const Command &command, std::span<const QByteArray> arguments, Ta
 
 /// Prints what the shell can complete. Errors are of no use there.
 int completeLine(const std::vector<Command> &commands, std::span<const QByteArray> words,
-                 const console::Surroundings &surroundings)
+                 const console::Environment &environment)
 {
     Target target;
     const std::vector<console::Option> options = targetOptions(target);
-    const auto completed = completeTarget(target, options, {}, surroundings, savedTargetPath());
+    const auto completed = completeTarget(target, options, {}, environment, savedTargetPath());
     const auto access = accessTo(target);
     if (!completed || !access)
         return static_cast<int>(ExitCode::Usage);
@@ -139,7 +139,7 @@ int completeLine(const std::vector<Command> &commands, std::span<const QByteArra
 
 } // namespace
 
-int runProgram(std::vector<QByteArray> arguments, const console::Surroundings &surroundings)
+int runProgram(std::vector<QByteArray> arguments, const console::Environment &environment)
 {
     Target target;
     std::vector<Command> commands = allCommands();
@@ -166,9 +166,9 @@ int runProgram(std::vector<QByteArray> arguments, const console::Surroundings &s
         return static_cast<int>(ExitCode::Done);
     }
     if (name == "complete" && !rest.empty())
-        return completeLine(commands, rest.subspan(1), surroundings); // Without the `--`.
+        return completeLine(commands, rest.subspan(1), environment); // Without the `--`.
     const Command *const command = find(commands, name);
-    return command ? runCommand(*command, rest, target, surroundings) : failUnknown(commands, name);
+    return command ? runCommand(*command, rest, target, environment) : failUnknown(commands, name);
 }
 
 } // namespace dynakv::cli

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/console/surroundings.h"
+#include "shared/console/environment.h"
 
 namespace dynakv::cli {
 
 /// Runs `dynakv` and returns the exit code. \a arguments have no program name.
-int runProgram(std::vector<QByteArray> arguments, const console::Surroundings &surroundings);
+int runProgram(std::vector<QByteArray> arguments, const console::Environment &environment);
 
 } // namespace dynakv::cli

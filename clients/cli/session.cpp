@@ -3,7 +3,7 @@
 
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/transfer_pace.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <QCoreApplication>
 #include <QDateTime>
@@ -15,15 +15,15 @@
 namespace dynakv::cli {
 namespace {
 
-constexpr qsizetype kAnswerBytesMax = qsizetype{32} << 20;
+constexpr qsizetype kResponseBytesMax = qsizetype{32} << 20;
 
 /// Calls \a send with a context and a callback, and returns what that callback gets.
-Exchange awaitAnswer(const auto &send)
+Response awaitResponse(const auto &send)
 {
     QEventLoop loop;
-    Exchange answer;
-    send(&loop, [&](const Exchange &exchange) {
-        answer = exchange;
+    Response answer;
+    send(&loop, [&](const Response &response) {
+        answer = response;
         loop.quit();
     });
     loop.exec();
@@ -64,10 +64,10 @@ void Session::beQuick()
     m_client->setOneRound(true);
 }
 
-Exchange Session::ask(client::Request request)
+Response Session::ask(client::Request request)
 {
-    request.answerBytesMax = kAnswerBytesMax;
-    return awaitAnswer(
+    request.responseBytesMax = kResponseBytesMax;
+    return awaitResponse(
         [&](QObject *context, auto done) { m_client->ask(std::move(request), context, done); });
 }
 
@@ -77,13 +77,13 @@ bool Session::isStopped() const
     return m_isStopped;
 }
 
-Exchange Session::askCluster(bool prefersCurrent)
+Response Session::askCluster(bool prefersCurrent)
 {
-    return awaitAnswer(
+    return awaitResponse(
         [&](QObject *context, auto done) { m_client->askStatus(context, done, prefersCurrent); });
 }
 
-Exchange Session::askOnly(const base::Endpoint &node, client::Request request)
+Response Session::askOnly(const base::Endpoint &node, client::Request request)
 {
     request.nodes = {node};
     request.isOneRound = request.member.isEmpty();
@@ -103,7 +103,7 @@ JobResult Session::runToEnd(client::Request request, const QByteArray &verb)
             std::fputs(line->constData(), stderr);
     };
     request.isAbandoned = [this] { return isStopped(); };
-    result.exchange = awaitAnswer([&](QObject *context, auto done) {
+    result.response = awaitResponse([&](QObject *context, auto done) {
         client::runToEnd(*m_client, request, context, done, show);
     });
     std::fputs(meter.end().constData(), stderr);
@@ -118,45 +118,45 @@ base::Endpoint Session::chooseNode(const base::Endpoint &named)
     return named;
 }
 
-QByteArray Session::prefixToRead(const QByteArray &asked) const
+QByteArray Session::prefixToRead(const QByteArray &requested) const
 {
-    if (!asked.isEmpty() || !m_access.credentials || m_access.credentials->rights->mayRead({}))
-        return asked;
+    if (!requested.isEmpty() || !m_access.credentials || m_access.credentials->rights->mayRead({}))
+        return requested;
     const security::Rights &rights = *m_access.credentials->rights;
     const QByteArray first = rights.firstPrefix();
     const auto isWithin = [&first](const QByteArray &each) { return each.startsWith(first); };
     const bool isOnly = std::ranges::all_of(rights.readPrefixes, isWithin) &&
                         std::ranges::all_of(rights.writePrefixes, isWithin);
-    return isOnly ? first : asked; // The node then refuses, and names them all.
+    return isOnly ? first : requested; // The node then refuses, and names them all.
 }
 
-bool isDone(const Exchange &exchange)
+bool isDone(const Response &response)
 {
-    return exchange.status >= 200 && exchange.status < 300 && exchange.failure.message.isEmpty() &&
-           !exchange.requestId.isEmpty();
+    return response.status >= 200 && response.status < 300 && response.failure.message.isEmpty() &&
+           !response.requestId.isEmpty();
 }
 
-ExitCode fail(const Exchange &exchange)
+ExitCode fail(const Response &response)
 {
-    const client::Failure &failure = exchange.failure;
+    const client::Failure &failure = response.failure;
     if (failure.outcomeUnknown)
         return fail(ExitCode::OutcomeUnknown,
                     "it is not known whether the change was stored: " + failure.message);
-    if (exchange.status != 0 && exchange.requestId.isEmpty())
+    if (response.status != 0 && response.requestId.isEmpty())
         return fail(ExitCode::Refused,
-                    exchange.node.toString() +
+                    response.node.toString() +
                         " is not a DynaKV node, or is a proxy that answered with status " +
-                        QByteArray::number(exchange.status));
-    if (exchange.status == client::kOtherCluster && failure.problem.code != "wrong_host")
+                        QByteArray::number(response.status));
+    if (response.status == client::kOtherCluster && failure.problem.code != "wrong_host")
         printNote(failure.message + " To go on with its cluster, run: dynakv use " +
-                  exchange.node.toString());
-    else if (exchange.status == 0 && failure.kind != client::FailureKind::Refused)
+                  response.node.toString());
+    else if (response.status == 0 && failure.kind != client::FailureKind::Refused)
         printNote(failure.message + "; to ask another address, run `dynakv use HOST:PORT`");
     else
         printNote(failure.message);
     if (failure.problem.code == "memory_mode") // Its status 409 is not about a condition.
         return ExitCode::Refused;
-    switch (exchange.status) {
+    switch (response.status) {
     case 0:
     case client::kOtherCluster:
         return ExitCode::NoConnection;
@@ -170,16 +170,16 @@ ExitCode fail(const Exchange &exchange)
     }
 }
 
-ExitCode failToRead(const Exchange &exchange, const base::Error &error)
+ExitCode failToRead(const Response &response, const base::Error &error)
 {
     return fail(ExitCode::Refused,
-                exchange.node.toString() + " did not answer like a DynaKV node: " + error.message);
+                response.node.toString() + " did not answer like a DynaKV node: " + error.message);
 }
 
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
-                const base::Endpoint &asked)
+                const base::Endpoint &source)
 {
-    for (const base::Endpoint &address : client::addressesOf(status, asked)) {
+    for (const base::Endpoint &address : client::addressesOf(status, source)) {
         if (std::ranges::find(nodes, address) == nodes.end())
             nodes.push_back(address);
     }
@@ -191,7 +191,7 @@ ExitCode failAsLeft(const base::Endpoint &node)
                 node.toString() + " has left its cluster; name a member with `dynakv use ADDRESS`");
 }
 
-void warnOfStaleAnswer()
+void warnOfStaleResponse()
 {
     printNote(
         "warning: this answer is stale: too few members answer, so recent writes may be missing; "

@@ -11,9 +11,9 @@
 namespace dynakv::cli {
 
 using client::addParameter;
-using client::Exchange;
 using client::isCutOff;
 using client::Method;
+using client::Response;
 using console::ExitCode;
 
 /// How to reach a cluster.
@@ -35,11 +35,11 @@ std::unique_ptr<client::RestClient> makeClient(const Access &access);
 
 struct JobResult
 {
-    Exchange exchange = {};              ///< The last response. Its failure describes the job.
+    Response response = {};              ///< The last response. Its failure describes the job.
     std::optional<client::Job> job = {}; ///< The last known state, if the node has started a job.
 };
 
-/// Lets a command ask the cluster and wait for the answer.
+/// Lets a command ask the cluster and wait for the response.
 class Session
 {
 public:
@@ -48,12 +48,12 @@ public:
     void beQuick();
 
     /// Sends \a request by the retry rule, see client::Call.
-    Exchange ask(client::Request request);
+    Response ask(client::Request request);
     /// Asks for the status of the cluster, see client::RestClient::askStatus().
-    Exchange askCluster(bool prefersCurrent = false);
+    Response askCluster(bool prefersCurrent = false);
     /// Sends \a request to \a node only. It is sent once, unless it names a member: a load balancer
     /// may choose that one later.
-    Exchange askOnly(const base::Endpoint &node, client::Request request);
+    Response askOnly(const base::Endpoint &node, client::Request request);
     /// Sends \a request. If the node starts a job for it, shows the progress until the job has
     /// ended. \a verb says what the job does, for example `deleted`. After stop(), the node is
     /// asked to stop the job.
@@ -66,8 +66,9 @@ public:
     /// The nodes that the user named, or the default.
     [[nodiscard]] const std::vector<base::Endpoint> &nodes() const { return m_access.nodes; }
     [[nodiscard]] const Access &access() const { return m_access; }
-    /// Returns \a asked, or the only prefix that the token allows to read if the user named none.
-    [[nodiscard]] QByteArray prefixToRead(const QByteArray &asked) const;
+    /// Returns \a requested, or the only prefix that the token allows to read if the user named
+    /// none.
+    [[nodiscard]] QByteArray prefixToRead(const QByteArray &requested) const;
     /// Notes that the user wants the command to end.
     void stop() { m_isStopped = true; }
     /// Handles pending events first, because a signal arrives as one.
@@ -79,32 +80,32 @@ private:
     const std::unique_ptr<client::RestClient> m_client;
 };
 
-bool isDone(const Exchange &exchange);
+bool isDone(const Response &response);
 /// Prints why the request failed and returns the exit code for it.
-ExitCode fail(const Exchange &exchange);
-/// Prints that the answer cannot be read and returns the exit code for it.
-ExitCode failToRead(const Exchange &exchange, const base::Error &error);
+ExitCode fail(const Response &response);
+/// Prints that the response cannot be read and returns the exit code for it.
+ExitCode failToRead(const Response &response, const base::Error &error);
 
-/// Passes the value that \a read makes of \a exchange to \a use, and returns the exit code of that.
+/// Passes the value that \a read makes of \a response to \a use, and returns the exit code of that.
 /// If there is no value, prints why and returns the exit code for the failure.
 template <typename Read, typename Use>
-ExitCode withResult(const Exchange &exchange, Read read, Use use)
+ExitCode withResult(const Response &response, Read read, Use use)
 {
-    if (!isDone(exchange))
-        return fail(exchange);
-    const auto value = read(exchange);
-    return value ? use(*value) : failToRead(exchange, value.error());
+    if (!isDone(response))
+        return fail(response);
+    const auto value = read(response);
+    return value ? use(*value) : failToRead(response, value.error());
 }
 
 /// Adds the members of the cluster to \a nodes, so that a later command can ask any of them.
-/// \a status is the answer of the node \a asked.
+/// \a status is the response of the node \a source.
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
-                const base::Endpoint &asked);
+                const base::Endpoint &source);
 
 /// Says that \a node has left its cluster, and returns the exit code.
 ExitCode failAsLeft(const base::Endpoint &node);
-/// Warns that an answer has the mark `DynaKV-Stale`.
-void warnOfStaleAnswer();
+/// Warns that a response has the mark `DynaKV-Stale`.
+void warnOfStaleResponse();
 /// Returns whether the node's clock differs from this machine's, and no majority confirms it.
 bool isClockInDoubt(const base::api::ClusterStatus &status);
 

@@ -33,11 +33,11 @@ QByteArray packagedSecret()
 
 /// Reads the file of `dynakv use`. Returns an empty target if there is none. A directory that
 /// cannot be read is an error only if the file \a isNeeded.
-Result<Target> readSaved(const console::Surroundings &surroundings, const QString &savedPath,
+Result<Target> readSaved(const console::Environment &environment, const QString &savedPath,
                          bool isNeeded)
 {
     const QByteArray path = savedPath.toUtf8();
-    const auto text = surroundings.readFile(path);
+    const auto text = environment.readFile(path);
     Target saved;
     if (!text) {
         std::error_code error;
@@ -65,17 +65,17 @@ Result<Target> readSaved(const console::Surroundings &surroundings, const QStrin
 }
 
 /// Uses the node of this machine, with its secret if the user may read it.
-Result<void> useOwnNode(Target &target, const console::Surroundings &surroundings)
+Result<void> useOwnNode(Target &target, const console::Environment &environment)
 {
-    const auto variable = [&surroundings](const char *name, const QByteArray &absent) {
-        const auto found = surroundings.environment.find(name);
-        const bool isSet = found != surroundings.environment.end() && !found->second.isEmpty();
+    const auto variable = [&environment](const char *name, const QByteArray &absent) {
+        const auto found = environment.variables.find(name);
+        const bool isSet = found != environment.variables.end() && !found->second.isEmpty();
         return isSet ? found->second : absent;
     };
     if (const auto added = addNodes(target.nodes, variable("DYNAKV_LISTEN", "127.0.0.1")); !added)
         return {added.error().code, "DYNAKV_LISTEN: " + added.error().message};
     const QByteArray secret = variable("DYNAKV_CLUSTER_SECRET_FILE", packagedSecret());
-    if (target.accessFile.isEmpty() && surroundings.readFile(secret))
+    if (target.accessFile.isEmpty() && environment.readFile(secret))
         target.accessFile = QString::fromUtf8(secret);
     return {};
 }
@@ -111,18 +111,18 @@ std::vector<Option> targetOptions(Target &target)
 
 Result<void> completeTarget(Target &target, std::span<const Option> options,
                             std::vector<const Option *> decided,
-                            const console::Surroundings &surroundings, const QString &savedPath)
+                            const console::Environment &environment, const QString &savedPath)
 {
     target.areNodesNamed = !target.nodes.empty();
     target.isInArguments = target.areNodesNamed || !target.accessFile.isEmpty();
     std::vector<QByteArray> remarks; // About variables for other programs.
     const console::Settings variables =
-        console::readEnvironment(options, surroundings.environment, remarks);
+        console::readEnvironment(options, environment.variables, remarks);
     if (auto applied = console::applySettings(variables, decided); !applied)
         return applied;
     target.isFileNamed = !target.accessFile.isEmpty();
     if (target.nodes.empty() && target.isFileNamed) {
-        const auto text = surroundings.readFile(target.accessFile.toUtf8());
+        const auto text = environment.readFile(target.accessFile.toUtf8());
         if (text && !QFileInfo(target.accessFile).isFile())
             target.pipedText = *text;
         target.nodes = text ? client::nodesIn(*text) : target.nodes;
@@ -130,7 +130,7 @@ Result<void> completeTarget(Target &target, std::span<const Option> options,
         if (target.areNodesNamed)
             return {}; // The saved nodes belong to another cluster.
     }
-    const auto saved = readSaved(surroundings, savedPath, target.nodes.empty());
+    const auto saved = readSaved(environment, savedPath, target.nodes.empty());
     if (!saved)
         return saved.error();
     if (!target.isFileNamed && areAmong(target.nodes, saved->nodes))
@@ -139,7 +139,7 @@ Result<void> completeTarget(Target &target, std::span<const Option> options,
         target.nodes = saved->nodes;
         target.cluster = saved->cluster;
     }
-    return target.nodes.empty() ? useOwnNode(target, surroundings) : Result<void>();
+    return target.nodes.empty() ? useOwnNode(target, environment) : Result<void>();
 }
 
 Result<Access> accessTo(const Target &target)

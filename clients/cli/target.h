@@ -3,7 +3,7 @@
 
 #include "clients/cli/session.h"
 #include "shared/console/command_line.h"
-#include "shared/console/surroundings.h"
+#include "shared/console/environment.h"
 
 #include <QString>
 
@@ -40,7 +40,7 @@ std::vector<console::Option> targetOptions(Target &target);
 /// it belongs to.
 base::Result<void> completeTarget(Target &target, std::span<const console::Option> options,
                                   std::vector<const console::Option *> decided,
-                                  const console::Surroundings &surroundings,
+                                  const console::Environment &environment,
                                   const QString &savedPath);
 
 /// Reads the file with the secret or token, if there is one.

@@ -110,12 +110,12 @@ std::vector<QByteArray> ownHosts()
     return hosts;
 }
 
-JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
+JoinPlan planJoin(const std::vector<JoinTarget> &requested, const Endpoint &listen,
                   const std::vector<QByteArray> &ownHosts, const Endpoint &advertise)
 {
     JoinPlan plan;
     QByteArray own;
-    for (const JoinTarget &each : asked) {
+    for (const JoinTarget &each : requested) {
         JoinTarget target = each;
         const bool isOwnHost = target.api.isWildcard() || target.api.host == listen.host ||
                                (listen.isLoopback() && target.api.host == "localhost") ||

@@ -33,9 +33,9 @@ struct JoinPlan
     std::vector<QByteArray> remarks = {}; ///< What an operator should know of them, for the log.
     bool operator==(const JoinPlan &) const = default;
 };
-/// Plans which of the \a asked members to join. A wildcard address with another port means another
-/// node on this machine. Behind NAT, only \a advertise shows which address is this node's.
-JoinPlan planJoin(const std::vector<base::JoinTarget> &asked, const base::Endpoint &listen,
+/// Plans which of the \a requested members to join. A wildcard address with another port means
+/// another node on this machine. Behind NAT, only \a advertise shows which address is this node's.
+JoinPlan planJoin(const std::vector<base::JoinTarget> &requested, const base::Endpoint &listen,
                   const std::vector<QByteArray> &ownHosts, const base::Endpoint &advertise = {});
 
 /// Returns a warning if \a advertise probably does not lead others to this machine. Waits at most

@@ -154,11 +154,11 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
 
 base::Result<QByteArrayList> checkCoverage(const States &states, const std::vector<qint64> &timesMs)
 {
-    const bool needsSound = std::ranges::any_of(states, isPartitioned);
+    const bool needsIntact = std::ranges::any_of(states, isPartitioned);
     std::array<std::size_t, core::kPartitionCount> files = {};
     for (const core::PersistedState &state : states) {
         const auto held =
-            needsSound && !state.isSound() ? core::PartitionSet() : partitionsIn(state);
+            needsIntact && !state.isIntact() ? core::PartitionSet() : partitionsIn(state);
         for (std::size_t i = 0; i < files.size(); ++i)
             files[i] += held[i] ? 1U : 0U;
     }

@@ -13,7 +13,7 @@ namespace dynakv::app {
 /// its log: a terminal after Ctrl-S, a stuck log collector or a hanging disk.
 ///
 /// Drops the lines that it cannot keep or write, and logs how many they were when it can write
-/// again. It must live until the process ends, because its thread can be blocked for ever.
+/// again. It must live until the process ends, because its thread can be blocked forever.
 ///
 /// Thread: any.
 class LogWriter

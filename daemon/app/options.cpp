@@ -15,10 +15,10 @@ using console::always;
 using console::applySettings;
 using console::asPath;
 using console::Command;
+using console::Environment;
 using console::into;
 using console::Option;
 using console::Settings;
-using console::Surroundings;
 
 Result<QByteArray> parsePrefix(const QByteArray &text)
 {
@@ -45,16 +45,16 @@ bool isWord(const QByteArray &text)
 }
 
 /// Completes the options of a node from the environment, the configuration file and defaults.
-Result<void> completeNode(const Command &node, const Surroundings &surroundings,
+Result<void> completeNode(const Command &node, const Environment &environment,
                           const QByteArray &configFile, std::vector<const Option *> &decided,
                           Options &options)
 {
     const Settings variables =
-        readEnvironment(node.options, surroundings.environment, options.remarks);
+        readEnvironment(node.options, environment.variables, options.remarks);
     if (auto applied = applySettings(variables, decided); !applied)
         return applied;
     if (!configFile.isEmpty()) {
-        const auto text = surroundings.readFile(configFile);
+        const auto text = environment.readFile(configFile);
         if (!text)
             return text.error();
         // Without the first option, `config`: a file cannot name another file.
@@ -135,7 +135,7 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
 }
 
 Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
-                             const Surroundings &surroundings)
+                             const Environment &environment)
 {
     Options options;
     QByteArray configFile;
@@ -168,7 +168,7 @@ Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
     std::vector<const Option *> decided;
     auto completed = applySettings(line->settings, decided);
     if (completed && isNode)
-        completed = completeNode(command, surroundings, configFile, decided, options);
+        completed = completeNode(command, environment, configFile, decided, options);
     if (!completed)
         return completed.error();
     if (options.action == Action::Recover && line->has("prefix") == line->has("salvage")) {

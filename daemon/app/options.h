@@ -6,7 +6,7 @@
 #include "shared/base/endpoint.h"
 #include "shared/base/result.h"
 #include "shared/console/command_line.h"
-#include "shared/console/surroundings.h"
+#include "shared/console/environment.h"
 
 #include <QByteArray>
 #include <QString>
@@ -98,7 +98,7 @@ struct Options
 /// line wins over the environment, and that over the file. Lists of different sources are not
 /// merged. The error is one line that begins with the place of the wrong value.
 base::Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
-                                   const console::Surroundings &surroundings);
+                                   const console::Environment &environment);
 
 /// What the process can be asked to do, with the options for it.
 struct Task

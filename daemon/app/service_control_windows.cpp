@@ -129,7 +129,7 @@ int runProgram(int (*program)(int, char **), int argc, char **argv)
     wchar_t name[] = L""; // Windows knows it, because the process has only one service.
     const SERVICE_TABLE_ENTRYW table[] = {{name, serve}, {nullptr, nullptr}};
     // The thread of serve() may still be ending. A normal exit would kill it, and could then wait
-    // for ever for a lock that it holds. The data and the log are written by now.
+    // forever for a lock that it holds. The data and the log are written by now.
     if (::StartServiceCtrlDispatcherW(table))
         ::TerminateProcess(::GetCurrentProcess(), 0);
     std::fputs("dynakvd: only Windows itself can start a service; in a console, use --config\n",

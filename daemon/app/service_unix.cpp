@@ -50,17 +50,17 @@ void prepareProcess()
     ::mallopt(M_TRIM_THRESHOLD, kLargeBytes);
 #endif
     console::forbidCoreDumps();
-    rlim_t wanted = 65536;
+    rlim_t target = 65536;
 #ifdef __APPLE__
-    wanted = OPEN_MAX; // macOS refuses more, whatever the hard limit is.
+    target = OPEN_MAX; // macOS refuses more, whatever the hard limit is.
 #endif
     rlimit limit = {};
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
         return;
-    wanted = std::min(wanted, limit.rlim_max);
-    if (limit.rlim_cur >= wanted)
+    target = std::min(target, limit.rlim_max);
+    if (limit.rlim_cur >= target)
         return;
-    limit.rlim_cur = wanted;
+    limit.rlim_cur = target;
     setrlimit(RLIMIT_NOFILE, &limit); // If this fails, the old limit stays.
 }
 

@@ -15,7 +15,7 @@ struct BacklogPool
     qsizetype usedBytes = 0;
 };
 
-/// Data messages that wait for room in the SendQueue of one link. A node accepts a burst of writes
+/// Data messages that wait for space in the SendQueue of one link. A node accepts a burst of writes
 /// that is much larger than that queue, and a healthy link needs only a moment to send it.
 ///
 /// The messages are not encoded, so that the pushes to several members share their values.
@@ -38,7 +38,7 @@ public:
     Q_DISABLE_COPY_MOVE(Backlog)
 
     /// \a frameBytes is the size of the encoded \a message. See core::Send for \a waitMs. Returns
-    /// false if there is no room.
+    /// false if there is no space.
     [[nodiscard]] bool add(const core::Message &message, qsizetype frameBytes, qint64 nowMs,
                            qint64 waitMs = 0);
     /// Removes and returns the oldest message. There must be one.

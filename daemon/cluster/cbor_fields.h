@@ -26,7 +26,7 @@ namespace dynakv::cluster::cbor {
 
 using base::limits::kKeyBytesMax;
 inline constexpr qsizetype kHostBytesMax = 253;
-/// Room for the numbers of a frequent message, so that its bytes are allocated once.
+/// Space for the numbers of a frequent message, so that its bytes are allocated once.
 inline constexpr qsizetype kSmallFrameBytes = 48;
 /// More than kMembersMax, because the table also contains members that left.
 inline constexpr quint64 kMemberRecordsMax = 4 * base::limits::kMembersMax;

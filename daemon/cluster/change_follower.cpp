@@ -112,7 +112,7 @@ void ChangeFollower::ask(core::NodeId member, Stream &stream, bool mayWait)
     m_send(link, stream.request);
 }
 
-/// Asks all members for an answer at once, so that they cover the time up to now.
+/// Asks all members for an answer immediately, so that they cover the time up to now.
 void ChangeFollower::askAll()
 {
     for (auto &[member, stream] : m_streams)

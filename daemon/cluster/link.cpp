@@ -103,8 +103,8 @@ void Link::send(const core::Message &message, qint64 waitMs)
         return;
     core::Lane lane = core::laneOf(message);
     if (lane == core::Lane::Query) {
-        const bool hasRoom = m_queue.controlBytes() < kControlLaneBytesMax / 2;
-        lane = hasRoom ? core::Lane::Control : core::Lane::Data;
+        const bool hasSpace = m_queue.controlBytes() < kControlLaneBytesMax / 2;
+        lane = hasSpace ? core::Lane::Control : core::Lane::Data;
     }
     if (!m_backlog.isEmpty() && m_backlog.isStale(monotonicMs())) {
         dropBacklog();
@@ -140,7 +140,7 @@ void Link::dropBacklog()
 }
 
 /// Drops \a message, and emits overflowed() for a Push. An answer to a write is still sent if the
-/// send queue has room, because the peer does not repeat its request.
+/// send queue has space, because the peer does not repeat its request.
 void Link::drop(const core::Message &message)
 {
     if (std::holds_alternative<core::PushAck>(message) ||
@@ -162,7 +162,7 @@ void Link::write()
             return; // The socket's disconnected() signal will close the link.
         m_queue.pop(piece.size());
         while (!m_backlog.isEmpty() &&
-               m_queue.hasRoom(core::Lane::Data, m_backlog.nextFrameBytes()))
+               m_queue.hasSpace(core::Lane::Data, m_backlog.nextFrameBytes()))
             std::ignore = m_queue.add(core::Lane::Data, encodeMessage(m_backlog.take()));
     }
     if (m_queue.dataBytes() < kDataLaneBytesMax / 2 && std::exchange(m_isOverflowing, false))

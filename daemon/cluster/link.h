@@ -30,7 +30,7 @@ inline constexpr int kFlushTimeoutMs = 1000;
 /// The peer must send a Hello of at most 4 KiB within 3 s. Malformed input closes the link. If the
 /// send queue is full, data messages wait in a Backlog. If the peer reads too slowly for that, the
 /// link drops them (overflowed() tells if one is a Push). The link closes if a control message has
-/// no room.
+/// no space.
 ///
 /// Thread: the node thread, also for the signals. After closed() the owner calls deleteLater().
 class Link final : public QObject
@@ -72,7 +72,7 @@ public:
 
 Q_SIGNALS:
     void received(const dynakv::core::Message &message);
-    /// The send queue overflowed and at least one Push was dropped. \a isOver: it has room again.
+    /// The send queue overflowed and at least one Push was dropped. \a isOver: it has space again.
     void overflowed(bool isOver);
     /// Emitted once. \a fault says what the peer did wrong; it is empty after a normal close.
     void closed(const QByteArray &fault);
@@ -101,7 +101,7 @@ private:
     bool m_hasHello = false;
     bool m_isPaused = false;
     qint64 m_bytesAtTick = 0;     ///< See takeReceiving().
-    bool m_isOverflowing = false; ///< overflowed() was emitted. Reset when the queue has room.
+    bool m_isOverflowing = false; ///< overflowed() was emitted. Reset when the queue has space.
     bool m_isReading = false;
     qint64 m_bytesSent = 0;
     qint64 m_bytesReceived = 0;

@@ -70,10 +70,10 @@ int useKey(SSL *tls, const EVP_MD *, const unsigned char **name, std::size_t *na
 
 int findKey(SSL *tls, const unsigned char *name, std::size_t nameBytes, SSL_SESSION **session)
 {
-    const QByteArrayView wanted(name, static_cast<qsizetype>(nameBytes));
+    const QByteArrayView requested(name, static_cast<qsizetype>(nameBytes));
     const QByteArrayList &keys = keysOf(tls);
-    const auto found = std::find_if(keys.begin(), keys.end(), [wanted](const QByteArray &key) {
-        return nameOf(key) == wanted;
+    const auto found = std::find_if(keys.begin(), keys.end(), [requested](const QByteArray &key) {
+        return nameOf(key) == requested;
     });
     *session = found == keys.end() ? nullptr : sessionOf(tls, *found);
     return 1;

@@ -21,7 +21,7 @@ class ListingWorker
 {
 public:
     using Completion = std::function<void(core::ListReply)>;
-    /// Room for the listings of this node and of several peers, see core::ListingReader.
+    /// Space for the listings of this node and of several peers, see core::ListingReader.
     static constexpr std::size_t kWaitingMax = 512;
 
     /// \a table must outlive the worker.
@@ -41,7 +41,7 @@ private:
 };
 
 /// Returns the page that \a request asks for. A page with values is limited to
-/// ListRequest::pageBytesMax, but always has room for one row.
+/// ListRequest::pageBytesMax, but always has space for one row.
 core::ListReply listFor(const core::ListRequest &request, const table::Table &table);
 
 } // namespace dynakv::cluster

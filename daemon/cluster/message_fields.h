@@ -119,7 +119,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(21, m.problems);
     visit(22, m.confirmed);
     visit(23, m.isGivingAway);
-    visit(24, m.diskRoomBytes);
+    visit(24, m.diskFreeBytes);
     visit(26, m.isClockConfirmed);
     visit(27, m.isClockSteady);
     visit(28, m.lastForwarded);

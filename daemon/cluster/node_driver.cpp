@@ -28,7 +28,7 @@ constexpr qsizetype kPeerBytesPause = qsizetype{16} << 20;
 /// Reading from peers continues when fewer than this many bytes remain.
 constexpr qsizetype kPeerBytesResume = qsizetype{8} << 20;
 /// Above this many bytes, the pause has no time limit. The pushes that core accepts and one
-/// comparison stay below it, unless the values are very large.
+/// anti-entropy session stay below it, unless the values are very large.
 constexpr qsizetype kPeerBytesMax = qsizetype{128} << 20;
 
 /// Returns the number of outcomes.
@@ -112,7 +112,7 @@ void NodeDriver::tick()
         withEventsHeld([this] { m_follower.tick(); });
         storage::FileStatus file = m_storage.keeper().status();
         enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
-                            std::move(file.whyNotCompacted), file.diskRoomBytes, file.refusesCopies,
+                            std::move(file.whyNotCompacted), file.diskFreeBytes, file.refusesCopies,
                             file.heldBytes},
                            std::move(busyLinks),
                            m_apiState(),
@@ -253,17 +253,17 @@ void NodeDriver::apply(core::Answered<Request> &answer)
         std::get<Waiting<Request>>(waiting.mapped()).done(std::move(answer.outcome));
 }
 
-void NodeDriver::apply(core::AnswerListing &asked)
+void NodeDriver::apply(core::AnswerListing &effect)
 {
-    const quint64 id = asked.request.id;
-    const auto answer = [this, link = asked.link](const core::ListReply &reply) {
+    const quint64 id = effect.request.id;
+    const auto answer = [this, link = effect.link](const core::ListReply &reply) {
         if (link == core::kOwnLink)
             enqueue(core::Received{link, reply});
         else
             m_transport.send(link, reply);
     };
     const bool isTaken =
-        m_listingWorker.list(std::move(asked.request), [this, answer](core::ListReply reply) {
+        m_listingWorker.list(std::move(effect.request), [this, answer](core::ListReply reply) {
             m_inbox.post([this, answer, reply = std::move(reply)] {
                 --m_pendingCompletions;
                 answer(reply);
@@ -393,7 +393,7 @@ void NodeDriver::throttlePeers()
 
 /// Keeps the callback of \a call until core answers. Returns the request for core.
 template <typename Request>
-core::Asked<Request> NodeDriver::awaitAnswer(core::Coordinator::Call<Request> &call)
+core::Requested<Request> NodeDriver::awaitOutcome(core::Coordinator::Call<Request> &call)
 {
     m_requests.emplace(++m_lastRequest,
                        Waiting<Request>{std::move(call.done), sizeOf(call.request)});
@@ -402,35 +402,35 @@ core::Asked<Request> NodeDriver::awaitAnswer(core::Coordinator::Call<Request> &c
 
 void NodeDriver::submit(std::vector<core::Coordinator::Call<core::WriteRequest>> calls)
 {
-    core::AskedTogether asked;
-    asked.writes.reserve(calls.size());
+    core::RequestedTogether event;
+    event.writes.reserve(calls.size());
     for (auto &call : calls) {
         if (m_phase == Phase::Running)
-            asked.writes.push_back(awaitAnswer(call));
+            event.writes.push_back(awaitOutcome(call));
         else
             call.done(core::refusalOf(call.request, kStopping));
     }
-    enqueue(std::move(asked));
+    enqueue(std::move(event));
 }
 
 void NodeDriver::submit(core::Coordinator::AnyCall call)
 {
-    const auto begin = [this]<typename Request>(core::Coordinator::Call<Request> &asked) {
+    const auto begin = [this]<typename Request>(core::Coordinator::Call<Request> &typed) {
         if (m_phase != Phase::Running)
-            return asked.done(core::refusalOf(asked.request, kStopping));
+            return typed.done(core::refusalOf(typed.request, kStopping));
         // The member that answers first may not have the change yet that a watch has seen.
         if constexpr (std::is_same_v<Request, core::ReadRequest>) {
-            asked.request.announced = m_follower.announced(asked.request.key);
+            typed.request.announced = m_follower.announced(typed.request.key);
         } else if constexpr (std::is_same_v<Request, core::ReadGroup>) {
-            for (std::size_t i = 0; i < asked.request.keys.size(); ++i) {
-                if (const auto version = m_follower.announced(asked.request.keys[i]))
-                    asked.request.announced[i] = *version;
+            for (std::size_t i = 0; i < typed.request.keys.size(); ++i) {
+                if (const auto version = m_follower.announced(typed.request.keys[i]))
+                    typed.request.announced[i] = *version;
             }
         }
         if constexpr (std::is_same_v<Request, core::WriteRequest>)
-            submit(std::vector{std::move(asked)});
+            submit(std::vector{std::move(typed)});
         else
-            enqueue(awaitAnswer(asked));
+            enqueue(awaitOutcome(typed));
     };
     std::visit(begin, call);
 }

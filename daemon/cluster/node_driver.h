@@ -44,7 +44,7 @@ public:
     [[nodiscard]] quint16 clusterPort() const { return m_transport.port(); }
 
     void submit(core::Coordinator::AnyCall call);
-    /// Passes \a calls to core in one event, see core::AskedTogether.
+    /// Passes \a calls to core in one event, see core::RequestedTogether.
     void submit(std::vector<core::Coordinator::Call<core::WriteRequest>> calls);
 
     /// Waits up to 2 s for running requests, answers the remaining ones with an unknown outcome and
@@ -62,7 +62,7 @@ private:
     };
 
     template <typename Request>
-    core::Asked<Request> awaitAnswer(core::Coordinator::Call<Request> &call);
+    core::Requested<Request> awaitOutcome(core::Coordinator::Call<Request> &call);
     void enqueue(core::Event event);
     void tick();
     void handleEvents();
@@ -79,7 +79,7 @@ private:
     void apply(core::Compute &compute);
     template <typename Request>
     void apply(core::Answered<Request> &answer);
-    void apply(core::AnswerListing &asked);
+    void apply(core::AnswerListing &effect);
     void apply(core::ViewChanged &) { publishView(); }
     void apply(core::LeaseChanged &);
     void apply(core::ClusterIdChanged &change);

@@ -108,7 +108,7 @@ base::Result<void> NodeService::prepareIdentity()
     if (m_config.node.seed == 0)
         m_config.node.seed = randomId();
     core::beginRun(state, m_config.node.bootId);
-    m_storage.makeRoomForStart();
+    m_storage.makeSpaceForStart();
     storage::CommitRequest request;
     request.metas[kStateMetaName.toByteArray()] = encodeState(state);
     if (const auto stored = m_storage.commitAndWait(std::move(request)); !stored)

@@ -8,7 +8,7 @@
 
 namespace dynakv::cluster {
 
-bool SendQueue::hasRoom(core::Lane lane, qsizetype frameBytes) const
+bool SendQueue::hasSpace(core::Lane lane, qsizetype frameBytes) const
 {
     if (lane == core::Lane::Control)
         return m_controlBytes + frameBytes <= kControlLaneBytesMax;
@@ -17,7 +17,7 @@ bool SendQueue::hasRoom(core::Lane lane, qsizetype frameBytes) const
 
 bool SendQueue::add(core::Lane lane, QByteArray frame)
 {
-    if (!hasRoom(lane, frame.size()))
+    if (!hasSpace(lane, frame.size()))
         return false;
     bytesOf(lane) += frame.size();
     (lane == core::Lane::Control ? m_control : m_data).push_back(std::move(frame));

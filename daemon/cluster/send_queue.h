@@ -21,7 +21,7 @@ inline constexpr qsizetype kDataLaneBytesMax = qsizetype{8} << 20;
 class SendQueue
 {
 public:
-    [[nodiscard]] bool hasRoom(core::Lane lane, qsizetype frameBytes) const;
+    [[nodiscard]] bool hasSpace(core::Lane lane, qsizetype frameBytes) const;
     /// Returns false if the lane is full and the frame was not added.
     [[nodiscard]] bool add(core::Lane lane, QByteArray frame);
 

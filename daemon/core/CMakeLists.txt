@@ -87,7 +87,7 @@ dynakv_library(dynakv_core
         placement/layout_writer.h placement/layout_writer.cpp
         placement/mover.h placement/mover.cpp
         placement/planner.h placement/planner.cpp
-        placement/room.h placement/room.cpp
+        placement/capacity.h placement/capacity.cpp
 
         coordinator.h
         health.h health.cpp

@@ -26,7 +26,7 @@ public:
     using AnyCall = ForEachRequest<Call>;
 
     virtual ~Coordinator() = default;
-    /// Thread: any. \a done is called once: on the node thread, or at once if the request is
+    /// Thread: any. \a done is called once: on the node thread, or immediately if the request is
     /// refused.
     template <typename Request>
     void submit(Request request, std::type_identity_t<Done<Request>> done)

@@ -160,7 +160,7 @@ quint32 Health::ownProblems(Time now) const
                                                                                : 0) |
            (m_node.ownMemory.usedPermille() > OwnMemory::kLimitPermille ? kUsesReserve : 0) |
            (m_requests.wasPaused(now.monoMs) ? kWasPaused : 0) |
-           (m_node.links.needsRoom() ? kNeedsRoom : 0) | (m_node.disk.lags() ? kDiskLags : 0);
+           (m_node.links.needsSpace() ? kNeedsSpace : 0) | (m_node.disk.lags() ? kDiskLags : 0);
 }
 
 /// A conditional write can wait for a save of the state, before it has any record to store.
@@ -240,11 +240,11 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
 /// Says what a member with full memory means for writes, and what helps.
 QByteArray Health::fullMemoryText(const MemberView &row) const
 {
-    constexpr qint64 kNoRoomPermille = OwnMemory::kReservePermille - 10;
+    constexpr qint64 kNoSpacePermille = OwnMemory::kReservePermille - 10;
     const QByteArray effect = "values of its partitions are refused: ";
     const MemoryUse use = row.memory.value_or(MemoryUse());
     const bool hasManyDeleted = m_node.records.liveCount() < m_node.records.recordCount() * 9 / 10;
-    if (hasManyDeleted && row.memoryUsedPermille >= kNoRoomPermille) {
+    if (hasManyDeleted && row.memoryUsedPermille >= kNoSpacePermille) {
         return effect + use.text() +
                "; restart it with a larger --max-memory, because deleted keys "
                "are purged only after it has stored all of them";
@@ -311,9 +311,9 @@ void Health::addLackOfDisks(MemberView &row, Time now) const
     for (const auto &[group, partitions] : placement.groups()) {
         const int replicas = placement.replicasOf(group);
         const int reached = m_requests.reachableVoters(group, now.monoMs);
-        const int withRoom = m_requests.votersWithout(kRefusesCopies, group, now.monoMs);
+        const int withSpace = m_requests.votersWithout(kRefusesCopies, group, now.monoMs);
         const auto lacks = [&, count = partitions](int needed) {
-            return withRoom < needed && needed <= reached ? count : 0;
+            return withSpace < needed && needed <= reached ? count : 0;
         };
         noMajority += lacks(majorityOf(replicas));
         noWrites += lacks(placement.requiredOf(m_node.config.writeConcern, replicas));
@@ -331,16 +331,16 @@ void Health::addMissingCopies(MemberView &row) const
     const auto isLeaving = [](const auto &each) { return each.second->last.isGivingAway; };
     const auto leaving =
         std::ranges::count_if(m_node.links.byPeer(), isLeaving) + (m_node.isGivingAway ? 1 : 0);
-    const int wanted = std::min(m_node.placement.copies(),
+    const int target = std::min(m_node.placement.copies(),
                                 m_node.members.replicaCount() - static_cast<int>(leaving));
     const auto isMember = [this](NodeId id) { return !m_node.members.hasLeft(id); };
     const auto isThin = [&](const Group &group) {
-        return std::ranges::count_if(group.voters, isMember) < wanted;
+        return std::ranges::count_if(group.voters, isMember) < target;
     };
     if (const auto thin = std::ranges::count_if(m_node.placement.layout().groups, isThin); thin > 0)
         addProblem(row, ProblemKind::CopiesMissing,
                    "sees " + QByteArray::number(thin) + " of 256 partitions with fewer than " +
-                       QByteArray::number(wanted) + " copies");
+                       QByteArray::number(target) + " copies");
 }
 
 /// The node stays ready while it can serve most partitions: the other nodes may be no better.

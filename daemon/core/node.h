@@ -37,7 +37,7 @@ namespace dynakv::core {
 /// - **link**: a connection with another node.
 /// - **turn**: one call of handle(). node_events.cpp shows which part gets which event.
 /// - **push**: records that another member has to store.
-/// - **sync**: in names of core, a comparison of two tables. In Durability, fsync(2).
+/// - **sync**: in names of core, an anti-entropy session of two tables. In Durability, fsync(2).
 /// - **ticket**: the number that ties an effect, such as Append, to the event that answers it.
 /// - **caught up**: a member that has compared itself with the others since its start, and serves.
 /// - **stamp**: the version of a record and a hash of its content. Equal stamps mean equal records.
@@ -47,7 +47,7 @@ namespace dynakv::core {
 /// - **stand-in**: a member that coordinates the writes of a node that does not serve yet.
 /// - **update**: a write that depends on the old value, by a condition or a function.
 /// - **home** of a key: the member that judges its updates, see Homes.
-/// - **standing**: whether a member has joined, and whether it is *sound*, so that its answers
+/// - **standing**: whether a member has joined, and whether it is *intact*, so that its answers
 /// count.
 /// - **strong**: an update, or a request for a majority. These are linearizable.
 /// - **ballot**: the version that a round of updates will get. Members promise it, as in Paxos.

@@ -194,7 +194,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
         while (linked != end && linked->first < id)
             ++linked;
         if (linked == end || linked->first != id) {
-            // The smaller id dials first, so that two nodes seldom open two links at once.
+            // The smaller id dials first, so that two nodes seldom open two links at the same time.
             wanted[{Dialer::Key::Kind::Member, id}] = {member.cluster,
                                                        m_node.state.node < id ? 0 : 300};
         } else if (needsCheck(member, *linked->second)) {

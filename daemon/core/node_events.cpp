@@ -41,7 +41,7 @@ void Node::Impl::finish()
     if (m_isViewDirty)
         tellProblems(); // They decide whether this node can be a home.
     m_requests.proceed(turn());
-    m_isSyncUrgent |= m_requests.waits().takeNews() || news.neededComparisons;
+    m_isSyncUrgent |= m_requests.waits().takeNews() || news.neededSyncs;
     if (m_dissemination.hasChanges()) {
         m_node.saver.membersChanged(m_now.monoMs);
         m_dissemination.spread(turn()); // A peer must know this node before they compare.
@@ -96,7 +96,7 @@ void Node::Impl::on(const Received &received)
 /// The messages of membership, leases and repair. ClientRequests::receive() has the others.
 void Node::Impl::dispatch(Link &link, const Message &message)
 {
-    const auto toComparison = [&](const auto &reply) {
+    const auto toSyncResult = [&](const auto &reply) {
         if (SyncSession *const session = m_sync.running(link.id))
             session->handle(reply, turn());
         finishSync();
@@ -122,7 +122,7 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         [&](const PushAck &ack) {
             m_handoff.acknowledged(link.theirs->node, ack, turn());
             answerRoots(link.id);
-            toComparison(ack);
+            toSyncResult(ack);
         },
         [&](const RootsRequest &request) { askedForRoots(link, request); },
         [&](const RootsReply &reply) {
@@ -130,17 +130,17 @@ void Node::Impl::dispatch(Link &link, const Message &message)
                 return;
             m_node.clock.observe(reply.greatestBallot.clock, m_now);
             m_node.promises.inherit(reply.greatestBallot);
-            toComparison(reply);
+            toSyncResult(reply);
         },
         [&](const LeavesRequest &request) { m_responder.receive(link.id, request, turn()); },
-        [&](const LeavesReply &reply) { toComparison(reply); },
+        [&](const LeavesReply &reply) { toSyncResult(reply); },
         [&](const StampsRequest &request) { m_responder.receive(link.id, request, turn()); },
         [&](const StampsReply &reply) {
             if (heardWatermark(link, reply.watermark))
-                toComparison(reply);
+                toSyncResult(reply);
         },
         [&](const FetchRequest &request) { m_responder.receive(link.id, request, turn()); },
-        [&](const FetchReply &reply) { toComparison(reply); },
+        [&](const FetchReply &reply) { toSyncResult(reply); },
         [](const auto &) {},
     };
     m_requests.receive(link, message, turn());

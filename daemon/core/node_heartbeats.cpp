@@ -79,9 +79,10 @@ PartitionSet Node::Impl::sharedWith(const Link &link) const
            m_node.placement.partitionsOf(link.theirs->node, Role::Incoming);
 }
 
-/// Plans a comparison with a peer whose records have differed for several heartbeats. The node with
-/// the smaller id begins it; the other one only if that does not happen. If the cluster is written
-/// to all the time, there is one comparison with each such peer in each period.
+/// Plans an anti-entropy session with a peer whose records have differed for several heartbeats.
+/// The node with the smaller id begins it; the other one only if that does not happen. If the
+/// cluster is written to all the time, there is one anti-entropy session with each such peer in
+/// each period.
 void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
 {
     constexpr int kMismatchesMax = 3; // Fewer can be a write in flight.
@@ -124,7 +125,7 @@ void Node::Impl::sendHeartbeats()
     beat.memoryUsedPermille = m_node.ownMemory.usedPermille();
     beat.memory = m_node.records.memoryUse();
     beat.diskUsedPermille = m_node.disk.usedPermille();
-    beat.diskRoomBytes = m_node.disk.roomBytes(beat.bytes);
+    beat.diskFreeBytes = m_node.disk.freeBytes(beat.bytes);
     beat.mayLack = m_node.state.mayLack;
     beat.holdings = m_purger.holdings();
     beat.retirement = m_retiring.stored();

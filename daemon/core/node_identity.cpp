@@ -177,13 +177,13 @@ bool Node::Impl::heardRetirement(const Link &link, const Retirement &told, quint
     return m_node.links.all().contains(id);
 }
 
-/// A retirement has begun or ended. Purging begins again, and needs new comparisons.
+/// A retirement has begun or ended. Purging begins again, and needs new anti-entropy sessions.
 void Node::Impl::followRetirement()
 {
     m_isViewDirty = true;
     if (const Link *const fenced = m_node.links.to(m_node.retired()))
         dropLink(fenced->id);
-    // The member has to drop its old keys before it has room for the new ones.
+    // The member has to drop its old keys before it has space for the new ones.
     if (const NodeId member = m_node.state.retirement.member; !m_node.links.isLinked(member))
         m_handoff.dropHints(member);
     // A damaged file may have lost the fence, so that this node has copied from the retired member.
@@ -204,7 +204,8 @@ bool Node::Impl::heardWatermark(const Link &link, quint64 watermark)
         return true;
     // What is stamped below it would be refused as purged.
     m_node.clock.observe(watermark, m_now);
-    if (!m_node.state.isSound() || m_node.state.heldUpTo == 0 || watermark <= m_node.state.heldUpTo)
+    if (!m_node.state.isIntact() || m_node.state.heldUpTo == 0 ||
+        watermark <= m_node.state.heldUpTo)
         return true;
     becomeRefused("it lacks deletes that the other members have purged");
     return false;

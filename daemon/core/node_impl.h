@@ -88,11 +88,14 @@ private:
     void on(const StateSaved &saved);
     void on(const Stopping &stopping);
     template <typename Request>
-    void on(Asked<Request> &asked)
+    void on(Requested<Request> &parameters)
     {
-        m_requests.handle(asked, turn());
+        m_requests.handle(parameters, turn());
     }
-    void on(AskedTogether &asked) { m_requests.handle(std::span(asked.writes), turn()); }
+    void on(RequestedTogether &parameters)
+    {
+        m_requests.handle(std::span(parameters.writes), turn());
+    }
     void dispatch(Link &link, const Message &message);
     void adoptLayout(const Layout &layout);
     void finish();
@@ -109,7 +112,7 @@ private:
     void setReadiness(Readiness readiness, const QByteArray &detail);
 
     // node_operator.cpp
-    void on(Asked<OperatorRequest> &client);
+    void on(Requested<OperatorRequest> &client);
     [[nodiscard]] OperatorOutcome forget(const OperatorRequest &request);
     [[nodiscard]] bool wouldForget(NodeId id, const MemberRecord &member) const;
     [[nodiscard]] QByteArray lossByForgetting(NodeId id) const;
@@ -193,7 +196,7 @@ private:
     void answerRoots(LinkId link);
     void scheduleSync(NodeId peer, qint64 delayMs);
     void scheduleCatchUp();
-    [[nodiscard]] std::optional<quint64> neededComparison(NodeId peer);
+    [[nodiscard]] std::optional<quint64> neededSync(NodeId peer);
     void scheduleNeeded();
     void beginSync();
     void finishSync();
@@ -226,11 +229,12 @@ private:
     Retiring m_retiring{m_node, m_node.saver, m_node.clock};
     Health m_health{m_node, m_requests, m_leases, m_founding, m_retiring};
 
-    /// Requests for a comparison that wait until the peer has got its missed writes.
+    /// Requests for an anti-entropy session that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
-    qint64 m_syncPausedUntilMs = 0; ///< While the disk fails, no comparison begins before.
-    bool m_isMoveDue = false;       ///< The Mover takes its next step at the end of this turn.
-    bool m_isSyncUrgent = false;    ///< The next comparison begins at the end of this turn.
+    qint64 m_syncPausedUntilMs =
+        0;                       ///< While the disk fails, no anti-entropy session begins before.
+    bool m_isMoveDue = false;    ///< The Mover takes its next step at the end of this turn.
+    bool m_isSyncUrgent = false; ///< The next anti-entropy session begins at the end of this turn.
     Identity m_identity = Identity::Settled;
     quint64 m_chosenCluster = 0; ///< See Founding::clusterToJoin().
     QByteArray m_caller = {}; ///< The last node of another cluster that has missed a member here.

@@ -264,8 +264,9 @@ void Node::Impl::establish(Link &link)
     m_requests.homes().linksChanged();
     m_handoff.linked(peer, link.id, turn());
     m_revocations.introduce(link.id, turn());
-    // Both nodes plan a comparison: at once if they lack something. Else the one with the smaller
-    // id begins, after the first heartbeat has told whether the peer lacks something.
+    // Both nodes plan an anti-entropy session: immediately if they lack something. Else the one
+    // with the smaller id begins, after the first heartbeat has told whether the peer lacks
+    // something.
     const bool lacks = m_node.readiness != Readiness::Ready;
     scheduleSync(peer, lacks                      ? 0
                        : m_node.state.node < peer ? AntiEntropy::kSoonMs

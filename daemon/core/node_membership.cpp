@@ -40,7 +40,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     }
     const bool isSameState = known != nullptr && known->state == update.state;
     const bool wasDown = known != nullptr && known->state == MemberState::Down;
-    // Who belongs to the cluster, and where, is stored at once. The members' states can wait.
+    // Who belongs to the cluster, and where, is stored immediately. The members' states can wait.
     const bool isRosterChange = known == nullptr || known->standing != update.standing ||
                                 known->cluster != update.cluster || known->run != update.run;
     if (!m_node.members.merge(update))
@@ -66,7 +66,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
         info(news);
 }
 
-/// Removes the member \a id for ever, and tells the others.
+/// Removes the member \a id permanently, and tells the others.
 void Node::Impl::applyForgetting(NodeId id)
 {
     constexpr std::size_t kShownMax = 64;
@@ -118,7 +118,7 @@ void Node::Impl::updateSelf()
     const MemberState state = readiness() == Readiness::Ready          ? MemberState::Alive
                               : m_node.readiness == Readiness::Leaving ? MemberState::Leaving
                                                                        : MemberState::Joining;
-    const Standing standing = m_node.state.isSound()      ? Standing::Sound
+    const Standing standing = m_node.state.isIntact()     ? Standing::Intact
                               : m_node.state.caughtUpOnce ? Standing::Lacking
                                                           : Standing::New;
     const base::Endpoint api{m_address.host(), m_node.config.api.port};

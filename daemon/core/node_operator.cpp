@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/node_impl.h"
-#include "daemon/core/placement/room.h"
+#include "daemon/core/placement/capacity.h"
 
 #include <algorithm>
 
@@ -12,7 +12,7 @@ constexpr const char *kLeaving = "leaving: an operator asked this node to leave 
 
 } // namespace
 
-void Node::Impl::on(Asked<OperatorRequest> &client)
+void Node::Impl::on(Requested<OperatorRequest> &client)
 {
     const auto answer = [&](OperatorOutcome outcome) {
         turn().answer<OperatorRequest>(client.request, std::move(outcome));
@@ -66,7 +66,7 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         return {Status::Conflict,
                 loss + "this node reaches only " + QByteArray::number(reached) + " of " +
                     QByteArray::number(members) +
-                    " members. The others may still serve, and would stop for ever. Ask one of "
+                    " members. The others may still serve, and would stop forever. Ask one of "
                     "them. If they are lost, use `dynakv forget --force`"};
     }
     if (!loss.isEmpty() && !request.isForced) {
@@ -89,7 +89,7 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         outcome.detail.prepend(loss);
         warn(outcome.detail);
     }
-    // Saves the members at once. An orphaned node has nobody left to copy from.
+    // Saves the members immediately. An orphaned node has nobody left to copy from.
     if (outcome.status == Status::Done)
         m_node.saver.edit().caughtUpOnce |= isOrphaned;
     return outcome;
@@ -130,7 +130,7 @@ QByteArray Node::Impl::lossByForgetting(NodeId id) const
            " of 256 partitions lose most of their copies, and perhaps their last writes; ";
 }
 
-/// Removes a member that is down for ever. A member that runs would go on answering clients,
+/// Removes a member that is down permanently. A member that runs would go on answering clients,
 /// without the writes that the others no longer send it.
 OperatorOutcome Node::Impl::forget(NodeId id)
 {
@@ -217,13 +217,13 @@ QByteArray Node::Impl::whyNotLeave() const
         return "this node is the only member: nobody could take its data over; stop it";
     if (std::ranges::any_of(m_node.links.byPeer(), cannotStore))
         return "another member has a full or failing disk, and could not take its data over: "
-               "`dynakv status` names the member to mend first";
+               "`dynakv status` names the member to fix first";
     if (m_requests.reachableMembers(m_now.monoMs) < m_node.members.replicaCount())
         return "partitions move only while all members are up and reach each other: `dynakv "
                "status` names the member to start, connect or forget";
     if (std::ranges::none_of(m_node.links.byPeer(), stays))
         return "all other members are leaving: nobody could take its data over";
-    if (!Room(m_node).fits(m_node.placement.copies(), m_node.state.node))
+    if (!Capacity(m_node).fits(m_node.placement.copies(), m_node.state.node))
         return "the other members have too little memory or disk for its data: add a machine first";
     return {};
 }

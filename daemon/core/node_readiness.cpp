@@ -15,8 +15,8 @@ constexpr const char *kLostToOtherCluster =
 } // namespace
 
 /// A node is ready once it holds what its cluster holds: it founded the cluster, stays alone in it,
-/// or has compared its table with members that did. Only nodes that all return at once have to
-/// believe each other, since otherwise none of them would ever answer.
+/// or has compared its table with members that did. Only nodes that all return at the same time
+/// have to believe each other, since otherwise none of them would ever answer.
 void Node::Impl::updateReadiness()
 {
     if (m_node.state.isForgotten) {
@@ -52,7 +52,7 @@ void Node::Impl::updateReadiness()
     if (m_isLost)
         return setReadiness(Readiness::CatchingUp, kLostToOtherCluster);
     if (m_departure.hasHandedOver() ||
-        (m_node.readiness == Readiness::Ready && m_node.state.isSound()))
+        (m_node.readiness == Readiness::Ready && m_node.state.isIntact()))
         return;
     if (m_node.saver.storedRevision() == 0) {
         return setReadiness(Readiness::Joining,
@@ -73,8 +73,8 @@ void Node::Impl::updateReadiness()
     setReadiness(Readiness::CatchingUp, "returned: comparing its data with the other members");
 }
 
-/// A new member has nothing to copy yet: the layouts give it its places. One comparison tells it
-/// the clocks and promises of the cluster. A node that replaces a lost member has to wait.
+/// A new member has nothing to copy yet: the layouts give it its places. One anti-entropy session
+/// tells it the clocks and promises of the cluster. A node that replaces a lost member has to wait.
 void Node::Impl::updateJoining()
 {
     const auto wait = [this](const QByteArray &why) { setReadiness(Readiness::Joining, why); };
@@ -140,7 +140,7 @@ void Node::Impl::updateRepair()
         return setReadiness(Readiness::Ready, {});
     }
     if (m_catchUp.hasComparedWithAll()) {
-        warn("compared with every member, but too few of them were sound: if all of them have "
+        warn("compared with every member, but too few of them were intact: if all of them have "
              "lost the same write, it is gone");
         return setReadiness(Readiness::Ready, {});
     }

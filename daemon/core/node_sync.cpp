@@ -24,14 +24,14 @@ void Node::Impl::scheduleCatchUp()
     }
 }
 
-/// Returns the id from which on a lease or a request needs a comparison with \a peer.
-std::optional<quint64> Node::Impl::neededComparison(NodeId peer)
+/// Returns the id from which on a lease or a request needs an anti-entropy session with \a peer.
+std::optional<quint64> Node::Impl::neededSync(NodeId peer)
 {
-    return std::max(m_leases.neededComparison(peer), m_requests.waits().neededComparison(peer));
+    return std::max(m_leases.neededSync(peer), m_requests.waits().neededSync(peer));
 }
 
-/// Plans each comparison that reads or moves need, once. If it fails, finishSync() plans the next
-/// attempt.
+/// Plans each anti-entropy session that reads or moves need, once. If it fails, finishSync() plans
+/// the next attempt.
 void Node::Impl::scheduleNeeded()
 {
     if (m_node.readiness != Readiness::Ready)
@@ -39,27 +39,27 @@ void Node::Impl::scheduleNeeded()
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         const bool isUnderWay = m_sync.isPlanned(peer) || m_sync.isRunningWith(peer);
         if (link->unstoredId != 0 && !isUnderWay)
-            scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
-        const auto id = std::max(neededComparison(peer), m_mover.neededComparison(peer));
+            scheduleSync(peer, AntiEntropy::kPeriodMs); // Space does not appear immediately.
+        const auto id = std::max(neededSync(peer), m_mover.neededSync(peer));
         if (id && link->last.caughtUp && m_leases.isReachable(peer, m_now.monoMs) &&
             (std::exchange(link->plannedId, *id) != *id || !isUnderWay))
             scheduleSync(peer, 0);
     }
 }
 
-/// Begins the next comparison: the most urgent one that is planned. In each period one member is
-/// compared without a reason.
+/// Begins the next anti-entropy session: the most urgent one that is planned. In each period one
+/// member is compared without a reason.
 void Node::Impl::beginSync()
 {
     if (SyncSession *const session = m_sync.running())
         session->tick(turn());
-    finishSync(); // The comparison that runs may have timed out.
+    finishSync(); // The anti-entropy session that runs may have timed out.
     if (m_sync.isPeriodic(m_now.monoMs) && !m_node.links.byPeer().empty()) {
         std::vector<NodeId> peers;
         for (const auto &[peer, link] : m_node.links.byPeer())
             peers.push_back(peer);
-        // In the first minutes all promises are equal. Then the time of the last comparison
-        // decides.
+        // In the first minutes all promises are equal. Then the time of the last anti-entropy
+        // session decides.
         std::ranges::stable_sort(peers, {}, [this](NodeId peer) {
             const auto known = m_node.history.find(peer);
             return known == m_node.history.end() ? 0 : known->second.compareBeganMs;
@@ -75,14 +75,15 @@ void Node::Impl::beginSync()
     Link *const link = m_node.links.to(peer);
     // After a replay there is less to compare. But reads must not wait for that.
     const bool isReplaying = m_handoff.isReplaying(peer, m_now.monoMs);
-    const bool isForReads = link != nullptr && neededComparison(peer);
-    const bool areReadsWaiting = isForReads && (m_leases.isBehind(m_now.monoMs) ||
-                                                m_requests.waits().neededComparison(peer));
+    const bool isForReads = link != nullptr && neededSync(peer);
+    const bool areReadsWaiting =
+        isForReads && (m_leases.isBehind(m_now.monoMs) || m_requests.waits().neededSync(peer));
     if (isReplaying && !areReadsWaiting)
         return scheduleSync(peer, kTickMs);
     if (m_catchUp.mustPostpone(peer))
         return scheduleSync(peer, AntiEntropy::kSoonMs);
-    // On a slow disk, the records of one comparison after the other would pile up in memory.
+    // On a slow disk, the records of one anti-entropy session after the other would pile up in
+    // memory.
     if (m_sync.isStoring())
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     // A failing disk refuses all fetched records, so quick repeats would only fill the network.
@@ -108,7 +109,7 @@ void Node::Impl::beginSync()
     m_sync.begin(*link, terms, turn());
 }
 
-/// Draws the conclusions if the comparison that runs has ended.
+/// Draws the conclusions if the anti-entropy session that runs has ended.
 void Node::Impl::finishSync()
 {
     const auto result = m_sync.takeEnded();
@@ -121,13 +122,13 @@ void Node::Impl::finishSync()
     m_isMoveDue |= m_mover.isComparing();
     m_mover.compared(*result, turn());
     if (session.state() == SyncSession::State::Full) {
-        // A full node must serve after a restart: deletes, purging and moves make room only then.
+        // A full node must serve after a restart: deletes, purging and moves make space only then.
         // It gets no lease while it lacks writes.
-        if (m_node.state.isSound() && (session.hasVisitedAll() || !session.theirs().caughtUp)) {
+        if (m_node.state.isIntact() && (session.hasVisitedAll() || !session.theirs().caughtUp)) {
             m_catchUp.compared(peer, session.theirs().caughtUp);
             updateReadiness();
         }
-        return scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
+        return scheduleSync(peer, AntiEntropy::kPeriodMs); // Space does not appear immediately.
     }
     if (session.state() != SyncSession::State::Complete) {
         info("comparing with " + toHex16(peer) + " broke off; it is tried again");
@@ -156,8 +157,8 @@ void Node::Impl::finishSync()
         m_node.readiness != Readiness::Ready || m_mover.isComparing() || session.terms().isForReads;
 }
 
-/// A peer begins a comparison. First it gets the writes that it missed, as far as this node knows
-/// them: finding a few keys by comparing costs as much as all the keys in their leaves.
+/// A peer begins an anti-entropy session. First it gets the writes that it missed, as far as this
+/// node knows them: finding a few keys by comparing costs as much as all the keys in their leaves.
 void Node::Impl::askedForRoots(Link &link, const RootsRequest &request)
 {
     m_responder.dropRequests(link.id); // They would take the places of the new ones.

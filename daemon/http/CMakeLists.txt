@@ -11,7 +11,7 @@ dynakv_library(dynakv_http
         head_parser.h head_parser.cpp
         host_rule.h host_rule.cpp
         http_message.h http_message.cpp
-        problem_reply.h problem_reply.cpp
+        problem_response.h problem_response.cpp
         qt_router.h qt_router.cpp
         request_reader.h request_reader.cpp
         server.h server.cpp

@@ -31,7 +31,7 @@ public:
     static void interrupted(const QByteArray &line);
 
     /// Logs that a client had no valid token, or that its token does not allow the request. Logs
-    /// the first time in a minute at once, and the others as a sum.
+    /// the first time in a minute immediately, and the others as a sum.
     void refused(const QHostAddress &client, const security::Rights *token, int status,
                  qint64 nowMs);
     void refused(const QHostAddress &client, const security::Rights *token, const QByteArray &why,

@@ -18,7 +18,7 @@ Client::Client(qintptr descriptor, Worker &worker, QByteArrayView plainRefusal)
     , m_client(descriptor, worker.poller(), worker.config().tls.get(), plainRefusal)
     , m_unauthenticatedSinceMs(worker.nowMs())
     , m_inputMemory(worker.config().memory)
-    , m_answerMemory(worker.config().memory)
+    , m_outputMemory(worker.config().memory)
 {
     if (!m_client.isOpen())
         return;
@@ -49,7 +49,7 @@ bool Client::countFor(quint64 token)
 {
     if (token == m_token)
         return true;
-    m_answerMemory.setToken(token);
+    m_outputMemory.setToken(token);
     const int count = m_worker.changeToken(std::exchange(m_token, token), token);
     const int all = m_worker.config().connectionsMax;
     m_isSurplus = count > std::max(all / 2, 1);
@@ -75,10 +75,10 @@ bool Client::holdInput(qsizetype bytes, quint64 token)
 
 qsizetype Client::backlogBytesMax() const
 {
-    return m_isAuthenticated && !m_isShortOfRoom ? m_worker.config().backlogBytesMax : 0;
+    return m_isAuthenticated && !m_isShortOfSpace ? m_worker.config().backlogBytesMax : 0;
 }
 
-void Client::sendAnswers(qsizetype heldBytes)
+void Client::sendOutput(qsizetype heldBytes)
 {
     m_heldBytes = heldBytes;
     m_client.flush();
@@ -94,15 +94,15 @@ void Client::noteWritten()
     accountUnsent();
 }
 
-/// A large answer has reserved its room before. Small ones can exceed the budget, and then the
+/// A large response has reserved its space before. Small ones can exceed the budget, and then the
 /// client has to read all of them before it gets more.
 void Client::accountUnsent()
 {
     const qsizetype unsent = hasSocket() ? m_client.bytesToWrite() : 0;
     if (unsent != m_accountedUnsent)
         m_worker.metrics().unsentBytes.add(unsent - std::exchange(m_accountedUnsent, unsent));
-    const bool fits = m_answerMemory.count(hasSocket() ? unsent + m_heldBytes : 0);
-    m_isShortOfRoom = unsent > 0 && (m_isShortOfRoom || !fits);
+    const bool fits = m_outputMemory.count(hasSocket() ? unsent + m_heldBytes : 0);
+    m_isShortOfSpace = unsent > 0 && (m_isShortOfSpace || !fits);
 }
 
 bool Client::sweepWrites(qint64 nowMs)

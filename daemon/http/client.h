@@ -48,20 +48,20 @@ protected:
     /// Sets whether the client has sent a valid token. Without a secret, any request counts.
     void setAuthenticated(bool isAuthenticated);
     /// Counts the connection for \a token, so that one client cannot take all connections. Above
-    /// half of the limit, the connection closes after its answer. Above three quarters, this
+    /// half of the limit, the connection closes after its response. Above three quarters, this
     /// function returns false.
     [[nodiscard]] bool countFor(quint64 token);
-    /// Counts \a bytes of input in place of those before. Returns false if there is no room, and
+    /// Counts \a bytes of input in place of those before. Returns false if there is no space, and
     /// then the caller must not read more.
     bool holdInput(qsizetype bytes, quint64 token);
-    /// Reserves room for the send buffer and \a bytes more, until the next sendAnswers().
-    [[nodiscard]] bool reserveAnswers(qsizetype bytes)
+    /// Reserves space for the send buffer and \a bytes more, until the next sendOutput().
+    [[nodiscard]] bool reserveOutput(qsizetype bytes)
     {
-        return m_answerMemory.reserve(m_client.bytesToWrite() + bytes);
+        return m_outputMemory.reserve(m_client.bytesToWrite() + bytes);
     }
-    /// Sends the send buffer. \a heldBytes are for answers that cannot be put into it yet.
-    void sendAnswers(qsizetype heldBytes = 0);
-    /// Returns the size of the unsent answers above which no further request is read.
+    /// Sends the send buffer. \a heldBytes are for responses that cannot be put into it yet.
+    void sendOutput(qsizetype heldBytes = 0);
+    /// Returns the size of the unsent responses above which no further request is read.
     [[nodiscard]] qsizetype backlogBytesMax() const;
     void noteWritten();
     /// Cuts the connection if the client has read nothing for too long. Returns false if the write
@@ -72,9 +72,9 @@ protected:
 
     Worker &m_worker;
     ClientSocket m_client;
-    quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
-    bool m_isSurplus = false;     ///< Half of all connections had that token already.
-    bool m_isShortOfRoom = false; ///< The unsent answers exceed the memory budget.
+    quint64 m_token = 0;      ///< Id of the client's token. 0: it has none that can be revoked.
+    bool m_isSurplus = false; ///< Half of all connections had that token already.
+    bool m_isShortOfSpace = false; ///< The unsent responses exceed the memory budget.
 
 private:
     void accountUnsent();
@@ -85,9 +85,9 @@ private:
         0;                        ///< The time since which the client could have sent a token.
     int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.
     qint64 m_writeDeadlineMs = 0; ///< 0 while nothing waits to be sent.
-    qsizetype m_heldBytes = 0;    ///< See sendAnswers().
+    qsizetype m_heldBytes = 0;    ///< See sendOutput().
     base::Reservation m_inputMemory;
-    base::Reservation m_answerMemory;
+    base::Reservation m_outputMemory;
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the metrics have counted.
 };
 

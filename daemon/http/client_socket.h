@@ -53,7 +53,7 @@ public:
     [[nodiscard]] QByteArray &unsent() { return m_unsent; }
     /// Sends as much as the system takes now, and the rest later. Emits gone() later if that fails.
     void flush();
-    /// Sends without waiting for the poller, which reports room only after the client has read up
+    /// Sends without waiting for the poller, which reports space only after the client has read up
     /// to a megabyte. Returns false if the system takes nothing.
     [[nodiscard]] bool sendMore();
     void write(QByteArrayView bytes)

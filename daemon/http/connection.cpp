@@ -2,7 +2,7 @@
 #include "daemon/http/connection.h"
 
 #include "daemon/http/worker.h"
-#include "daemon/http/problem_reply.h"
+#include "daemon/http/problem_response.h"
 #include "shared/base/request_scope.h"
 
 #include <QLoggingCategory>
@@ -24,7 +24,8 @@ constexpr Refusal kBodyTimedOut{408, "timeout", "The body did not arrive in time
 constexpr Refusal kAnswerTimedOut{503, "no_answer",
                                   "No answer was found in time; the outcome of a "
                                   "write is unknown."};
-constexpr Refusal kOverloaded{503, "overload", "Too many bodies are arriving at once; try later."};
+constexpr Refusal kOverloaded{503, "overload",
+                              "Too many bodies are arriving at the same time; try later."};
 constexpr Refusal kTooMuchUnsent{503, "overload",
                                  "Too many large answers are still on their way to slow clients."};
 /// `overload` would tell the client that nothing was changed.
@@ -93,7 +94,7 @@ void Connection::pump()
     countTurn();
     const qint64 endUs = m_worker.nowUs() + m_worker.config().turnUs;
     for (int requests = 0; m_phase == Phase::Reading && !isBackedUp();) {
-        // A client without a token gets one answer in each turn, and only if it reads them.
+        // A client without a token gets one response in each turn, and only if it reads them.
         const bool wantsMore = requests > 0 && (m_reader.unreadBytes() > 0 || m_hasInput);
         if (wantsMore && !isAuthenticated())
             return m_client.awaitTurn();
@@ -113,28 +114,28 @@ void Connection::pump()
         else
             deliver(*std::get<HttpRequest *>(result));
     }
-    sendAnswersSoon();
+    sendOutputSoon();
 }
 
-/// Small answers of one turn leave together at its end. A program on this machine that waits for
+/// Small responses of one turn leave together at its end. A program on this machine that waits for
 /// several of them, such as a proxy, is then woken only once.
-void Connection::sendAnswersSoon()
+void Connection::sendOutputSoon()
 {
     constexpr qsizetype kSmallBytes = 4096;
     if (const qsizetype bytes = m_client.bytesToWrite(); bytes > 0 && bytes <= kSmallBytes)
         m_lateSend.request();
     else
-        sendAnswers();
+        sendOutput();
 }
 
-/// Returns whether the client must read its answers before its next request is handled. Then
+/// Returns whether the client must read its responses before its next request is handled. Then
 /// onWritten() continues.
 bool Connection::isBackedUp()
 {
     const qsizetype bytesMax = backlogBytesMax();
     if (m_reader.hasHead() || m_client.bytesToWrite() <= bytesMax)
         return false;
-    sendAnswers(); // Only bytes that the system does not take now count.
+    sendOutput(); // Only bytes that the system does not take now count.
     if (m_client.bytesToWrite() <= bytesMax)
         return false;
     m_worker.metrics().backlogPauses.add();
@@ -242,34 +243,34 @@ void Connection::deliver(HttpRequest &request)
         return refuse(kNotRouted);
     }
     m_isServing = true;
-    // The request is moved out of the reader, so that its body is freed while the answer waits.
+    // The request is moved out of the reader, so that its body is freed while the response waits.
     m_worker.service().serve(HttpRequest(std::move(request)), rule, *this, arrivedUs);
     m_isServing = false;
-    if (m_reply)
-        sendReply(*std::exchange(m_reply, std::nullopt));
+    if (m_response)
+        sendResponse(*std::exchange(m_response, std::nullopt));
 }
 
-int Connection::answer(HttpReply reply)
+int Connection::answer(HttpResponse response)
 {
     // The request has timed out, or the client has left.
     if (m_phase != Phase::Answering)
-        return reply.status;
+        return response.status;
     // Better no value than half of one: some clients take that for a whole one.
-    if (reply.body.size() > base::Reservation::kStepBytes && !m_reader.exchange().isHead &&
-        !reserveAnswers(reply.body.size())) {
+    if (response.body.size() > base::Reservation::kStepBytes && !m_reader.exchange().isHead &&
+        !reserveOutput(response.body.size())) {
         const Refusal &refusal = m_isRead ? kTooMuchUnsent : kAnswerDropped;
         m_worker.metrics().addRefusal(refusal.code);
-        reply = replyFor(refusal);
+        response = responseFor(refusal);
     }
     if (m_isSurplus && m_stream) { // A watch would keep the connection.
         m_stream.reset();
-        reply = replyFor(kTokenBusy);
+        response = responseFor(kTokenBusy);
     }
-    const int status = reply.status;
+    const int status = response.status;
     if (m_isServing) {
-        m_reply = std::move(reply); // deliver() sends it when the service has returned.
+        m_response = std::move(response); // deliver() sends it when the service has returned.
     } else {
-        sendReply(reply);
+        sendResponse(response);
         goOnAfterAnswer();
     }
     return status;
@@ -279,17 +280,17 @@ void Connection::goOnAfterAnswer()
 {
     if (m_phase != Phase::Reading)
         return;
-    sendAnswers();
+    sendOutput();
     if (m_reader.unreadBytes() > 0 || m_hasInput || m_hasInputEnded)
         QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
 }
 
-void Connection::sendReply(const HttpReply &reply)
+void Connection::sendResponse(const HttpResponse &response)
 {
-    const Exchange &exchange = m_reader.exchange();
+    const Response &exchange = m_reader.exchange();
     const bool isStream = m_stream && !exchange.isHead;
     const bool closes = !staysOpen() || isStream;
-    queueReply(reply, exchange.requestId, closes);
+    queueResponse(response, exchange.requestId, closes);
     if (isStream)
         return beginStream();
     m_stream.reset();
@@ -300,10 +301,11 @@ void Connection::sendReply(const HttpReply &reply)
 }
 
 /// A request that has reached its handler may have changed something.
-HttpReply Connection::replyFor(const Refusal &refusal) const
+HttpResponse Connection::responseFor(const Refusal &refusal) const
 {
     const bool isUnknown = m_phase == Phase::Answering && !m_isRead && refusal.status == 503;
-    return isUnknown ? unknownOutcomeReply(refusal.code, refusal.detail) : refusalReply(refusal);
+    return isUnknown ? unknownOutcomeResponse(refusal.code, refusal.detail)
+                     : refusalResponse(refusal);
 }
 
 void Connection::refuse(const Refusal &refusal)
@@ -319,28 +321,28 @@ void Connection::refuse(const Refusal &refusal)
     setAuthenticated(isAuthenticated() && !refusal.isForToken);
     if (refusal.isForToken && refusal.status != 401) // queueReply() logs each 401.
         m_worker.audit().refused(peerAddress(), m_rights.get(), refusal.status, m_worker.nowMs());
-    queueReply(replyFor(refusal), id, closes);
+    queueResponse(responseFor(refusal), id, closes);
     if (closes)
         linger();
     else
         expectRequest();
 }
 
-/// Appends an answer to the send buffer. sendAnswers() sends it.
-void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes)
+/// Appends a response to the send buffer. sendOutput() sends it.
+void Connection::queueResponse(const HttpResponse &response, QByteArrayView requestId, bool closes)
 {
-    if (reply.status == 401 || reply.status == 403)
-        m_worker.audit().refused(peerAddress(), m_rights.get(), reply.status, m_worker.nowMs());
-    const Exchange &exchange = m_reader.exchange();
+    if (response.status == 401 || response.status == 403)
+        m_worker.audit().refused(peerAddress(), m_rights.get(), response.status, m_worker.nowMs());
+    const Response &exchange = m_reader.exchange();
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();
     const auto &date = m_worker.httpDate();
-    const AnswerFrame frame{date,   requestId,         exchange.isHead,
-                            closes, exchange.isHttp10, m_stream != nullptr};
+    const ResponseFrame frame{date,   requestId,         exchange.isHead,
+                              closes, exchange.isHttp10, m_stream != nullptr};
     if (m_worker.config().hosts.origins.empty())
-        appendReply(wire, reply, frame);
+        appendResponse(wire, response, frame);
     else
-        appendReply(wire, withCorsHeaders(reply, exchange.allowedOrigin), frame);
+        appendResponse(wire, withCorsHeaders(response, exchange.allowedOrigin), frame);
     m_worker.metrics().bytesSent.add(wire.size() - before);
 }
 
@@ -360,7 +362,7 @@ void Connection::linger()
     m_reader.clear(); // It may hold a large body that was refused.
     holdInput(0, 0);
     m_deadlineMs = m_worker.nowMs() + m_worker.config().lingerMs;
-    sendAnswers();
+    sendOutput();
     m_client.closeWriting();
     m_client.setReading(true);
     if (m_hasInputEnded)
@@ -371,7 +373,7 @@ void Connection::sendNow(QByteArrayView wire)
 {
     m_client.write(wire);
     m_worker.metrics().bytesSent.add(wire.size());
-    sendAnswers();
+    sendOutput();
 }
 
 void Connection::onWritten()
@@ -388,10 +390,10 @@ void Connection::onWritten()
         pump();
 }
 
-/// Closes the connection when all answers have been sent. The client may still read them.
+/// Closes the connection when all responses have been sent. The client may still read them.
 void Connection::closeOnceSent()
 {
-    sendAnswers();
+    sendOutput();
     m_client.closeWriting();
     m_client.setReading(false);
     if (m_client.bytesToWrite() == 0)
@@ -429,7 +431,7 @@ void Connection::sweep(qint64 nowMs)
         return;
     if (m_phase == Phase::Streaming && m_token != 0 && m_worker.config().isRevoked(m_token))
         return close();
-    // While a client still reads earlier answers, only the write deadline applies.
+    // While a client still reads earlier responses, only the write deadline applies.
     const bool isAnswered =
         m_phase == Phase::Lingering || (m_phase == Phase::Reading && !m_reader.hasHead());
     if (nowMs < m_deadlineMs || (isAnswered && m_client.bytesToWrite() > 0))

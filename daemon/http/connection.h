@@ -23,12 +23,12 @@ public:
     BodyStream(const BodyStream &) = delete;
     BodyStream &operator=(const BodyStream &) = delete;
 
-    /// Called when the last part has been sent and there is room for the next one.
+    /// Called when the last part has been sent and there is space for the next one.
     virtual void onSent() = 0;
 };
 
 /// The connection of one HTTP client. It reads requests, passes them to the Service, and writes the
-/// answers. It handles one request at a time, so that pipelined requests are answered in order.
+/// responses. It handles one request at a time, so that pipelined requests are answered in order.
 ///
 /// Thread: the worker's. It deletes itself after close().
 class Connection final : public QObject, public Client
@@ -41,7 +41,7 @@ public:
     /// Refuses the request or closes the connection if a deadline has passed.
     void sweep(qint64 nowMs) override;
     [[nodiscard]] qint64 unauthenticatedMs(qint64 nowMs) const override;
-    /// Returns for how long the client has sent no request and got no answer. 0: it is busy.
+    /// Returns for how long the client has sent no request and got no response. 0: it is busy.
     [[nodiscard]] qint64 idleMs(qint64 nowMs) const override;
     /// Closes the connection after its current answer. An idle one closes now, or after
     /// ServerConfig::lastRequestMs if it was used lately.
@@ -50,16 +50,16 @@ public:
 
     // For the Service.
     /// Answers the current request. Call it once for each request, now or later.
-    /// Returns the status that the client gets: 503 if a large answer has no room.
-    int answer(HttpReply reply);
+    /// Returns the status that the client gets: 503 if a large response has no space.
+    int answer(HttpResponse response);
 
-    // For an answer with a body in parts.
+    // For a response with a body in parts.
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then
     /// sends only the head. For a HEAD request or a refusal, \a stream is destroyed unused.
     void setBodyStream(std::unique_ptr<BodyStream> stream);
     /// Whether the last part has been sent. A stream that waits for this never has more than one
     /// part in memory.
-    [[nodiscard]] bool hasRoom() const;
+    [[nodiscard]] bool hasSpace() const;
     /// Sends the next part of the body. A caller must expect that this destroys the stream.
     void sendPart(const QByteArray &part);
     /// Ends the body, so that the client knows that it is complete. Destroys the stream.
@@ -70,7 +70,7 @@ private:
         Reading, ///< Between requests, or within one.
         Answering,
         Streaming, ///< A BodyStream sends the body. Input is ignored.
-        Lingering, ///< Sends the last answer and ignores input until the client closes.
+        Lingering, ///< Sends the last response and ignores input until the client closes.
         Closed,
     };
 
@@ -83,15 +83,15 @@ private:
     [[nodiscard]] bool staysOpen() const;
     void deliver(HttpRequest &request);
     void goOnAfterAnswer();
-    void sendAnswersSoon();
-    void sendReply(const HttpReply &reply);
-    [[nodiscard]] HttpReply replyFor(const Refusal &refusal) const;
+    void sendOutputSoon();
+    void sendResponse(const HttpResponse &response);
+    [[nodiscard]] HttpResponse responseFor(const Refusal &refusal) const;
     void refuse(const Refusal &refusal);
     void expectRequest();
     void beginStream();
     [[nodiscard]] bool isChunked() const;
     void linger();
-    void queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes);
+    void queueResponse(const HttpResponse &response, QByteArrayView requestId, bool closes);
     void sendNow(QByteArrayView wire);
     void onWritten() override;
     void closeOnceSent();
@@ -108,9 +108,9 @@ private:
     qint64 m_tokenEndsMs = 0; ///< When that token expires. A stream ends then.
     qint64 m_timedBody = 0;   ///< Body bytes that m_deadlineMs already takes into account.
     bool m_isServing = false; ///< Service::serve() is running.
-    std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
+    std::optional<HttpResponse> m_response = {}; ///< The response, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
-    base::EndOfTurn m_lateSend{[this] { sendAnswers(); }};
+    base::EndOfTurn m_lateSend{[this] { sendOutput(); }};
 };
 
 } // namespace dynakv::http

@@ -15,10 +15,10 @@ enum class Cut : quint8 {
     HeadTimeout,     ///< The head did not arrive in time (408).
     BodyTimeout,     ///< The body did not arrive in time (408).
     AnswerTimeout,   ///< The handler did not answer in time (503).
-    WriteTimeout,    ///< The client did not read its answer.
+    WriteTimeout,    ///< The client did not read its response.
     Idle,            ///< No further request; the usual end of a connection.
-    Linger,          ///< The client kept sending after the last answer.
-    Unsent,          ///< The unsent part of a stream had no room in the memory budget.
+    Linger,          ///< The client kept sending after the last response.
+    Unsent,          ///< The unsent part of a stream had no space in the memory budget.
     Unauthenticated, ///< The client had no valid token, and all connections were in use.
 };
 inline constexpr std::array kCutNames{"head", "body",   "answer", "write",
@@ -37,11 +37,11 @@ struct ConnectionMetrics
     base::Counter acceptFailures;
     base::Counter backlogPauses; ///< How often a client had to read answers before a new request.
     base::Counter bodyBytes;     ///< Body bytes of current requests.
-    base::Counter unsentBytes;   ///< Bytes of answers that the system has not taken yet.
+    base::Counter unsentBytes;   ///< Bytes of responses that the system has not taken yet.
     std::array<base::Counter, kCutNames.size()> cuts;
     void addCut(Cut cut) { cuts.at(static_cast<std::size_t>(cut)).add(); }
 
-    /// Requests that the HTTP server refused, by the code in the answer.
+    /// Requests that the HTTP server refused, by the code in the response.
     static constexpr std::array kRefusals{"bad_request",     "bad_target",      "bad_host",
                                           "bad_framing",     "cross_origin",    "wrong_host",
                                           "too_large",       "target_too_long", "head_too_large",

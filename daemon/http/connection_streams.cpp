@@ -25,7 +25,7 @@ void Connection::beginStream()
     m_client.setReading(true);
     // Otherwise the system would buffer megabytes for each client that does not read.
     m_client.limitSendBuffer(kStreamSystemBytes);
-    sendAnswers();
+    sendOutput();
     if (m_hasInputEnded)
         close();
     else if (m_worker.isDraining())
@@ -37,7 +37,7 @@ bool Connection::isChunked() const
     return m_stream && !m_reader.exchange().isHttp10;
 }
 
-bool Connection::hasRoom() const
+bool Connection::hasSpace() const
 {
     return m_phase == Phase::Streaming && m_client.bytesToWrite() == 0;
 }
@@ -47,12 +47,12 @@ void Connection::sendPart(const QByteArray &part)
     if (m_phase != Phase::Streaming)
         return;
     sendNow(isChunked() ? QByteArray::number(part.size(), 16) + "\r\n" + part + "\r\n" : part);
-    if (!m_isShortOfRoom || !hasSocket())
+    if (!m_isShortOfSpace || !hasSocket())
         return;
     // A stream has no request that could be refused.
     m_worker.metrics().addCut(Cut::Unsent);
     m_client.cut();
-    sendAnswers();
+    sendOutput();
     // Queued, because the caller still uses the connection.
     QMetaObject::invokeMethod(this, &Connection::close, Qt::QueuedConnection);
 }

@@ -145,20 +145,20 @@ QByteArray allowedOriginOf(const RequestHead &head, const HostRule &rule)
     return {};
 }
 
-HttpReply withCorsHeaders(HttpReply reply, const QByteArray &origin)
+HttpResponse withCorsHeaders(HttpResponse response, const QByteArray &origin)
 {
-    reply.headers.emplace_back("Vary", "Origin");
+    response.headers.emplace_back("Vary", "Origin");
     if (origin.isEmpty())
-        return reply;
-    reply.headers.emplace_back("Access-Control-Allow-Origin", origin);
-    reply.headers.emplace_back("Access-Control-Expose-Headers", "*");
-    if (reply.status == 204) { // The status of the answer to a preflight request.
-        reply.headers.emplace_back("Access-Control-Allow-Methods", "*");
+        return response;
+    response.headers.emplace_back("Access-Control-Allow-Origin", origin);
+    response.headers.emplace_back("Access-Control-Expose-Headers", "*");
+    if (response.status == 204) { // The status of the response to a preflight request.
+        response.headers.emplace_back("Access-Control-Allow-Methods", "*");
         // The wildcard does not include Authorization.
-        reply.headers.emplace_back("Access-Control-Allow-Headers", "Authorization, *");
-        reply.headers.emplace_back("Access-Control-Max-Age", "600");
+        response.headers.emplace_back("Access-Control-Allow-Headers", "Authorization, *");
+        response.headers.emplace_back("Access-Control-Max-Age", "600");
     }
-    return reply;
+    return response;
 }
 
 } // namespace dynakv::http

@@ -10,7 +10,7 @@
 /// rebinding) and its origin (against cross-site requests).
 namespace dynakv::http {
 
-struct HttpReply;
+struct HttpResponse;
 struct RequestHead;
 struct Refusal;
 
@@ -38,7 +38,8 @@ std::optional<Refusal> refusalOf(const RequestHead &head, const HostRule &rule);
 /// Returns the origin of the request if \a rule lists it. Otherwise the result is empty.
 QByteArray allowedOriginOf(const RequestHead &head, const HostRule &rule);
 
-/// Adds the CORS headers that let a page of \a origin read \a reply. An empty origin allows none.
-HttpReply withCorsHeaders(HttpReply reply, const QByteArray &origin);
+/// Adds the CORS headers that let a page of \a origin read \a response. An empty origin allows
+/// none.
+HttpResponse withCorsHeaders(HttpResponse response, const QByteArray &origin);
 
 } // namespace dynakv::http

@@ -16,7 +16,8 @@ bool hasBody(int status)
     return status != 204 && status != 304;
 }
 
-/// Collects texts, and appends them at once. QByteArray::append() takes 150 instructions for each.
+/// Collects texts, and appends them at the same time. QByteArray::append() takes 150 instructions
+/// for each.
 class Pieces
 {
 public:
@@ -93,35 +94,35 @@ QByteArrayView reasonPhrase(int status)
     return "Status";
 }
 
-void appendReply(QByteArray &wire, const HttpReply &reply, const AnswerFrame &frame)
+void appendResponse(QByteArray &wire, const HttpResponse &response, const ResponseFrame &frame)
 {
     std::array<char, 20> status{};
     std::array<char, 20> length{};
     Pieces pieces;
-    pieces.add({"HTTP/1.1 ", decimalOf(reply.status, status), " ", reasonPhrase(reply.status),
+    pieces.add({"HTTP/1.1 ", decimalOf(response.status, status), " ", reasonPhrase(response.status),
                 "\r\nDate: ", frame.date});
     if (frame.isEndless && !frame.isHttp10)
         pieces.add({"\r\nTransfer-Encoding: chunked"});
-    else if (!frame.isEndless && hasBody(reply.status))
-        pieces.add({"\r\nContent-Length: ", decimalOf(reply.body.size(), length)});
+    else if (!frame.isEndless && hasBody(response.status))
+        pieces.add({"\r\nContent-Length: ", decimalOf(response.body.size(), length)});
     if (!frame.requestId.isEmpty())
         pieces.add({"\r\nX-Request-Id: ", frame.requestId});
     if (frame.closes)
         pieces.add({"\r\nConnection: close"});
     else if (frame.isHttp10)
         pieces.add({"\r\nConnection: keep-alive"});
-    if (!reply.contentType.isEmpty())
-        pieces.add({"\r\nContent-Type: ", reply.contentType});
-    for (const auto &[name, value] : reply.headers)
+    if (!response.contentType.isEmpty())
+        pieces.add({"\r\nContent-Type: ", response.contentType});
+    for (const auto &[name, value] : response.headers)
         pieces.add({"\r\n", name, ": ", value});
-    const bool sendsBody = !frame.isHead && !frame.isEndless && hasBody(reply.status);
-    pieces.add({"\r\n\r\n", sendsBody ? QByteArrayView(reply.body) : QByteArrayView()});
+    const bool sendsBody = !frame.isHead && !frame.isEndless && hasBody(response.status);
+    pieces.add({"\r\n\r\n", sendsBody ? QByteArrayView(response.body) : QByteArrayView()});
     pieces.appendTo(wire);
 }
 
 QByteArray toHttpDate(qint64 unixSeconds)
 {
-    // QLocale would take longer than the rest of a small answer.
+    // QLocale would take longer than the rest of a small response.
     static constexpr char days[] = "SunMonTueWedThuFriSat";
     static constexpr char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
     constexpr qint64 secondsPerDay = 86'400;

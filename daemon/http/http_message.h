@@ -22,7 +22,7 @@ inline constexpr char kBytesType[] = "application/octet-stream";
 /// A complete request. The HTTP server has checked its framing, host and origin.
 struct HttpRequest
 {
-    Method method = Method::Get; ///< HEAD arrives as Get; its answer is sent without the body.
+    Method method = Method::Get; ///< HEAD arrives as Get; its response is sent without the body.
     QByteArray path = {};        ///< Still percent-encoded; `*` means the whole server.
     QByteArray query = {};       ///< The part after the `?`, still percent-encoded.
     QByteArray contentType = {};
@@ -41,14 +41,14 @@ struct HttpRequest
 
 using HeaderList = std::vector<std::pair<QByteArray, QByteArray>>;
 
-/// A complete answer. The HTTP server adds Date, Content-Length, Connection and X-Request-Id.
-struct HttpReply
+/// A complete response. The HTTP server adds Date, Content-Length, Connection and X-Request-Id.
+struct HttpResponse
 {
     int status = 200;
     QByteArray contentType = {};
     QByteArray body = {};
     HeaderList headers = {};
-    bool operator==(const HttpReply &) const = default;
+    bool operator==(const HttpResponse &) const = default;
 };
 
 /// Why a request, or one line of a batch, was not carried out.
@@ -62,20 +62,20 @@ struct Failure
 
 QByteArrayView reasonPhrase(int status);
 
-/// The details of an answer that the HTTP server adds.
-struct AnswerFrame
+/// The details of a response that the HTTP server adds.
+struct ResponseFrame
 {
     QByteArrayView date = {};
     QByteArrayView requestId = {};
     bool isHead = false;    ///< Content-Length is sent, the body is not.
-    bool closes = false;    ///< The connection ends after this answer.
+    bool closes = false;    ///< The connection ends after this response.
     bool isHttp10 = false;  ///< Needs `Connection: keep-alive` to stay open.
     bool isEndless = false; ///< The body follows in parts.
 };
 
-/// Appends \a reply to \a wire, with Date, X-Request-Id, Connection and the framing that its status
-/// needs. Appends only the head of an endless answer.
-void appendReply(QByteArray &wire, const HttpReply &reply, const AnswerFrame &frame);
+/// Appends \a response to \a wire, with Date, X-Request-Id, Connection and the framing that its
+/// status needs. Appends only the head of an endless answer.
+void appendResponse(QByteArray &wire, const HttpResponse &response, const ResponseFrame &frame);
 
 /// Returns an IMF-fixdate (RFC 9110, 5.6.7), for example `Sun, 06 Nov 1994 08:49:37 GMT`.
 QByteArray toHttpDate(qint64 unixSeconds);

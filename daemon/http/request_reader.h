@@ -11,8 +11,8 @@
 
 namespace dynakv::http {
 
-/// Properties of a request that shape its answer, whatever the handler returns.
-struct Exchange
+/// Properties of a request that shape its response, whatever the handler returns.
+struct Response
 {
     QByteArray requestId = {}; ///< Empty until the head has been read.
     bool isHead = false;
@@ -56,7 +56,7 @@ public:
     [[nodiscard]] quint64 token() const { return m_request.rights ? m_request.rights->id : 0; }
     /// Returns how many bytes have arrived after the head, including the framing of chunks.
     [[nodiscard]] qint64 bodyWireBytes() const { return m_bodyWireBytes; }
-    [[nodiscard]] const Exchange &exchange() const { return m_exchange; }
+    [[nodiscard]] const Response &exchange() const { return m_exchange; }
 
 private:
     [[nodiscard]] bool isWorthParsing() const;
@@ -68,7 +68,7 @@ private:
     QByteArray m_input = {};
     qsizetype m_parsedBytes = 0; ///< The start of m_input that holds no complete head.
     bool m_hasHead = false;
-    Exchange m_exchange = {};
+    Response m_exchange = {};
     HttpRequest m_request = {};
     const BodyLimit *m_bodyLimit = nullptr; ///< It points into m_config.
     qint64 m_contentLength = 0;

@@ -60,10 +60,10 @@ struct ServerConfig
     std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
     BodyLimit body = {};
     std::vector<std::pair<QByteArray, BodyLimit>> bodyOf = {}; ///< Paths with another limit.
-    /// The budget for the bodies and the unsent answers of all connections.
+    /// The budget for the bodies and the unsent responses of all connections.
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
-    /// Unsent answers of one connection. Above it, no further request is read. A client without a
-    /// valid token must read each answer before the next one.
+    /// Unsent responses of one connection. Above it, no further request is read. A client without a
+    /// valid token must read each response before the next one.
     qsizetype backlogBytesMax = qsizetype{4} << 20;
     /// After this time with one connection, a thread serves the others.
     int turnUs = 1000;
@@ -77,7 +77,7 @@ struct ServerConfig
     /// for this node does not count.
     int authTimeoutMs = 1000;
     /// Replaces authTimeoutMs if no token is needed. A program that opens thousands of connections
-    /// at once needs seconds until it sends its requests.
+    /// together needs seconds until it sends its requests.
     int firstRequestMs = 4000;
     int descriptorsSpare = 64; ///< Reserved for the rest of the process.
     int headTimeoutMs = 10'000;
@@ -88,7 +88,8 @@ struct ServerConfig
     int crowdedIdleMs = 1000;         ///< The same while all connections are in use.
     int writeStallMs = 30'000;
     /// A write that has waited unread for this long is refused if its client has closed the
-    /// connection. Some clients close their sending side at once, and still wait for the answer.
+    /// connection. Some clients close their sending side immediately, and still wait for the
+    /// response.
     int abandonedMs = 500;
     int answerTimeoutMs = 75'000; ///< Longer than any time-out that a client can ask for.
     int lingerMs = 2000;

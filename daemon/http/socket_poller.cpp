@@ -33,15 +33,15 @@ using Notifier = std::unique_ptr<QSocketNotifier, DeleteLater>;
 class NotifierPoller final : public SocketPoller
 {
 public:
-    bool await(qintptr descriptor, PolledSocket &socket, SocketEvents wanted) override
+    bool await(qintptr descriptor, PolledSocket &socket, SocketEvents interest) override
     {
-        if (wanted == SocketEvents{}) {
+        if (interest == SocketEvents{}) {
             m_pairs.erase(&socket);
             return true;
         }
         Pair &pair = m_pairs[&socket];
-        set(pair.read, wanted.reading, descriptor, QSocketNotifier::Read, socket);
-        set(pair.write, wanted.writing, descriptor, QSocketNotifier::Write, socket);
+        set(pair.read, interest.reading, descriptor, QSocketNotifier::Read, socket);
+        set(pair.write, interest.writing, descriptor, QSocketNotifier::Write, socket);
         return true;
     }
 
@@ -94,10 +94,10 @@ public:
 
     [[nodiscard]] bool isUsable() const { return m_notifier != nullptr; }
 
-    bool await(qintptr descriptor, PolledSocket &socket, SocketEvents wanted) override
+    bool await(qintptr descriptor, PolledSocket &socket, SocketEvents interest) override
     {
         const int fd = static_cast<int>(descriptor);
-        if (wanted == SocketEvents{}) {
+        if (interest == SocketEvents{}) {
             // Remove the socket: epoll reports hang-ups and errors even if no event is wanted.
             if (::epoll_ctl(m_epoll, EPOLL_CTL_DEL, fd, nullptr) != 0)
                 ::epoll_ctl(m_waiting, EPOLL_CTL_DEL, fd, nullptr);
@@ -109,9 +109,9 @@ public:
         }
         epoll_event event = {};
         event.events =
-            (wanted.reading ? quint32{EPOLLIN} : 0) | (wanted.writing ? quint32{EPOLLOUT} : 0);
+            (interest.reading ? quint32{EPOLLIN} : 0) | (interest.writing ? quint32{EPOLLOUT} : 0);
         event.data.ptr = &socket;
-        const int now = wanted.areOthersFirst ? m_waiting : m_epoll;
+        const int now = interest.areOthersFirst ? m_waiting : m_epoll;
         if (::epoll_ctl(now, EPOLL_CTL_MOD, fd, &event) == 0)
             return true;
         ::epoll_ctl(now == m_epoll ? m_waiting : m_epoll, EPOLL_CTL_DEL, fd, nullptr);
@@ -145,7 +145,7 @@ private:
         if (hasServed && ++m_patientTurns < kPatientTurns)
             return;
         m_patientTurns = 0;
-        base::Wakes::endTurn(); // The answers of the others must not wait for a handshake.
+        base::Wakes::endTurn(); // The responses of the others must not wait for a handshake.
         // The system puts a socket that it has reported behind the others that are ready. So each
         // gets its turn, also if some always have something to read.
         epoll_event next = {};

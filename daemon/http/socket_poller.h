@@ -37,8 +37,8 @@ class SocketPoller
 public:
     virtual ~SocketPoller() = default;
 
-    /// Makes \a socket wait for \a wanted, or stop waiting. Returns false if the system refused.
-    virtual bool await(qintptr descriptor, PolledSocket &socket, SocketEvents wanted) = 0;
+    /// Makes \a socket wait for \a interest, or stop waiting. Returns false if the system refused.
+    virtual bool await(qintptr descriptor, PolledSocket &socket, SocketEvents interest) = 0;
 };
 
 /// Returns the fastest poller for many sockets. On Linux that is one epoll behind a single

@@ -214,13 +214,13 @@ base::Result<TlsContext> CertificateFiles::Shared::read() const
     const auto certificates = security::readSmallFile(certificate);
     if (!certificates)
         return certificates.error();
-    auto made = makeTlsContext(*certificates, *keyText);
-    if (!made) {
-        return base::Error{made.error().code, "the certificate " + certificate.toUtf8() +
-                                                  " cannot be used with the key " + key.toUtf8() +
-                                                  ": " + made.error().message};
+    auto result = makeTlsContext(*certificates, *keyText);
+    if (!result) {
+        return base::Error{result.error().code, "the certificate " + certificate.toUtf8() +
+                                                    " cannot be used with the key " + key.toUtf8() +
+                                                    ": " + result.error().message};
     }
-    return made;
+    return result;
 }
 
 /// Returns the change times of the files. They include changes of the permissions, because a key
@@ -239,20 +239,20 @@ TlsContext CertificateFiles::Shared::readIfChanged()
     Times now = changed();
     if (now == lastRead)
         return {};
-    auto made = read();
-    if (made && !isValidNow(*made))
-        made = base::Error{base::ErrorCode::Invalid,
-                           certificate.toUtf8() + " has expired, or is not valid yet"};
-    if (!made) {
+    auto result = read();
+    if (result && !isValidNow(*result))
+        result = base::Error{base::ErrorCode::Invalid,
+                             certificate.toUtf8() + " has expired, or is not valid yet"};
+    if (!result) {
         // The next check tries them again: a certificate can become valid later.
         if (std::exchange(lastRefused, now) != now)
             qCWarning(lcCertificate, "keeps the previous certificate: %s",
-                      made.error().message.constData());
+                      result.error().message.constData());
         return {};
     }
     lastRead = std::move(now);
     qCInfo(lcCertificate, "uses the new certificate %s", qUtf8Printable(certificate));
-    return *std::move(made);
+    return *std::move(result);
 }
 
 /// Logs once a day, because the text changes each day.

@@ -28,7 +28,7 @@ constexpr qsizetype kBytesPerCall = qsizetype{256} << 10;
 /// handshake, are tiny but cost as much time as several requests. A client needs new keys only
 /// after millions of records.
 constexpr int kHandshakeMessagesMax = 20;
-/// A hello that has waited this long gets no answer if its client has left.
+/// A hello that has waited this long gets no response if its client has left.
 constexpr int kStaleHelloMs = 500;
 
 using Wire = TlsSession::Wire;
@@ -46,7 +46,7 @@ void limitHandshakeMessages(int isSent, int, int type, const void *message, std:
         return;
     }
     if (kind == SSL3_MT_FINISHED)
-        its.handshakeRoom.reset();
+        its.handshakeSpace.reset();
     if (++its.handshakeMessages > kHandshakeMessagesMax)
         SSL_set_shutdown(tls, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN); // Nothing more is read.
 }
@@ -74,21 +74,21 @@ int writeSocket(BIO *socket, const char *data, std::size_t size, std::size_t *wr
 int readSocket(BIO *socket, char *data, std::size_t size, std::size_t *read)
 {
     Wire &wire = wireOf(socket);
-    if (wire.handshakeRoom == 0)
+    if (wire.handshakeSpace == 0)
         return finish(socket, {Outcome::Failed, 0}, BIO_FLAGS_READ, read);
-    const auto wanted = static_cast<qsizetype>(size);
-    const qsizetype bytesMax = std::min(wanted, wire.handshakeRoom.value_or(wanted));
+    const auto requested = static_cast<qsizetype>(size);
+    const qsizetype bytesMax = std::min(requested, wire.handshakeSpace.value_or(requested));
     // The poller calls again as long as there is something to read.
     const Transfer transfer = wire.readBytes >= kBytesPerCall
                                   ? Transfer{Outcome::WouldBlock, 0}
                                   : net::receive(wire.descriptor, data, bytesMax);
     if (wire.guard && !wire.guard->allows({data, transfer.bytes})) {
-        wire.handshakeRoom = 0;
+        wire.handshakeSpace = 0;
         return finish(socket, {Outcome::Failed, 0}, BIO_FLAGS_READ, read);
     }
     wire.readBytes += transfer.bytes;
-    if (wire.handshakeRoom)
-        *wire.handshakeRoom -= transfer.bytes;
+    if (wire.handshakeSpace)
+        *wire.handshakeSpace -= transfer.bytes;
     if (transfer.outcome == Outcome::Ended)
         BIO_set_flags(socket, BIO_FLAGS_IN_EOF);
     return finish(socket, transfer, BIO_FLAGS_READ, read);
@@ -106,11 +106,12 @@ long controlSocket(BIO *socket, int command, long, void *)
 BIO *newSocket(Wire &wire)
 {
     static BIO_METHOD *const method = [] {
-        BIO_METHOD *const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
-        BIO_meth_set_write_ex(made, writeSocket);
-        BIO_meth_set_read_ex(made, readSocket);
-        BIO_meth_set_ctrl(made, controlSocket);
-        return made;
+        BIO_METHOD *const result =
+            BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
+        BIO_meth_set_write_ex(result, writeSocket);
+        BIO_meth_set_read_ex(result, readSocket);
+        BIO_meth_set_ctrl(result, controlSocket);
+        return result;
     }();
     BIO *const socket = BIO_new(method);
     if (!socket)
@@ -168,7 +169,7 @@ bool TlsSession::isHandshaking() const
 Transfer TlsSession::receive(char *data, qsizetype bytesMax)
 {
     if (m_isRefused) {
-        // Wait until the client closes. Closing first could destroy the answer on its way.
+        // Wait until the client closes. Closing first could destroy the response on its way.
         const Transfer ignored = net::receive(m_wire->descriptor, data, bytesMax);
         return ignored.outcome == Outcome::Done ? Transfer{Outcome::WouldBlock, 0} : ignored;
     }
@@ -219,7 +220,7 @@ Transfer TlsSession::failure(int result)
     case SSL_ERROR_WANT_READ:
     case SSL_ERROR_WANT_WRITE:
         // OpenSSL refuses a new handshake only after its hello, which HelloGuard cannot decrypt.
-        if (!m_wire->handshakeRoom && SSL_get_state(m_tls.get()) == TLS_ST_SR_CLNT_HELLO)
+        if (!m_wire->handshakeSpace && SSL_get_state(m_tls.get()) == TLS_ST_SR_CLNT_HELLO)
             return {Outcome::Failed, 0};
         return {Outcome::WouldBlock, 0};
     case SSL_ERROR_ZERO_RETURN:

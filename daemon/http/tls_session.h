@@ -12,8 +12,8 @@ struct ssl_st; // OpenSSL's SSL.
 namespace dynakv::http {
 
 /// Finds the lengths of the plain handshake messages of a client (RFC 8446, sections 4 and 5.1).
-/// OpenSSL allocates the announced length at once: 128 KiB for an unauthenticated client that has
-/// sent 9 bytes.
+/// OpenSSL allocates the announced length immediately: 128 KiB for an unauthenticated client that
+/// has sent 9 bytes.
 class HelloGuard
 {
 public:
@@ -50,20 +50,20 @@ public:
         int handshakeMessages = 0; ///< The number that the client has sent.
         /// The bytes that the client may still send until its handshake ends. Nothing: it has
         /// ended.
-        std::optional<qsizetype> handshakeRoom = base::limits::kHandshakeBytesMax;
+        std::optional<qsizetype> handshakeSpace = base::limits::kHandshakeBytesMax;
         /// It exists until the server accepts a hello.
         std::optional<HelloGuard> guard = HelloGuard();
     };
 
     /// A client that does not speak TLS gets \a plainRefusal, which must outlive the session. If
-    /// that is empty, only an HTTP client gets an answer.
+    /// that is empty, only an HTTP client gets a response.
     TlsSession(const TlsContext &context, qintptr descriptor, QByteArrayView plainRefusal = {});
 
     /// Whether the TLS handshake has not been completed yet.
     [[nodiscard]] bool isHandshaking() const;
     [[nodiscard]] net::Transfer receive(char *data, qsizetype bytesMax);
     [[nodiscard]] net::Transfer send(QByteArrayView bytes);
-    /// Sends the close message of TLS, which tells the client that the answer is complete.
+    /// Sends the close message of TLS, which tells the client that the response is complete.
     void closeWriting();
 
 private:

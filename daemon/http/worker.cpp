@@ -212,7 +212,7 @@ void Worker::sweep()
         m_hasManyUnauthenticated && m_shared.connections >= m_config.connectionsMax / 2;
     m_sweepTimer.setInterval(
         std::min(sweepIntervalMs(m_config), isFlood ? kFloodSweepMs : INT_MAX));
-    makeRoom(now);
+    makeSpace(now);
     for (Client *connection : connections())
         connection->sweep(now);
     m_audit.tick(now);
@@ -235,7 +235,7 @@ std::vector<Client *> Worker::oldest(int count, qint64 ageMin, const Age &age) c
 }
 
 /// Frees some connections for new clients, if all are in use.
-void Worker::makeRoom(qint64 nowMs)
+void Worker::makeSpace(qint64 nowMs)
 {
     const int most = m_config.connectionsMax;
     if (m_shared.connections < most)

@@ -67,9 +67,9 @@ public:
     [[nodiscard]] const ServerConfig &config() const { return m_config; }
     [[nodiscard]] ConnectionMetrics &metrics() { return m_metrics; }
     [[nodiscard]] int connectionCount() const { return static_cast<int>(m_connections.size()); }
-    /// Whether a connection may stay open after its answer. While all are in use, each answer makes
-    /// room for a client that waits. Clients with a token do not make room for unauthenticated
-    /// clients.
+    /// Whether a connection may stay open after its response. While all are in use, each response
+    /// makes space for a client that waits. Clients with a token do not make space for
+    /// unauthenticated clients.
     [[nodiscard]] bool keepsConnection(bool hasToken) const
     {
         return !m_isDraining && (m_shared.connections < m_config.connectionsMax ||
@@ -138,7 +138,7 @@ private:
     void sweep();
     using Age = std::function<qint64(const Client &)>;
     [[nodiscard]] std::vector<Client *> oldest(int count, qint64 ageMin, const Age &age) const;
-    void makeRoom(qint64 nowMs);
+    void makeSpace(qint64 nowMs);
     void releaseSlot();
 
     ServerConfig m_config;

@@ -21,7 +21,7 @@ dynakv_library(dynakv_redis
         script.h script.cpp
         script_commands.cpp
         session.h session.cpp
-        slot.h slot.cpp
+        key_context.h key_context.cpp
         split_commands.cpp
         store.h store.cpp
         transaction_commands.cpp

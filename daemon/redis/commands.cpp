@@ -118,12 +118,12 @@ const Command *findCommand(QByteArrayView name)
     std::ranges::transform(name, lower.begin(), [](char c) {
         return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
     });
-    const std::string_view wanted(lower.data(), static_cast<std::size_t>(name.size()));
+    const std::string_view lowerName(lower.data(), static_cast<std::size_t>(name.size()));
     const auto textOf = [](const Command &each) {
         return std::string_view(each.name.data(), static_cast<std::size_t>(each.name.size()));
     };
-    const Command *const found = std::ranges::lower_bound(kCommands, wanted, {}, textOf);
-    return found != std::end(kCommands) && textOf(*found) == wanted ? found : nullptr;
+    const Command *const found = std::ranges::lower_bound(kCommands, lowerName, {}, textOf);
+    return found != std::end(kCommands) && textOf(*found) == lowerName ? found : nullptr;
 }
 
 bool isWord(QByteArrayView word, QByteArrayView lowerCase)

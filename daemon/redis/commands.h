@@ -8,11 +8,11 @@
 namespace dynakv::redis {
 
 class Session;
-class Slot;
+class KeyContext;
 
 /// Runs a command on one key. The number of \a args fits the table, and each key in them is that of
-/// \a slot.
-using KeyHandler = void(const Args &args, Slot &slot, Reply &reply);
+/// \a keyContext.
+using KeyHandler = void(const Args &args, KeyContext &keyContext, Reply &reply);
 /// Runs a command that needs the connection, or has to prepare its work on keys. It may take \a
 /// args.
 using SessionHandler = void(Args &args, Session &session);
@@ -27,7 +27,7 @@ struct Command
         Heavy = 2,
         Alone = 4, ///< Begins when all earlier commands of its connection have ended.
         NeedsNoToken = 8,
-        NotQueued = 16, ///< Runs at once between MULTI and EXEC.
+        NotQueued = 16, ///< Runs immediately between MULTI and EXEC.
         Script = 32,    ///< Its third word is the number of its keys.
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
     };

@@ -39,7 +39,7 @@ Connection::Connection(qintptr descriptor, http::Worker &worker, Context &contex
                       m_client.unsent());
     if (!hasSocket())
         return;
-    // Otherwise the connection of a vanished machine would stay for ever.
+    // Otherwise the connection of a vanished machine would stay forever.
     net::keepAlive(descriptor);
     if (!isProtected())
         m_rights = security::unlimitedRights();
@@ -60,17 +60,17 @@ void Connection::pump()
     if (!hasSocket() || hasLostToken())
         return close();
     const bool hasMore = isBackedUp() || takeCommands();
-    m_hasInputRoom = holdInput(m_reader.heldBytes(), m_token);
-    // Without room, the input waits until the earlier commands have ended. If one command alone
+    m_hasInputSpace = holdInput(m_reader.heldBytes(), m_token);
+    // Without space, the input waits until the earlier commands have ended. If one command alone
     // does not fit, its end cannot be found, and so the connection has to close.
-    if (!m_hasInputRoom && m_needsInput && m_session->isIdle() && !m_session->hasEnded()) {
+    if (!m_hasInputSpace && m_needsInput && m_session->isIdle() && !m_session->hasEnded()) {
         m_worker.metrics().addRefusal("overload");
-        m_session->end(kNoRoom);
+        m_session->end(kNoSpace);
     }
     const bool hadUnsent = hasUnsentReplies();
-    sendAnswers(m_session->replyBytes());
+    sendOutput(m_session->replyBytes());
     // If the system takes all replies immediately, onWritten() is not called.
-    if (hadUnsent && !hasUnsentReplies() && m_session->waitsForRoom())
+    if (hadUnsent && !hasUnsentReplies() && m_session->waitsForSpace())
         pumpLater();
     if (m_session->isIdle() && (m_session->hasEnded() || hasTakenLastCommand()))
         return finish();
@@ -94,7 +94,7 @@ bool Connection::hasTakenLastCommand() const
 /// Many clients send a whole pipeline before they read. So input is still read when replies wait.
 qsizetype Connection::aheadBytesMax() const
 {
-    if (!m_hasInputRoom)
+    if (!m_hasInputSpace)
         return 0;
     if (m_needsInput && !isBackedUp() && m_session->canTake())
         return std::numeric_limits<qsizetype>::max(); // The reader limits each command.
@@ -124,7 +124,7 @@ void Connection::readInput()
     m_needsInput = false;
 }
 
-/// Runs the commands of one turn. Returns whether more can run at once.
+/// Runs the commands of one turn. Returns whether more can run immediately.
 bool Connection::takeCommands()
 {
     Session &session = *m_session;
@@ -140,7 +140,7 @@ bool Connection::takeCommands()
     const auto isTurnOver = [&] {
         const qint64 nowUs = m_worker.nowUs();
         endUs = endUs == 0 ? nowUs + m_worker.config().turnUs : endUs;
-        return nowUs >= endUs || !reserveAnswers(session.replyBytes());
+        return nowUs >= endUs || !reserveOutput(session.replyBytes());
     };
     bool hasMore = false;
     for (int count = 0; !m_needsInput && session.canTake(); ++count) {
@@ -185,9 +185,9 @@ bool Connection::isBackedUp() const
 void Connection::progressed()
 {
     if (m_session->isIdle() && m_needsInput && !m_hasInputEnded && !m_session->hasEnded() &&
-        !m_worker.isDraining() && m_hasInputRoom) {
+        !m_worker.isDraining() && m_hasInputSpace) {
         m_session->releaseMemory();
-        sendAnswers();
+        sendOutput();
         m_client.setReading(true);
         if (!m_hasInput)
             return;
@@ -220,7 +220,7 @@ void Connection::finish()
 {
     if (!std::exchange(m_isLingering, true)) {
         m_reader = CommandReader();
-        m_hasInputRoom = holdInput(0, 0);
+        m_hasInputSpace = holdInput(0, 0);
         m_session->end();
         m_activeMs = m_worker.nowMs();
         m_client.closeWriting();
@@ -254,7 +254,7 @@ void Connection::sweep(qint64 nowMs)
     if (hasLostToken())
         return close();
     m_session->sweep(nowMs, m_worker.config().bodyPauseMsMax);
-    if (m_awaitsNode || !m_hasInputRoom)
+    if (m_awaitsNode || !m_hasInputSpace)
         return pump();
     const http::ServerConfig &config = m_worker.config();
     const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;
@@ -284,7 +284,7 @@ bool Connection::hasLostToken() const
     return !m_password.isEmpty() && !m_worker.config().rightsOf(m_password);
 }
 
-/// Idle Redis connections stay open, so they must leave room for REST and for health checks.
+/// Idle Redis connections stay open, so they must leave space for REST and for health checks.
 bool Connection::authenticate()
 {
     if (isAuthenticated())

@@ -33,7 +33,7 @@ private:
     void logOut() override;
     void logRefusal(const QByteArray &code) override;
     void logOperation(const QByteArray &command, const QByteArray &result) override;
-    [[nodiscard]] bool reserveReplies(qsizetype bytes) override { return reserveAnswers(bytes); }
+    [[nodiscard]] bool reserveReplies(qsizetype bytes) override { return reserveOutput(bytes); }
     [[nodiscard]] bool hasUnsentReplies() const override { return m_client.bytesToWrite() > 0; }
     void progressed() override;
     void onWritten() override;
@@ -60,7 +60,7 @@ private:
     bool m_needsInput = true;      ///< The reader has no complete command.
     bool m_mayBeAbandoned = false; ///< The next write may have waited unread, see isAbandoned().
     bool m_awaitsNode = false;     ///< See takeCommands().
-    bool m_hasInputRoom = true;    ///< See http::Client::holdInput().
+    bool m_hasInputSpace = true;   ///< See http::Client::holdInput().
     bool m_isPumpPosted = false;
     /// All replies are written. Input is dropped until the client closes.
     bool m_isLingering = false;

@@ -2,7 +2,7 @@
 #include "daemon/redis/glob.h"
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/session.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 #include <algorithm>
 
@@ -58,7 +58,7 @@ void describe(const Command &command, Reply &reply)
 
 } // namespace
 
-void handlers::ping(const Args &args, Slot &, Reply &reply)
+void handlers::ping(const Args &args, KeyContext &, Reply &reply)
 {
     if (args.size() > 2)
         return reply.error(wrongArity("ping"));
@@ -68,16 +68,16 @@ void handlers::ping(const Args &args, Slot &, Reply &reply)
         reply.status("PONG");
 }
 
-void handlers::echo(const Args &args, Slot &, Reply &reply)
+void handlers::echo(const Args &args, KeyContext &, Reply &reply)
 {
     reply.bulk(args[1]);
 }
 
-void handlers::time(const Args &, Slot &slot, Reply &reply)
+void handlers::time(const Args &, KeyContext &keyContext, Reply &reply)
 {
     reply.array(2);
-    reply.bulk(QByteArray::number(slot.wallMs() / 1000));
-    reply.bulk(QByteArray::number(slot.wallMs() % 1000 * 1000));
+    reply.bulk(QByteArray::number(keyContext.wallMs() / 1000));
+    reply.bulk(QByteArray::number(keyContext.wallMs() % 1000 * 1000));
 }
 
 void handlers::hello(Args &args, Session &session)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/handlers.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 #include <QtNumeric>
 
@@ -20,25 +20,25 @@ constexpr qsizetype kFloatBytesMax = 400;
 constexpr long double kFloatMax = static_cast<long double>(std::numeric_limits<double>::max());
 
 /// Stores \a number. Returns false after an error.
-bool storeNumber(const QByteArray &number, Slot &slot, Reply &reply)
+bool storeNumber(const QByteArray &number, KeyContext &keyContext, Reply &reply)
 {
-    if (number.size() > slot.valueBytesMax()) {
+    if (number.size() > keyContext.valueBytesMax()) {
         reply.error(kValueTooLarge);
         return false;
     }
-    slot.edit() = number;
+    keyContext.edit() = number;
     return true;
 }
 
-void addInteger(std::optional<qint64> amount, Slot &slot, Reply &reply)
+void addInteger(std::optional<qint64> amount, KeyContext &keyContext, Reply &reply)
 {
-    const auto old = slot.exists() ? toInteger(slot.value()) : 0;
+    const auto old = keyContext.exists() ? toInteger(keyContext.value()) : 0;
     qint64 sum = 0;
     if (!amount || !old)
         reply.error(kNotAnInteger);
     else if (qAddOverflow(*old, *amount, &sum))
         reply.error("ERR increment or decrement would overflow");
-    else if (storeNumber(QByteArray::number(sum), slot, reply))
+    else if (storeNumber(QByteArray::number(sum), keyContext, reply))
         reply.integer(sum);
 }
 
@@ -71,39 +71,39 @@ QByteArray floatText(long double number)
 
 } // namespace
 
-void handlers::incr(const Args &, Slot &slot, Reply &reply)
+void handlers::incr(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    addInteger(1, slot, reply);
+    addInteger(1, keyContext, reply);
 }
 
-void handlers::decr(const Args &, Slot &slot, Reply &reply)
+void handlers::decr(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    addInteger(-1, slot, reply);
+    addInteger(-1, keyContext, reply);
 }
 
-void handlers::incrby(const Args &args, Slot &slot, Reply &reply)
+void handlers::incrby(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    addInteger(toInteger(args[2]), slot, reply);
+    addInteger(toInteger(args[2]), keyContext, reply);
 }
 
-void handlers::decrby(const Args &args, Slot &slot, Reply &reply)
+void handlers::decrby(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto amount = toInteger(args[2]);
     if (amount == std::numeric_limits<qint64>::min())
         return reply.error("ERR decrement would overflow");
-    addInteger(amount ? std::optional(-*amount) : std::nullopt, slot, reply);
+    addInteger(amount ? std::optional(-*amount) : std::nullopt, keyContext, reply);
 }
 
-void handlers::incrbyfloat(const Args &args, Slot &slot, Reply &reply)
+void handlers::incrbyfloat(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const auto old = slot.exists() ? toFloat(slot.value()) : 0.0L;
+    const auto old = keyContext.exists() ? toFloat(keyContext.value()) : 0.0L;
     const auto amount = toFloat(args[2]);
     if (!old || !amount)
         reply.error("ERR value is not a valid float");
     else if (!std::isfinite(*old + *amount) || std::abs(*old + *amount) > kFloatMax)
         reply.error("ERR increment would produce NaN or Infinity");
-    else if (storeNumber(floatText(*old + *amount), slot, reply))
-        reply.bulk(slot.value());
+    else if (storeNumber(floatText(*old + *amount), keyContext, reply))
+        reply.bulk(keyContext.value());
 }
 
 } // namespace dynakv::redis

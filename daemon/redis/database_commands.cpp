@@ -103,7 +103,7 @@ void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
             search->end = search->first + std::max(partitions / 6, 1);
             return searchNextPage(search, session);
         } else if (!reserveFor(*search, page)) {
-            session.reply().error(kNoRoom);
+            session.reply().error(kNoSpace);
         } else {
             search->page = page;
             search->matched = 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 #include "daemon/redis/resp.h"
 
 namespace dynakv::redis {
@@ -17,6 +17,6 @@ struct TimeForm
 /// Returns the Unix time in ms that \a text names. Otherwise it writes an error about the command
 /// in \a args to \a reply. Times after the year 9999 are errors.
 std::optional<qint64> readExpiry(const Args &args, QByteArrayView text, TimeForm form,
-                                 bool mustBePositive, const Slot &slot, Reply &reply);
+                                 bool mustBePositive, const KeyContext &keyContext, Reply &reply);
 
 } // namespace dynakv::redis

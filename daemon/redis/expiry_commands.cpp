@@ -10,7 +10,7 @@ namespace {
 /// The end of the year 9999. REST and the window cannot show later times.
 constexpr qint64 kExpiryMsMax = 253'402'300'799'999;
 
-void setExpiry(const Args &args, TimeForm form, Slot &slot, Reply &reply)
+void setExpiry(const Args &args, TimeForm form, KeyContext &keyContext, Reply &reply)
 {
     bool ifNone = false;
     bool ifAny = false;
@@ -30,31 +30,31 @@ void setExpiry(const Args &args, TimeForm form, Slot &slot, Reply &reply)
         return reply.error("ERR NX and XX, GT or LT options at the same time are not compatible");
     if (ifLater && ifEarlier)
         return reply.error("ERR GT and LT options at the same time are not compatible");
-    const auto atMs = readExpiry(args, args[2], form, false, slot, reply);
+    const auto atMs = readExpiry(args, args[2], form, false, keyContext, reply);
     if (!atMs)
         return;
-    const qint64 oldMs = slot.expiresAtMs();
+    const qint64 oldMs = keyContext.expiresAtMs();
     const bool isRuledOut =
         oldMs == 0 ? ifAny || ifLater
                    : ifNone || (ifLater && *atMs <= oldMs) || (ifEarlier && *atMs >= oldMs);
-    if (!slot.exists() || isRuledOut)
+    if (!keyContext.exists() || isRuledOut)
         return reply.integer(0);
-    slot.expireAt(*atMs);
+    keyContext.expireAt(*atMs);
     reply.integer(1);
 }
 
-void tellExpiry(TimeForm form, const Slot &slot, Reply &reply)
+void tellExpiry(TimeForm form, const KeyContext &keyContext, Reply &reply)
 {
-    if (slot.expiresAtMs() == 0)
-        return reply.integer(slot.exists() ? -1 : -2);
-    const qint64 ms = slot.expiresAtMs() - (form.isAbsolute ? 0 : slot.wallMs());
+    if (keyContext.expiresAtMs() == 0)
+        return reply.integer(keyContext.exists() ? -1 : -2);
+    const qint64 ms = keyContext.expiresAtMs() - (form.isAbsolute ? 0 : keyContext.wallMs());
     reply.integer(ms / form.unitMs + (2 * (ms % form.unitMs) >= form.unitMs ? 1 : 0));
 }
 
 } // namespace
 
 std::optional<qint64> readExpiry(const Args &args, QByteArrayView text, TimeForm form,
-                                 bool mustBePositive, const Slot &slot, Reply &reply)
+                                 bool mustBePositive, const KeyContext &keyContext, Reply &reply)
 {
     const auto number = toInteger(text);
     if (!number) {
@@ -63,57 +63,58 @@ std::optional<qint64> readExpiry(const Args &args, QByteArrayView text, TimeForm
     }
     qint64 atMs = 0;
     if ((mustBePositive && *number <= 0) || qMulOverflow(*number, form.unitMs, &atMs) ||
-        qAddOverflow(atMs, form.isAbsolute ? 0 : slot.wallMs(), &atMs) || atMs > kExpiryMsMax) {
+        qAddOverflow(atMs, form.isAbsolute ? 0 : keyContext.wallMs(), &atMs) ||
+        atMs > kExpiryMsMax) {
         reply.error("ERR invalid expire time in '" + args[0].toLower() + "' command");
         return std::nullopt;
     }
     return atMs;
 }
 
-void handlers::expire(const Args &args, Slot &slot, Reply &reply)
+void handlers::expire(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    setExpiry(args, {1000, false}, slot, reply);
+    setExpiry(args, {1000, false}, keyContext, reply);
 }
 
-void handlers::pexpire(const Args &args, Slot &slot, Reply &reply)
+void handlers::pexpire(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    setExpiry(args, {1, false}, slot, reply);
+    setExpiry(args, {1, false}, keyContext, reply);
 }
 
-void handlers::expireat(const Args &args, Slot &slot, Reply &reply)
+void handlers::expireat(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    setExpiry(args, {1000, true}, slot, reply);
+    setExpiry(args, {1000, true}, keyContext, reply);
 }
 
-void handlers::pexpireat(const Args &args, Slot &slot, Reply &reply)
+void handlers::pexpireat(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    setExpiry(args, {1, true}, slot, reply);
+    setExpiry(args, {1, true}, keyContext, reply);
 }
 
-void handlers::ttl(const Args &, Slot &slot, Reply &reply)
+void handlers::ttl(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellExpiry({1000, false}, slot, reply);
+    tellExpiry({1000, false}, keyContext, reply);
 }
 
-void handlers::pttl(const Args &, Slot &slot, Reply &reply)
+void handlers::pttl(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellExpiry({1, false}, slot, reply);
+    tellExpiry({1, false}, keyContext, reply);
 }
 
-void handlers::expiretime(const Args &, Slot &slot, Reply &reply)
+void handlers::expiretime(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellExpiry({1000, true}, slot, reply);
+    tellExpiry({1000, true}, keyContext, reply);
 }
 
-void handlers::pexpiretime(const Args &, Slot &slot, Reply &reply)
+void handlers::pexpiretime(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellExpiry({1, true}, slot, reply);
+    tellExpiry({1, true}, keyContext, reply);
 }
 
-void handlers::persist(const Args &, Slot &slot, Reply &reply)
+void handlers::persist(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    reply.integer(slot.expiresAtMs() != 0 ? 1 : 0);
-    slot.persist();
+    reply.integer(keyContext.expiresAtMs() != 0 ? 1 : 0);
+    keyContext.persist();
 }
 
 } // namespace dynakv::redis

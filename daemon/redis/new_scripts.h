@@ -10,7 +10,7 @@
 namespace dynakv::redis {
 
 /// The scripts that clients of this node are about to store. They count for the limit of the stored
-/// scripts, so that many clients at once cannot exceed it.
+/// scripts, so that many clients at the same time cannot exceed it.
 ///
 /// Thread: any.
 class NewScripts

@@ -11,7 +11,7 @@ constexpr qsizetype kPipelineBytesMax = qsizetype{1} << 20;
 constexpr qsizetype kReadBytesMax = 256 * 1024;
 /// Limit for the commands that share one update.
 constexpr qsizetype kSharedBytesMax = core::kLightBytesMax / 2;
-/// The room for the reply of a command, besides a value that it may return.
+/// The space for the reply of a command, besides a value that it may return.
 constexpr qsizetype kReplyBytes = 128;
 
 qsizetype bytesOf(const Pipeline::Task &task)
@@ -60,7 +60,7 @@ void Pipeline::start()
     std::vector<core::WriteRequest> writes;
     std::vector<QByteArray> replies;
     qsizetype readBytes = 0;
-    m_waitsForRoom = false;
+    m_waitsForSpace = false;
     for (; m_running < kRunningMax && readBytes < kReadBytesMax && !m_ready.empty();
          m_ready.pop_front()) {
         const Lane &lane = m_lanes[m_ready.front()];
@@ -71,17 +71,17 @@ void Pipeline::start()
                                   : core::Change{};
         if (change.kind != core::Change::Kind::Value) {
             const Run run = nextRun(lane);
-            const bool mayRun = !isRefused && m_host.reserveReplies(m_replyBytes + run.roomBytes);
-            m_waitsForRoom = !mayRun && !isRefused && (m_running > 0 || m_host.hasUnsentReplies());
-            if (m_waitsForRoom)
+            const bool mayRun = !isRefused && m_host.reserveReplies(m_replyBytes + run.freeBytes);
+            m_waitsForSpace = !mayRun && !isRefused && (m_running > 0 || m_host.hasUnsentReplies());
+            if (m_waitsForSpace)
                 break;
             ++m_running;
             if (!mayRun) {
-                finish({run.key}, {}, isRefused ? kStopping : kNoRoom);
+                finish({run.key}, {}, isRefused ? kStopping : kNoSpace);
                 continue;
             }
             if (!first.isWrite)
-                readBytes += first.isHeavy() ? kReadBytesMax : run.roomBytes;
+                readBytes += first.isHeavy() ? kReadBytesMax : run.freeBytes;
             begin(lane, run);
             continue;
         }
@@ -123,11 +123,11 @@ Pipeline::Run Pipeline::nextRun(const Lane &lane) const
         const Waiting &next = lane[run.tasks];
         bytes += next.program.commands.size();
         if (first.isHeavy() || next.isHeavy() || next.isWrite != first.isWrite ||
-            bytes > kSharedBytesMax || run.roomBytes + eachBytes >= base::Reservation::kStepBytes)
+            bytes > kSharedBytesMax || run.freeBytes + eachBytes >= base::Reservation::kStepBytes)
             break;
-        run.roomBytes += eachBytes;
+        run.freeBytes += eachBytes;
     }
-    run.roomBytes = std::max(run.roomBytes, first.neededBytes);
+    run.freeBytes = std::max(run.freeBytes, first.neededBytes);
     return run;
 }
 
@@ -137,9 +137,9 @@ void Pipeline::begin(const Lane &lane, const Run &run)
     Program program = lane.front().program;
     for (const Waiting &next : std::span(lane).first(run.tasks).subspan(1))
         program.commands += next.program.commands;
-    m_replyBytes += run.roomBytes;
+    m_replyBytes += run.freeBytes;
     if (lane.front().isWrite) {
-        program.replyBytesMax = run.roomBytes;
+        program.replyBytesMax = run.freeBytes;
         return m_store.update(program, [this, run](const Store::Replies &got, auto &error) {
             if (got.neededBytes > 0)
                 return repeat(run, got.neededBytes);
@@ -161,7 +161,7 @@ void Pipeline::finishRead(const Run &run, const std::optional<QByteArray> &repli
         transaction.isWrite = true;
         transaction.program.effort = core::Effort::Long;
         repeat(run, 0);
-    } else if (m_host.reserveReplies(m_replyBytes - run.roomBytes + replies->size())) {
+    } else if (m_host.reserveReplies(m_replyBytes - run.freeBytes + replies->size())) {
         finish(run, *replies, {});
     } else {
         repeat(run, replies->size());
@@ -171,18 +171,18 @@ void Pipeline::finishRead(const Run &run, const std::optional<QByteArray> &repli
 /// Lets the tasks of a run wait again. It has changed nothing.
 void Pipeline::repeat(const Run &run, qsizetype neededBytes)
 {
-    // A transaction stops at the first reply without room. With spare room it needs few runs.
+    // A transaction stops at the first reply without space. With spare space it needs few runs.
     m_lanes[run.key].front().neededBytes =
         std::max(neededBytes, std::min(3 * neededBytes, base::limits::kValueBytesMax));
     m_ready.push_front(run.key);
-    m_replyBytes -= run.roomBytes;
+    m_replyBytes -= run.freeBytes;
     --m_running;
     m_host.progressed();
 }
 
 void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &error)
 {
-    m_replyBytes -= run.roomBytes;
+    m_replyBytes -= run.freeBytes;
     std::vector<QByteArrayView> parts = splitReplies(replies);
     QByteArray failure;
     if (!error.isEmpty() || parts.empty() || parts.size() > run.tasks) {

@@ -10,7 +10,7 @@
 namespace dynakv::redis {
 
 inline constexpr char kStopping[] = "TRYAGAIN this node is stopping; nothing was changed";
-inline constexpr char kNoRoom[] =
+inline constexpr char kNoSpace[] =
     "TRYAGAIN too many large commands and replies are under way; nothing was changed";
 
 /// What a pipeline needs from its connection.
@@ -27,11 +27,12 @@ protected:
     ~PipelineHost() = default;
 };
 
-/// The commands of one connection that are under way. Different keys run at once. The commands of
-/// one key keep their order, and those that wait share one update. Replies leave in order.
-/// A plain write that is the only command of its key needs no update, which saves a round of Paxos.
+/// The commands of one connection that are under way. Different keys run at the same time. The
+/// commands of one key keep their order, and those that wait share one update. Replies leave in
+/// order. A plain write that is the only command of its key needs no update, which saves a round of
+/// Paxos.
 ///
-/// A task begins when there is room for its reply. Until then it waits for the earlier replies to
+/// A task begins when there is space for its reply. Until then it waits for the earlier replies to
 /// leave. If there are none, it is refused.
 ///
 /// Thread: the connection's.
@@ -69,8 +70,8 @@ public:
     [[nodiscard]] bool isStopping() const { return m_isStopping; }
     [[nodiscard]] bool isIdle() const { return m_answers.empty(); }
     [[nodiscard]] bool isFull() const;
-    /// Whether the last start() has left a task that lacks room for its reply.
-    [[nodiscard]] bool waitsForRoom() const { return m_waitsForRoom; }
+    /// Whether the last start() has left a task that lacks space for its reply.
+    [[nodiscard]] bool waitsForSpace() const { return m_waitsForSpace; }
     /// Whether a task for \a key has not ended yet.
     [[nodiscard]] bool has(const QByteArray &key) const { return m_lanes.contains(key); }
     [[nodiscard]] qsizetype commandBytes() const { return m_commandBytes; }
@@ -90,7 +91,7 @@ private:
     {
         Answer *answer = nullptr;
         std::size_t part = 0;
-        qsizetype neededBytes = 0; ///< The room for the replies that an earlier run has lacked.
+        qsizetype neededBytes = 0; ///< The space for the replies that an earlier run has lacked.
     };
     using Lane = std::vector<Waiting>;
     /// The first tasks of a lane, which run as one program.
@@ -98,7 +99,7 @@ private:
     {
         QByteArray key = {};
         std::size_t tasks = 1;
-        qsizetype roomBytes = 0; ///< Reserved for the replies.
+        qsizetype freeBytes = 0; ///< Reserved for the replies.
     };
 
     [[nodiscard]] Run nextRun(const Lane &lane) const;
@@ -117,7 +118,7 @@ private:
     QHash<QByteArray, Lane> m_lanes = {}; ///< The tasks of each key. The first ones may be running.
     std::deque<QByteArray> m_ready = {};  ///< Keys with tasks of which none is running.
     bool m_isStopping = false;
-    bool m_waitsForRoom = false;
+    bool m_waitsForSpace = false;
     int m_running = 0;
     qsizetype m_commandBytes = 0;
     qsizetype m_replyBytes = 0;

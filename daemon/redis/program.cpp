@@ -3,7 +3,7 @@
 
 #include "daemon/redis/command_reader.h"
 #include "daemon/redis/commands.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 #include <QtEndian>
 
@@ -34,61 +34,63 @@ QByteArray onlyError(const QByteArray &text)
     return replies;
 }
 
-void runTransaction(const Program &program, Slot &slot, Reply &reply)
+void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply)
 {
-    if (!program.watched.isEmpty() && program.watched != slot.firstState())
+    if (!program.watched.isEmpty() && program.watched != keyContext.firstState())
         return reply.nullArray();
-    const qsizetype bytesMax = slot.isLongRun ? base::limits::kBatchBytesMax : kShortRunBytesMax;
+    const qsizetype bytesMax =
+        keyContext.isLongRun ? base::limits::kBatchBytesMax : kShortRunBytesMax;
     if (program.commands.size() > bytesMax)
-        return slot.reachLimit(kTooLong);
+        return keyContext.reachLimit(kTooLong);
     std::vector<Args> queued;
     for (CommandReader reader(program.commands); auto args = reader.next();)
         queued.push_back(*std::move(args));
     reply.array(std::ssize(queued));
     qsizetype grownBytes = 0;
     for (const Args &args : queued) {
-        const qsizetype before = slot.value().size();
-        runCommand(args, slot, reply);
-        grownBytes += std::max<qsizetype>(slot.value().size() - before, 0);
-        if (grownBytes + reply.bytes() > bytesMax && slot.fault.isEmpty())
-            slot.reachLimit(kTooLong);
-        if (!slot.fault.isEmpty() || reply.bytes() > program.replyBytesMax)
+        const qsizetype before = keyContext.value().size();
+        runCommand(args, keyContext, reply);
+        grownBytes += std::max<qsizetype>(keyContext.value().size() - before, 0);
+        if (grownBytes + reply.bytes() > bytesMax && keyContext.fault.isEmpty())
+            keyContext.reachLimit(kTooLong);
+        if (!keyContext.fault.isEmpty() || reply.bytes() > program.replyBytesMax)
             return;
     }
 }
 
-QByteArray runOnSlot(const Program &program, Slot &slot)
+QByteArray runOnKey(const Program &program, KeyContext &keyContext)
 {
     QByteArray replies;
     Reply reply(replies, program.isResp3);
     if (program.isTransaction) {
-        appendSized(replies, [&] { runTransaction(program, slot, reply); });
+        appendSized(replies, [&] { runTransaction(program, keyContext, reply); });
     } else {
         qsizetype valueBytes = 0;
         for (CommandReader reader(program.commands); const auto args = reader.next();) {
-            appendSized(replies, [&] { runCommand(*args, slot, reply); });
-            valueBytes += slot.value().size();
+            appendSized(replies, [&] { runCommand(*args, keyContext, reply); });
+            valueBytes += keyContext.value().size();
             if (valueBytes + replies.size() >= core::kGroupBytesMax)
                 break;
         }
     }
-    return slot.fault.isEmpty() ? replies : onlyError(slot.fault);
+    return keyContext.fault.isEmpty() ? replies : onlyError(keyContext.fault);
 }
 
 } // namespace
 
-void runCommand(const Args &args, Slot &slot, Reply &reply)
+void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const Command *const command = args.empty() ? nullptr : findCommand(args[0]);
     if (command == nullptr || command->onKey == nullptr)
         reply.error("ERR This Redis command is not allowed from script");
     else if (!command->fits(args))
         reply.error("ERR Wrong number of args calling Redis command from script");
-    else if (!command->allKeys(args, [&slot](const QByteArray &key) { return slot.isNamed(key); }))
-        slot.fault =
+    else if (!command->allKeys(
+                 args, [&keyContext](const QByteArray &key) { return keyContext.isNamed(key); }))
+        keyContext.fault =
             kCrossSlot + QByteArray(", which a script must get in KEYS; nothing was changed");
     else
-        command->onKey(args, slot, reply);
+        command->onKey(args, keyContext, reply);
 }
 
 /// The field for the content type is free in an update, so it has the watched state.
@@ -121,24 +123,24 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
 
 core::Change runProgram(const Program &program, const core::Record *live, qint64 wallMs)
 {
-    Slot slot(program.key, live, wallMs, program.valueBytesMax, program.effort);
-    QByteArray replies = runOnSlot(program, slot);
-    if (slot.needsMoreEffort)
+    KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
+    QByteArray replies = runOnKey(program, keyContext);
+    if (keyContext.needsMoreEffort)
         return {core::Change::Kind::TooLong};
     if (replies.size() > base::limits::kValueBytesMax)
         return {.reply = onlyError(kReplyTooLarge)};
     if (replies.size() > program.replyBytesMax)
         return {.kind = core::Change::Kind::Rejected, .reply = QByteArray::number(replies.size())};
-    core::Change change = slot.fault.isEmpty() ? slot.change() : core::Change{};
+    core::Change change = keyContext.fault.isEmpty() ? keyContext.change() : core::Change{};
     change.reply = std::move(replies);
     return change;
 }
 
 std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live, qint64 wallMs)
 {
-    Slot slot(program.key, live, wallMs, program.valueBytesMax);
-    QByteArray replies = runOnSlot(program, slot);
-    return slot.needsMoreEffort ? std::nullopt : std::optional(std::move(replies));
+    KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax);
+    QByteArray replies = runOnKey(program, keyContext);
+    return keyContext.needsMoreEffort ? std::nullopt : std::optional(std::move(replies));
 }
 
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies)

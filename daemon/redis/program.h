@@ -7,7 +7,7 @@
 
 namespace dynakv::redis {
 
-class Slot;
+class KeyContext;
 
 /// Commands that run on one key, one after the other. As an update, a program runs at the home of
 /// the key. If it only reads, it runs on the node that the client has asked.
@@ -44,6 +44,6 @@ std::optional<QByteArray> runAsRead(const Program &program, const core::Record *
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies);
 
 /// Runs a command of a program or a script. Checks its name, its words and its keys.
-void runCommand(const Args &args, Slot &slot, Reply &reply);
+void runCommand(const Args &args, KeyContext &keyContext, Reply &reply);
 
 } // namespace dynakv::redis

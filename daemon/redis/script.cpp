@@ -4,7 +4,7 @@
 #include "daemon/redis/commands.h"
 #include "daemon/redis/lua_sandbox.h"
 #include "daemon/redis/program.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 #include <QCryptographicHash>
 
@@ -25,8 +25,8 @@ struct ScriptRun
     const QByteArray &source;
     std::span<const QByteArray> keys = {};
     std::span<const QByteArray> arguments = {};
-    Slot *slot = nullptr;   ///< Null: the script is only compiled.
-    Reply *reply = nullptr; ///< Writes to `result`.
+    KeyContext *keyContext = nullptr; ///< Null: the script is only compiled.
+    Reply *reply = nullptr;           ///< Writes to `result`.
     QByteArray result = {};
     QByteArrayView unread = source; ///< The part that the compiler has not read yet.
     bool isCompiled = false;
@@ -111,14 +111,14 @@ void runCall(lua_State *lua, ScriptRun &run)
     else if (command->has(Command::Script))
         reply.error("ERR This Redis command is not allowed from script");
     else
-        runCommand(run.call, *run.slot, reply);
+        runCommand(run.call, *run.keyContext, reply);
 }
 
 int redisPcall(lua_State *lua)
 {
     ScriptRun &run = ScriptRun::of(lua);
     runCall(lua, run);
-    if (!run.slot->fault.isEmpty())
+    if (!run.keyContext->fault.isEmpty())
         return LuaSandbox::of(lua).stop("");
     QByteArrayView wire = run.callReply;
     pushReply(lua, wire);
@@ -230,7 +230,7 @@ void writeValue(lua_State *lua, ScriptRun &run, int depth)
     } else {
         reply.null();
     }
-    if (depth == kReplyDepthMax || reply.bytes() > 2 * run.slot->budget.blockBytesMax)
+    if (depth == kReplyDepthMax || reply.bytes() > 2 * run.keyContext->budget.blockBytesMax)
         LuaSandbox::of(lua).stop("its reply is too large");
     lua_settop(lua, top - 1);
 }
@@ -299,7 +299,7 @@ int scriptMain(lua_State *lua)
     if (lua_load(lua, readSource, nullptr, "@user_script", "t") != LUA_OK)
         return lua_error(lua);
     run.isCompiled = true;
-    if (run.slot == nullptr)
+    if (run.keyContext == nullptr)
         return 0;
     setGlobals(lua, run);
     if (lua_pcall(lua, 0, 1, 0) != LUA_OK) {
@@ -343,18 +343,18 @@ QByteArray compileFault(const QByteArray &source)
 }
 
 void runScript(const QByteArray &source, std::span<const QByteArray> keys,
-               std::span<const QByteArray> arguments, Slot &slot, Reply &reply)
+               std::span<const QByteArray> arguments, KeyContext &keyContext, Reply &reply)
 {
-    ScriptRun run{source, keys, arguments, &slot};
+    ScriptRun run{source, keys, arguments, &keyContext};
     Reply result(run.result, reply.isResp3());
     run.reply = &result;
-    LuaSandbox sandbox(slot.budget, &run);
+    LuaSandbox sandbox(keyContext.budget, &run);
     if (sandbox.run(scriptMain))
         reply.encoded(run.result);
     else if (sandbox.fault() == nullptr)
         reply.error(errorOf(sandbox, run));
-    else if (slot.fault.isEmpty())
-        slot.reachLimit(errorOf(sandbox, run));
+    else if (keyContext.fault.isEmpty())
+        keyContext.reachLimit(errorOf(sandbox, run));
 }
 
 } // namespace dynakv::redis

@@ -7,7 +7,7 @@
 
 namespace dynakv::redis {
 
-class Slot;
+class KeyContext;
 
 inline constexpr qsizetype kScriptBytesMax = 64 * 1024;
 
@@ -19,6 +19,6 @@ QByteArray compileFault(const QByteArray &source);
 /// Runs a Lua script with Redis's functions and conversions. As in Redis, changes before an error
 /// of the script stay. If it reaches a limit or another key, Slot::fault is set.
 void runScript(const QByteArray &source, std::span<const QByteArray> keys,
-               std::span<const QByteArray> arguments, Slot &slot, Reply &reply);
+               std::span<const QByteArray> arguments, KeyContext &keyContext, Reply &reply);
 
 } // namespace dynakv::redis

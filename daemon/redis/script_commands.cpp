@@ -2,7 +2,7 @@
 #include "daemon/redis/database_commands.h"
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/script.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 #include <algorithm>
 
@@ -49,9 +49,9 @@ void loadScript(const QByteArray &sha, Session &session,
     });
 }
 
-/// Returns whether the stored \a scripts leave room for \a bytes, or have the script \a sha.
-bool hasRoomIn(const core::Listing &scripts, const QByteArray &sha, qsizetype bytes,
-               qsizetype bytesMax)
+/// Returns whether the stored \a scripts leave space for \a bytes, or have the script \a sha.
+bool hasSpaceIn(const core::Listing &scripts, const QByteArray &sha, qsizetype bytes,
+                qsizetype bytesMax)
 {
     for (const core::ListedKey &row : scripts.keys) {
         if (row.key.endsWith(sha))
@@ -62,7 +62,7 @@ bool hasRoomIn(const core::Listing &scripts, const QByteArray &sha, qsizetype by
 }
 
 /// A script that only EVAL has brought expires after a day: some programs make a new one each time.
-/// It gets only half of the room, so that such a program does not make SCRIPT LOAD fail.
+/// It gets only half of the space, so that such a program does not make SCRIPT LOAD fail.
 void storeScript(const QByteArray &source, bool isForever, Session &session,
                  const std::function<void(const QByteArray &error)> &then)
 {
@@ -79,8 +79,8 @@ void storeScript(const QByteArray &source, bool isForever, Session &session,
     session.store.list(group, [=, &session](const core::Listing &scripts, const QByteArray &error) {
         if (!error.isEmpty())
             return then(error);
-        if (!hasRoomIn(scripts, sha, *entry.bytes + entry.otherBytes,
-                       isForever ? kScriptGroupBytesMax : kScriptGroupBytesMax / 2))
+        if (!hasSpaceIn(scripts, sha, *entry.bytes + entry.otherBytes,
+                        isForever ? kScriptGroupBytesMax : kScriptGroupBytesMax / 2))
             return then(
                 "OOM stored scripts may take at most 16 MiB; remove them with SCRIPT FLUSH");
         session.store.update(program, [entry, then](auto &, auto &failure) { then(failure); });
@@ -131,17 +131,17 @@ void findScripts(const std::shared_ptr<Args> &args, std::size_t next, const QByt
 
 } // namespace
 
-void handlers::eval(const Args &args, Slot &slot, Reply &reply)
+void handlers::eval(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const char *const fault = keyCountFault(args))
         return reply.error(fault);
     const auto words = std::span(args).subspan(3);
     const auto count = static_cast<std::size_t>(toInteger(args[2]).value_or(0));
-    runScript(args[1], words.first(count), words.subspan(count), slot, reply);
+    runScript(args[1], words.first(count), words.subspan(count), keyContext, reply);
 }
 
 /// EVALSHA becomes EVAL if its script exists.
-void handlers::missingScript(const Args &args, Slot &, Reply &reply)
+void handlers::missingScript(const Args &args, KeyContext &, Reply &reply)
 {
     const char *const fault = args[1].size() == kShaBytes ? keyCountFault(args) : nullptr;
     reply.error(fault ? fault : kNoScript);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/session.h"
 
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 namespace dynakv::redis {
 namespace {
@@ -23,7 +23,7 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     // computes its transaction from a value that EXEC does not check.
     store.onRead = [this](const QByteArray &key, const Store::Found &found) {
         if (state.watch && state.watch->key == key && state.watch->state != Watch::kUnread &&
-            state.watch->state != Slot::stateOf(found.live()))
+            state.watch->state != KeyContext::stateOf(found.live()))
             state.watch->state = Watch::kChanged;
     };
 }
@@ -36,7 +36,7 @@ void Session::proceed()
         if (reserveFor(command, args))
             dispatch(command, args);
         else
-            reject(kNoRoom);
+            reject(kNoSpace);
         sendReply();
     }
     if (!m_pipeline.isIdle())
@@ -106,13 +106,13 @@ void Session::take(Args args)
         reject(unknownCommand(args));
     } else if (admits(*command, args)) {
         followToken();
-        const bool hasRoom = reserveFor(*command, args);
-        if ((command->has(Command::Alone) || !hasRoom) && !m_pipeline.isIdle())
+        const bool hasSpace = reserveFor(*command, args);
+        if ((command->has(Command::Alone) || !hasSpace) && !m_pipeline.isIdle())
             m_held = std::move(args);
-        else if (hasRoom)
+        else if (hasSpace)
             dispatch(*command, args);
         else
-            reject(kNoRoom);
+            reject(kNoSpace);
     }
     sendReply();
 }
@@ -192,12 +192,12 @@ void Session::runOnKey(const Command &command, const Args &args)
                                   : QByteArray(kNoKey);
     if (!command.has(Command::Writes) && !(hasKey && m_pipeline.has(key))) {
         if (const auto found = hasKey ? store.readAlone(key) : Store::Found{{}, store.wallMs()}) {
-            Slot slot(key, found->live(), found->wallMs, context.valueBytesMax);
+            KeyContext keyContext(key, found->live(), found->wallMs, context.valueBytesMax);
             Reply writer = reply();
-            command.onKey(args, slot, writer);
+            command.onKey(args, keyContext, writer);
             if (host.reserveReplies(replyBytes() + m_reply.size()))
                 return;
-            m_reply.clear(); // The command waits in the pipeline for room.
+            m_reply.clear(); // The command waits in the pipeline for space.
         }
     }
     Pipeline::Task task = taskFor(key, command.has(Command::Writes));

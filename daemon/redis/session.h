@@ -86,7 +86,7 @@ public:
     void sweep(qint64 nowMs, qint64 msMax);
     /// Gives back the memory of the commands that have ended.
     void releaseMemory() { m_memory.count(commandBytes()); }
-    [[nodiscard]] bool waitsForRoom() const { return m_pipeline.waitsForRoom(); }
+    [[nodiscard]] bool waitsForSpace() const { return m_pipeline.waitsForSpace(); }
     [[nodiscard]] qsizetype replyBytes() const { return m_pipeline.replyBytes(); }
 
     // For handlers.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/session.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 namespace dynakv::redis {
 
@@ -60,7 +60,7 @@ void handlers::watch(Args &args, Session &session)
     session.pause();
     session.store.read(watched.key, [&](const Store::Found &found, const QByteArray &error) {
         if (error.isEmpty())
-            watched.state = Slot::stateOf(found.live());
+            watched.state = KeyContext::stateOf(found.live());
         if (error.isEmpty())
             session.reply().ok();
         else
@@ -75,7 +75,7 @@ void handlers::unwatch(Args &, Session &session)
     session.reply().ok();
 }
 
-void handlers::queuedUnwatch(const Args &, Slot &, Reply &reply)
+void handlers::queuedUnwatch(const Args &, KeyContext &, Reply &reply)
 {
     reply.ok();
 }

@@ -53,10 +53,10 @@ std::optional<SetOptions> readSetOptions(const Args &args, bool isSet)
     return options;
 }
 
-void tellValue(const Slot &slot, Reply &reply)
+void tellValue(const KeyContext &keyContext, Reply &reply)
 {
-    if (slot.exists())
-        reply.bulk(slot.value());
+    if (keyContext.exists())
+        reply.bulk(keyContext.value());
     else
         reply.null();
 }
@@ -64,40 +64,41 @@ void tellValue(const Slot &slot, Reply &reply)
 /// Does the work of SET. Returns whether the value was stored, or nothing after an error.
 /// The only other reply that it writes is the old value.
 std::optional<bool> store(const Args &args, const QByteArray &value, const SetOptions &options,
-                          Slot &slot, Reply &reply)
+                          KeyContext &keyContext, Reply &reply)
 {
     std::optional<qint64> atMs;
-    if (options.form && !(atMs = readExpiry(args, options.time, *options.form, true, slot, reply)))
+    if (options.form &&
+        !(atMs = readExpiry(args, options.time, *options.form, true, keyContext, reply)))
         return std::nullopt;
-    if (value.size() > slot.valueBytesMax()) {
+    if (value.size() > keyContext.valueBytesMax()) {
         reply.error(kValueTooLarge);
         return std::nullopt;
     }
     if (options.returnsOld)
-        tellValue(slot, reply);
-    if (slot.exists() ? options.ifMissing : options.ifPresent)
+        tellValue(keyContext, reply);
+    if (keyContext.exists() ? options.ifMissing : options.ifPresent)
         return false;
-    slot.edit() = value;
+    keyContext.edit() = value;
     if (atMs)
-        slot.expireAt(*atMs);
+        keyContext.expireAt(*atMs);
     else if (!options.hasExpiryWord)
-        slot.persist();
+        keyContext.persist();
     return true;
 }
 
 } // namespace
 
-void handlers::get(const Args &, Slot &slot, Reply &reply)
+void handlers::get(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellValue(slot, reply);
+    tellValue(keyContext, reply);
 }
 
-void handlers::set(const Args &args, Slot &slot, Reply &reply)
+void handlers::set(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto options = readSetOptions(args, true);
     if (!options)
         return reply.error(kSyntaxError);
-    const auto isStored = store(args, args[2], *options, slot, reply);
+    const auto isStored = store(args, args[2], *options, keyContext, reply);
     if (isStored && !options->returnsOld) {
         if (*isStored)
             reply.ok();
@@ -106,116 +107,116 @@ void handlers::set(const Args &args, Slot &slot, Reply &reply)
     }
 }
 
-void handlers::setex(const Args &args, Slot &slot, Reply &reply)
+void handlers::setex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (store(args, args[3], {.form = TimeForm{1000}, .time = args[2]}, slot, reply))
+    if (store(args, args[3], {.form = TimeForm{1000}, .time = args[2]}, keyContext, reply))
         reply.ok();
 }
 
-void handlers::psetex(const Args &args, Slot &slot, Reply &reply)
+void handlers::psetex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (store(args, args[3], {.form = TimeForm{1}, .time = args[2]}, slot, reply))
+    if (store(args, args[3], {.form = TimeForm{1}, .time = args[2]}, keyContext, reply))
         reply.ok();
 }
 
-void handlers::setnx(const Args &args, Slot &slot, Reply &reply)
+void handlers::setnx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (const auto isStored = store(args, args[2], {.ifMissing = true}, slot, reply))
+    if (const auto isStored = store(args, args[2], {.ifMissing = true}, keyContext, reply))
         reply.integer(*isStored ? 1 : 0);
 }
 
-void handlers::getset(const Args &args, Slot &slot, Reply &reply)
+void handlers::getset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    store(args, args[2], {.returnsOld = true}, slot, reply);
+    store(args, args[2], {.returnsOld = true}, keyContext, reply);
 }
 
-void handlers::getdel(const Args &, Slot &slot, Reply &reply)
+void handlers::getdel(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellValue(slot, reply);
-    slot.remove();
+    tellValue(keyContext, reply);
+    keyContext.remove();
 }
 
-void handlers::getex(const Args &args, Slot &slot, Reply &reply)
+void handlers::getex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto options = readSetOptions(args, false);
     if (!options)
         return reply.error(kSyntaxError);
-    if (!slot.exists())
+    if (!keyContext.exists())
         return reply.null();
     std::optional<qint64> atMs;
     if (options->form &&
-        !(atMs = readExpiry(args, options->time, *options->form, true, slot, reply)))
+        !(atMs = readExpiry(args, options->time, *options->form, true, keyContext, reply)))
         return;
-    tellValue(slot, reply);
+    tellValue(keyContext, reply);
     if (atMs)
-        slot.expireAt(*atMs);
+        keyContext.expireAt(*atMs);
     else if (options->hasExpiryWord)
-        slot.persist();
+        keyContext.persist();
 }
 
-void handlers::mget(const Args &args, Slot &slot, Reply &reply)
+void handlers::mget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if ((std::ssize(args) - 2) * slot.value().size() > slot.valueBytesMax()) {
-        slot.fault = kReplyTooLarge;
+    if ((std::ssize(args) - 2) * keyContext.value().size() > keyContext.valueBytesMax()) {
+        keyContext.fault = kReplyTooLarge;
         return;
     }
     reply.array(std::ssize(args) - 1);
     for (std::size_t i = 1; i < args.size(); ++i)
-        tellValue(slot, reply);
+        tellValue(keyContext, reply);
 }
 
-void handlers::mset(const Args &args, Slot &slot, Reply &reply)
+void handlers::mset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (args.size() % 2 == 0)
         reply.error(wrongArity("mset"));
-    else if (store(args, args.back(), {}, slot, reply))
+    else if (store(args, args.back(), {}, keyContext, reply))
         reply.ok();
 }
 
-void handlers::del(const Args &, Slot &slot, Reply &reply)
+void handlers::del(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    reply.integer(slot.exists() ? 1 : 0);
-    slot.remove();
+    reply.integer(keyContext.exists() ? 1 : 0);
+    keyContext.remove();
 }
 
-void handlers::exists(const Args &args, Slot &slot, Reply &reply)
+void handlers::exists(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    reply.integer(slot.exists() ? std::ssize(args) - 1 : 0);
+    reply.integer(keyContext.exists() ? std::ssize(args) - 1 : 0);
 }
 
-void handlers::type(const Args &, Slot &slot, Reply &reply)
+void handlers::type(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    reply.status(slot.exists() ? "string" : "none");
+    reply.status(keyContext.exists() ? "string" : "none");
 }
 
-void handlers::strlen(const Args &, Slot &slot, Reply &reply)
+void handlers::strlen(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    reply.integer(slot.value().size());
+    reply.integer(keyContext.value().size());
 }
 
-void handlers::append(const Args &args, Slot &slot, Reply &reply)
+void handlers::append(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (slot.value().size() + args[2].size() > slot.valueBytesMax())
+    if (keyContext.value().size() + args[2].size() > keyContext.valueBytesMax())
         return reply.error(kValueTooLarge);
-    reply.integer(slot.edit().append(args[2]).size());
+    reply.integer(keyContext.edit().append(args[2]).size());
 }
 
-void handlers::getrange(const Args &args, Slot &slot, Reply &reply)
+void handlers::getrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto from = toInteger(args[2]);
     const auto to = toInteger(args[3]);
     if (!from || !to)
         return reply.error(kNotAnInteger);
-    const qint64 size = slot.value().size();
+    const qint64 size = keyContext.value().size();
     const auto indexOf = [size](qint64 at) { return std::max<qint64>(at < 0 ? size + at : at, 0); };
     const qint64 first = indexOf(*from);
     const qint64 last = std::min(indexOf(*to), size - 1);
     const bool isEmpty = first > last || (*from < 0 && *to < *from);
     reply.bulk(isEmpty ? QByteArrayView()
-                       : QByteArrayView(slot.value()).sliced(first, last - first + 1));
+                       : QByteArrayView(keyContext.value()).sliced(first, last - first + 1));
 }
 
-void handlers::setrange(const Args &args, Slot &slot, Reply &reply)
+void handlers::setrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto offset = toInteger(args[2]);
     const QByteArray &part = args[3];
@@ -224,10 +225,10 @@ void handlers::setrange(const Args &args, Slot &slot, Reply &reply)
     if (*offset < 0)
         return reply.error("ERR offset is out of range");
     if (part.isEmpty())
-        return reply.integer(slot.value().size());
-    if (*offset > slot.valueBytesMax() - part.size())
+        return reply.integer(keyContext.value().size());
+    if (*offset > keyContext.valueBytesMax() - part.size())
         return reply.error(kValueTooLarge);
-    QByteArray &value = slot.edit();
+    QByteArray &value = keyContext.edit();
     value.append(std::max<qsizetype>(*offset + part.size() - value.size(), 0), '\0');
     std::ranges::copy(part, value.begin() + *offset);
     reply.integer(value.size());

@@ -15,7 +15,7 @@ dynakv_library(dynakv_rest
         keys/batch_line.h keys/batch_line.cpp
         keys/history_handler.cpp
         keys/key_handler.cpp
-        keys/key_reply.h keys/key_reply.cpp
+        keys/key_response.h keys/key_response.cpp
         keys/key_search.h keys/key_search.cpp
         keys/keys_handler.cpp
         keys/list_page.h keys/list_page.cpp

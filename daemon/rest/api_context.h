@@ -57,21 +57,21 @@ struct ApiContext
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
 };
 
-/// A request for the node thread, and a function that converts its outcome to an answer.
+/// A request for the node thread, and a function that converts its outcome to a response.
 template <typename Request>
 struct Pending
 {
     Request request = {};
-    std::function<HttpReply(const typename Request::Outcome &)> toReply = {};
+    std::function<HttpResponse(const typename Request::Outcome &)> toResponse = {};
 };
 
-struct Answer;
+struct HandlerResult;
 
 /// A step that uses the data directory. It runs on another thread, because a disk can hang.
 struct FileWork
 {
-    using Outcome = std::shared_ptr<Answer>;
-    std::function<Answer()> run = {};
+    using Outcome = std::shared_ptr<HandlerResult>;
+    std::function<HandlerResult()> run = {};
 };
 
 /// A further step may follow these requests: for example, the writes of a batch after its gets.
@@ -81,7 +81,7 @@ requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::L
 struct Pending<Request>
 {
     Request request = {};
-    std::function<Answer(const typename Request::Outcome &)> toReply = {};
+    std::function<HandlerResult(const typename Request::Outcome &)> toResponse = {};
 };
 
 /// An endless stream of changes.
@@ -94,11 +94,12 @@ struct PendingWatch
     qint64 sinceMs = 0;                   ///< No change before this Unix time is repeated.
 };
 
-using AnyAnswer = core::ForEachRequest<Pending, HttpReply, PendingWatch, Pending<FileWork>>;
-/// The result of a handler: the answer itself, or what is needed to answer.
-struct Answer : AnyAnswer
+using AnyHandlerResult =
+    core::ForEachRequest<Pending, HttpResponse, PendingWatch, Pending<FileWork>>;
+/// The result of a handler: the response itself, or what is needed to answer.
+struct HandlerResult : AnyHandlerResult
 {
-    using AnyAnswer::AnyAnswer;
+    using AnyHandlerResult::AnyHandlerResult;
     bool hasForbiddenLines = false; ///< The token does not allow some lines of a batch.
 };
 

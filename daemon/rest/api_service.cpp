@@ -17,10 +17,10 @@ void runOnThread(base::TaskThread &thread, const FileWork &work,
     constexpr std::size_t kWaitingMax = 64;
     const auto task = [run = work.run, done, id = base::RequestScope::current()] {
         const base::RequestScope scope(id);
-        done(std::make_shared<Answer>(run()));
+        done(std::make_shared<HandlerResult>(run()));
     };
     const auto refuse = [&done](const char *code, const QByteArray &why) {
-        done(std::make_shared<Answer>(unavailableReply(code, why)));
+        done(std::make_shared<HandlerResult>(unavailableResponse(code, why)));
     };
     if (const auto started = thread.start(); !started)
         refuse("unavailable", started.error().message);
@@ -62,42 +62,43 @@ void ApiService::serve(const HttpRequest &request, std::optional<std::size_t> ru
 {
     const Route *const route = rule ? &routes()[*rule] : nullptr;
     const base::RequestScope scope(request.requestId);
-    Answer made = answerBy(route, request, m_context);
+    HandlerResult result = answerBy(route, request, m_context);
     RequestTrace trace{endpointIndexOf(route), request.method, request.path, request.requestId,
                        arrivedUs};
-    if (route && isAudited(*route, made))
+    if (route && isAudited(*route, result))
         trace.audit =
             http::AuditLog::lineFor(route->loggedPath(request.path), request, client.peerAddress());
-    if (made.hasForbiddenLines)
+    if (result.hasForbiddenLines)
         m_worker.audit().refused(client.peerAddress(), request.rights.get(), 403, m_worker.nowMs());
-    carryOut(std::move(made), &client, trace);
+    carryOut(std::move(result), &client, trace);
 }
 
-void ApiService::carryOut(Answer &&made, http::Connection *client, const RequestTrace &trace)
+void ApiService::carryOut(HandlerResult &&result, http::Connection *client,
+                          const RequestTrace &trace)
 {
-    if (auto *reply = std::get_if<HttpReply>(&made))
-        return answer(client, trace, std::move(*reply));
+    if (auto *response = std::get_if<HttpResponse>(&result))
+        return answer(client, trace, std::move(*response));
     // Late writes could replace those that the client has sent to another node since.
     if (client == nullptr)
-        return answer(client, trace, unavailableReply("overload", "The client has left."));
-    if (auto *watch = std::get_if<PendingWatch>(&made)) {
+        return answer(client, trace, unavailableResponse("overload", "The client has left."));
+    if (auto *watch = std::get_if<PendingWatch>(&result)) {
         m_watches.watch(*watch, *client);
         // nginx would otherwise hold back events until they fill a buffer.
-        answer(
-            client, trace,
-            HttpReply{200,
-                      "text/event-stream",
-                      {},
-                      {{"Cache-Control", "no-store"},
-                       {"X-Accel-Buffering", "no"},
-                       {"DynaKV-Node", core::toHex16(m_context.coordinator.clusterView()->self)}}});
+        answer(client, trace,
+               HttpResponse{
+                   200,
+                   "text/event-stream",
+                   {},
+                   {{"Cache-Control", "no-store"},
+                    {"X-Accel-Buffering", "no"},
+                    {"DynaKV-Node", core::toHex16(m_context.coordinator.clusterView()->self)}}});
         return;
     }
     const auto submitPending = [&](auto &pending) {
-        if constexpr (requires { pending.toReply; })
+        if constexpr (requires { pending.toResponse; })
             submit(std::move(pending), *client, trace);
     };
-    std::visit(submitPending, static_cast<AnyAnswer &>(made));
+    std::visit(submitPending, static_cast<AnyHandlerResult &>(result));
 }
 
 template <typename Request>
@@ -107,20 +108,21 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     m_context.metrics->waitingRequests.add();
     if (!trace.audit.isEmpty())
         m_openOperations.append(trace.audit);
-    auto reply = [service = weak_from_this(), client = QPointer<http::Connection>(&client),
-                  trace = std::move(trace),
-                  toReply = std::move(pending.toReply)](const Outcome &outcome) {
+    auto response = [service = weak_from_this(), client = QPointer<http::Connection>(&client),
+                     trace = std::move(trace),
+                     toResponse = std::move(pending.toResponse)](const Outcome &outcome) {
         if (const auto self = service.lock()) {
             self->m_context.metrics->waitingRequests.add(-1);
             if (!trace.audit.isEmpty())
                 self->m_openOperations.removeOne(trace.audit);
             const base::RequestScope scope(trace.requestId);
-            self->carryOut(toReply(outcome), client, trace);
+            self->carryOut(toResponse(outcome), client, trace);
         }
     };
     // Another thread calls this, and only carries `reply` back to this thread.
-    auto done = [path = m_returnPath, reply = std::move(reply)](Outcome outcome) mutable {
-        path->post([reply = std::move(reply), outcome = std::move(outcome)] { reply(outcome); });
+    auto done = [path = m_returnPath, response = std::move(response)](Outcome outcome) mutable {
+        path->post(
+            [response = std::move(response), outcome = std::move(outcome)] { response(outcome); });
     };
     if constexpr (std::same_as<Request, FileWork>)
         runOnThread(m_fileThread, pending.request, std::move(done));
@@ -128,10 +130,10 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
         m_context.coordinator.submit(std::move(pending.request), std::move(done));
 }
 
-void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpReply reply)
+void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpResponse response)
 {
-    const int status = reply.status;
-    const int sent = client ? client->answer(std::move(reply)) : status;
+    const int status = response.status;
+    const int sent = client ? client->answer(std::move(response)) : status;
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
         http::AuditLog::operated(trace.audit, status);
     m_log.answered(trace, sent, m_worker.nowUs());

@@ -13,7 +13,7 @@
 
 namespace dynakv::rest {
 
-/// The REST API on one HTTP thread. Calls the handler of each request and carries out its Answer:
+/// The REST API on one HTTP thread. Calls the handler of each request and carries out its response:
 /// sends the reply, begins a stream, or submits a request to the node thread. The Coordinator
 /// limits how many requests wait.
 class ApiService final : public http::Service, public std::enable_shared_from_this<ApiService>
@@ -29,11 +29,11 @@ public:
     void stopping() override { m_watches.sendChanges(); }
 
 private:
-    void carryOut(Answer &&made, http::Connection *client, const RequestTrace &trace);
+    void carryOut(HandlerResult &&result, http::Connection *client, const RequestTrace &trace);
     template <typename Request>
     void submit(Pending<Request> pending, http::Connection &client, RequestTrace trace);
     /// \a client is null if it has left.
-    void answer(http::Connection *client, const RequestTrace &trace, HttpReply reply);
+    void answer(http::Connection *client, const RequestTrace &trace, HttpResponse response);
 
     const ApiContext m_context;
     http::Worker &m_worker;

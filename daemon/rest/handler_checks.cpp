@@ -32,11 +32,11 @@ const ReadinessText &textOf(core::Readiness readiness)
 
 } // namespace
 
-std::optional<HttpReply> refusedBody(const HttpRequest &request)
+std::optional<HttpResponse> refusedBody(const HttpRequest &request)
 {
     if (request.body.isEmpty())
         return std::nullopt;
-    return problemReply(400, "bad_body", "This takes its parameters from the address, no body.");
+    return problemResponse(400, "bad_body", "This takes its parameters from the address, no body.");
 }
 
 QByteArray allowedKeysText(const security::Rights &rights, bool isWrite)
@@ -62,7 +62,7 @@ std::optional<Failure> historyFaultOf(const QByteArray &key, KeyUse use,
                                       const security::Rights &rights, const ApiContext &context)
 {
     if (core::isHidden(key)) {
-        // The clocks of all nodes follow the version of an entry, so it must leave them room.
+        // The clocks of all nodes follow the version of an entry, so it must leave them space.
         const auto entry = core::HistoryEntry::fromRecordKey(key);
         if (use != KeyUse::Put || !entry ||
             entry->version.clock > core::HybridClock::kFollowedMax / 2 ||
@@ -87,10 +87,10 @@ bool isCurrent(const ApiContext &context)
     return view->lease.covers(view->placement.readable, context.coordinator.monoMs());
 }
 
-void markStale(HttpReply &reply, bool isStale)
+void markStale(HttpResponse &response, bool isStale)
 {
     if (isStale)
-        reply.headers.emplace_back("DynaKV-Stale", "true");
+        response.headers.emplace_back("DynaKV-Stale", "true");
 }
 
 bool missesChanges(const core::ClusterView &view)
@@ -100,44 +100,47 @@ bool missesChanges(const core::ClusterView &view)
                              view.ownProblem(Kind::FileBroken));
 }
 
-std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
+std::optional<HttpResponse> refusedUntilCaughtUp(const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
-    return view->isOutside() ? std::optional(notReadyReply(*view)) : std::nullopt;
+    return view->isOutside() ? std::optional(notReadyResponse(*view)) : std::nullopt;
 }
 
-Answer whenCurrent(const ApiContext &context, std::function<Answer()> then)
+HandlerResult whenCurrent(const ApiContext &context, std::function<HandlerResult()> then)
 {
-    auto answer = [&context, then = std::move(then)](bool hasAll) -> Answer {
+    auto answer = [&context, then = std::move(then)](bool hasAll) -> HandlerResult {
         if (auto refused = refusedUntilCaughtUp(context))
             return *std::move(refused);
-        return hasAll ? then() : behindReply();
+        return hasAll ? then() : behindResponse();
     };
     if (isCurrent(context))
         return answer(true);
     return Pending<core::WaitForWrites>{{}, std::move(answer)};
 }
 
-HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster)
+HttpResponse notListedResponse(const core::ListingOutcome &outcome,
+                               const core::ClusterView &cluster)
 {
     if (cluster.readiness == core::Readiness::Ready)
-        return unavailableReply(cluster.placement.copiesUp == 0 ? "too_few_replicas" : "overload",
-                                outcome.detail);
-    return unavailableReply(readinessCode(cluster.readiness),
-                            readinessDetail(cluster) + "; " + outcome.detail);
+        return unavailableResponse(
+            cluster.placement.copiesUp == 0 ? "too_few_replicas" : "overload", outcome.detail);
+    return unavailableResponse(readinessCode(cluster.readiness),
+                               readinessDetail(cluster) + "; " + outcome.detail);
 }
 
-HttpReply behindReply()
+HttpResponse behindResponse()
 {
-    return unavailableReply("catching_up", "This node may lack recent writes; ask another node.");
+    return unavailableResponse("catching_up",
+                               "This node may lack recent writes; ask another node.");
 }
 
-HttpReply notReadyReply(const core::ClusterView &view, const JsonMembers &extra)
+HttpResponse notReadyResponse(const core::ClusterView &view, const JsonMembers &extra)
 {
     // For example, a node with a full disk cannot catch up.
     const core::Problem *const refusal = view.writeRefusal();
     const QByteArray reason = refusal ? refusal->text + "; " : QByteArray();
-    return unavailableReply(readinessCode(view.readiness), reason + readinessDetail(view), extra);
+    return unavailableResponse(readinessCode(view.readiness), reason + readinessDetail(view),
+                               extra);
 }
 
 QByteArray readinessCode(core::Readiness readiness)

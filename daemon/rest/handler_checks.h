@@ -8,11 +8,11 @@
 
 #include <optional>
 
-/// Checks that several handlers share, and the answers that refuse a request.
+/// Checks that several handlers share, and the responses that refuse a request.
 namespace dynakv::rest {
 
 /// Returns 400 for a request with a body that the handler does not use.
-std::optional<HttpReply> refusedBody(const HttpRequest &request);
+std::optional<HttpResponse> refusedBody(const HttpRequest &request);
 /// Returns the reason for refusing other keys: a text that says which keys the client may read, or
 /// change if \a isWrite.
 QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
@@ -31,24 +31,25 @@ std::optional<Failure> historyFaultOf(const QByteArray &key, KeyUse use,
 
 /// Whether this node has the lease of each partition that it can read alone.
 bool isCurrent(const ApiContext &context);
-/// Tells the client if \a reply may lack acknowledged writes.
-void markStale(HttpReply &reply, bool isStale);
+/// Tells the client if \a response may lack acknowledged writes.
+void markStale(HttpResponse &response, bool isStale);
 /// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
 bool missesChanges(const core::ClusterView &view);
 /// Returns what `GET /v1/cluster` answers.
 base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContext &context);
 
 /// Returns 503 while this node has not caught up with the others.
-std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
+std::optional<HttpResponse> refusedUntilCaughtUp(const ApiContext &context);
 /// Calls \a then. A node without a lease first compares with a majority. Answers 503 if that fails,
 /// or if this node has not caught up.
-Answer whenCurrent(const ApiContext &context, std::function<Answer()> then);
+HandlerResult whenCurrent(const ApiContext &context, std::function<HandlerResult()> then);
 /// Returns 503 for a listing without a page.
-HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster);
+HttpResponse notListedResponse(const core::ListingOutcome &outcome,
+                               const core::ClusterView &cluster);
 /// Returns 503 for a node that lacks recent writes.
-HttpReply behindReply();
+HttpResponse behindResponse();
 /// Returns 503 with the readiness of this node.
-HttpReply notReadyReply(const core::ClusterView &view, const JsonMembers &extra = {});
+HttpResponse notReadyResponse(const core::ClusterView &view, const JsonMembers &extra = {});
 /// Returns code and text for a readiness other than Ready.
 QByteArray readinessCode(core::Readiness readiness);
 QByteArray readinessDetail(const core::ClusterView &view);

@@ -7,7 +7,8 @@
 /// The handlers of all requests. router.cpp has the table of their paths and parameters.
 namespace dynakv::rest {
 
-using Handler = Answer(const HttpRequest &request, const Query &query, const ApiContext &context);
+using Handler = HandlerResult(const HttpRequest &request, const Query &query,
+                              const ApiContext &context);
 
 // Single keys.
 Handler getKey;
@@ -21,7 +22,8 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query);
 
 // Many keys.
 Handler getKeys;    ///< Keys in byte order, page by page.
-Handler deleteKeys; ///< Deletes the first thousand keys of a prefix at once, the rest as a job.
+Handler deleteKeys; ///< Deletes the first thousand keys of a prefix at the same time, the rest as a
+                    ///< job.
 Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
 Handler getWatch;   ///< The changes of this node as server-sent events.
 

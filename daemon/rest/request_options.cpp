@@ -23,23 +23,24 @@ base::Error malformed()
             "A condition must be * or a list of at most 16 quoted entity tags."};
 }
 
-/// Reads `durability` into \a write, or returns the answer that refuses it.
-std::optional<HttpReply> readDurability(const Query &query, core::Durability mode,
-                                        core::WriteRequest &write)
+/// Reads `durability` into \a write, or returns the response that refuses it.
+std::optional<HttpResponse> readDurability(const Query &query, core::Durability mode,
+                                           core::WriteRequest &write)
 {
     const auto text = query.value("durability");
     if (!text)
         return std::nullopt;
     write.durability = core::parseDurability(*text);
     if (!write.durability || *write.durability == core::Durability::Memory) {
-        return problemReply(400, "bad_parameter",
-                            "The parameter 'durability' must be sync, interval or os.");
+        return problemResponse(400, "bad_parameter",
+                               "The parameter 'durability' must be sync, interval or os.");
     }
     if (mode != core::Durability::Memory)
         return std::nullopt;
-    return problemReply(409, "memory_mode",
-                        "This node runs with --durability memory and writes no file: nothing was "
-                        "changed. Leave 'durability' out, or ask another node.");
+    return problemResponse(
+        409, "memory_mode",
+        "This node runs with --durability memory and writes no file: nothing was "
+        "changed. Leave 'durability' out, or ask another node.");
 }
 
 /// Forms are not among these types, because curl sends that type with every `-d`.
@@ -49,54 +50,56 @@ bool isNeverJson(const QByteArray &type)
                                [&type](const char *each) { return type.startsWith(each); });
 }
 
-HttpReply unsupported(const QByteArray &detail)
+HttpResponse unsupported(const QByteArray &detail)
 {
-    HttpReply reply = problemReply(415, "unsupported_type", detail);
-    reply.headers.emplace_back("Accept", "application/json, application/octet-stream");
-    return reply;
+    HttpResponse response = problemResponse(415, "unsupported_type", detail);
+    response.headers.emplace_back("Accept", "application/json, application/octet-stream");
+    return response;
 }
 
-std::optional<HttpReply> readTtl(const std::optional<QByteArray> &text, core::WriteRequest &write)
+std::optional<HttpResponse> readTtl(const std::optional<QByteArray> &text,
+                                    core::WriteRequest &write)
 {
     if (!text)
         return std::nullopt;
     const auto ttlMs = ttlMsFrom(*text);
     if (!ttlMs)
-        return problemReply(400, "bad_ttl", ttlMs.error().message);
+        return problemResponse(400, "bad_ttl", ttlMs.error().message);
     write.ttlMs = *ttlMs;
     return std::nullopt;
 }
 
 /// Reads the time to live of a PUT from the parameter `ttl` or from \a member, which the body had.
-std::optional<HttpReply> readPutTtl(const Query &query, const std::optional<QByteArray> &member,
-                                    core::WriteRequest &write)
+std::optional<HttpResponse> readPutTtl(const Query &query, const std::optional<QByteArray> &member,
+                                       core::WriteRequest &write)
 {
     const auto parameter = query.value("ttl");
     if (parameter && member)
-        return problemReply(400, "bad_ttl",
-                            "The time to live is given twice, as a parameter and in the body.");
+        return problemResponse(400, "bad_ttl",
+                               "The time to live is given twice, as a parameter and in the body.");
     if (const auto time = query.value("expires_at")) {
         const auto expiresAtMs = expiresAtMsFrom(*time, parameter || member);
         if (!expiresAtMs)
-            return problemReply(400, "bad_ttl", expiresAtMs.error().message);
+            return problemResponse(400, "bad_ttl", expiresAtMs.error().message);
         write.expiresAtMs = *expiresAtMs;
     }
     if (!parameter || *parameter != "keep")
         return readTtl(parameter ? parameter : member, write);
     if (!write.condition.ifMatch)
-        return problemReply(400, "bad_ttl", "'ttl=keep' needs If-Match, with a version or with *.");
+        return problemResponse(400, "bad_ttl",
+                               "'ttl=keep' needs If-Match, with a version or with *.");
     updates::makeReplacement(write);
     return std::nullopt;
 }
 
-std::optional<HttpReply> refusedEncoding(const HttpRequest &request)
+std::optional<HttpResponse> refusedEncoding(const HttpRequest &request)
 {
     const QByteArray fault = encodingFault(request);
     if (fault.isEmpty())
         return std::nullopt;
-    HttpReply reply = unsupported(fault);
-    reply.headers.emplace_back("Accept-Encoding", "identity");
-    return reply;
+    HttpResponse response = unsupported(fault);
+    response.headers.emplace_back("Accept-Encoding", "identity");
+    return response;
 }
 
 } // namespace
@@ -190,8 +193,8 @@ base::Result<int> timeoutMsOf(const Query &query)
     return static_cast<int>(*timeoutMs);
 }
 
-std::optional<HttpReply> readWriteOptions(const HttpRequest &request, const Query &query,
-                                          const ApiContext &context, core::WriteRequest &write)
+std::optional<HttpResponse> readWriteOptions(const HttpRequest &request, const Query &query,
+                                             const ApiContext &context, core::WriteRequest &write)
 {
     write.author = {request.rights->id, request.rights->name};
     write.concern = context.settings.writeConcern;
@@ -200,13 +203,13 @@ std::optional<HttpReply> readWriteOptions(const HttpRequest &request, const Quer
             checkedConcern(core::parseWriteConcern(*text), "reachable, quorum, all",
                            *context.coordinator.clusterView());
         if (!concern)
-            return problemReply(400, "bad_parameter",
-                                "The parameter 'w' " + concern.error().message);
+            return problemResponse(400, "bad_parameter",
+                                   "The parameter 'w' " + concern.error().message);
         write.concern = *concern;
     }
     const auto timeoutMs = timeoutMsOf(query);
     if (!timeoutMs)
-        return problemReply(400, "bad_parameter", timeoutMs.error().message);
+        return problemResponse(400, "bad_parameter", timeoutMs.error().message);
     write.timeoutMs = *timeoutMs;
     return readDurability(query, context.settings.durability, write);
 }
@@ -253,28 +256,28 @@ QByteArray encodingFault(const HttpRequest &request)
     return "The body has the Content-Encoding '" + encoding + "'. Send it without one.";
 }
 
-HttpReply lengthRequiredReply()
+HttpResponse lengthRequiredResponse()
 {
-    return problemReply(411, "length_required",
-                        "This carries a body: Content-Length or Transfer-Encoding is missing.");
+    return problemResponse(411, "length_required",
+                           "This carries a body: Content-Length or Transfer-Encoding is missing.");
 }
 
-std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &query,
-                                     qsizetype valueBytesMax, core::WriteRequest &write)
+std::optional<HttpResponse> readPutBody(const HttpRequest &request, const Query &query,
+                                        qsizetype valueBytesMax, core::WriteRequest &write)
 {
     if (!request.hasBody)
-        return lengthRequiredReply();
+        return lengthRequiredResponse();
     if (auto refused = refusedEncoding(request))
         return refused;
     const auto raw = query.flag("raw");
     if (!raw)
-        return problemReply(400, "bad_parameter", raw.error().message);
+        return problemResponse(400, "bad_parameter", raw.error().message);
     const QByteArray type = bareType(request.contentType);
     std::optional<QByteArray> ttl;
     if (*raw || type == http::kBytesType) {
         write.contentType = request.contentType.isEmpty() ? http::kBytesType : request.contentType;
         if (!text::isMediaType(write.contentType))
-            return problemReply(400, "bad_type", "Content-Type is not a media type.");
+            return problemResponse(400, "bad_type", "Content-Type is not a media type.");
         write.value = request.body;
     } else {
         if (isNeverJson(type))
@@ -282,40 +285,40 @@ std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &qu
                                "application/octet-stream or with ?raw.");
         auto envelope = text::parsePutBody(request.body);
         if (!envelope)
-            return problemReply(400, "bad_json", envelope.error().message);
+            return problemResponse(400, "bad_json", envelope.error().message);
         write.value = std::move(envelope->value);
         ttl = std::move(envelope->ttl);
     }
     if (write.value.size() > valueBytesMax)
-        return problemReply(413, "too_large", valueTooLargeText(valueBytesMax));
+        return problemResponse(413, "too_large", valueTooLargeText(valueBytesMax));
     return readPutTtl(query, ttl, write);
 }
 
-std::optional<HttpReply> readMergeBody(const HttpRequest &request, const Query &query,
-                                       qsizetype valueBytesMax, core::WriteRequest &write)
+std::optional<HttpResponse> readMergeBody(const HttpRequest &request, const Query &query,
+                                          qsizetype valueBytesMax, core::WriteRequest &write)
 {
     // The type is required, so that {"value": ...} as for a PUT is not merged by mistake.
     if (bareType(request.contentType) != kMergePatchType) {
-        HttpReply reply = problemReply(
+        HttpResponse response = problemResponse(
             415, "unsupported_type",
             "PATCH takes a JSON merge patch as application/merge-patch+json. Without a body, it "
             "sets only the expiry. Use PUT to write a whole value.");
-        reply.headers.emplace_back("Accept", kMergePatchType);
-        reply.headers.emplace_back("Accept-Patch", kMergePatchType);
-        return reply;
+        response.headers.emplace_back("Accept", kMergePatchType);
+        response.headers.emplace_back("Accept-Patch", kMergePatchType);
+        return response;
     }
     if (auto refused = refusedEncoding(request))
         return refused;
     if (request.body.size() > valueBytesMax)
-        return problemReply(413, "too_large", valueTooLargeText(valueBytesMax));
+        return problemResponse(413, "too_large", valueTooLargeText(valueBytesMax));
     if (const auto fault = text::findJsonFault(request.body))
-        return problemReply(400, "bad_json", "The patch is invalid. " + toText(*fault) + '.');
+        return problemResponse(400, "bad_json", "The patch is invalid. " + toText(*fault) + '.');
     write.value = request.body;
     updates::makeMerge(write, valueBytesMax, valueBytesMax);
     return readTtlParameter(query, write);
 }
 
-std::optional<HttpReply> readTtlParameter(const Query &query, core::WriteRequest &write)
+std::optional<HttpResponse> readTtlParameter(const Query &query, core::WriteRequest &write)
 {
     return readTtl(query.value("ttl"), write);
 }

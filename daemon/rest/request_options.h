@@ -29,18 +29,18 @@ inline constexpr const char *kWeakMatch =
 base::Result<core::ReadConcern> readConcernOf(const Query &query, const ApiContext &context);
 base::Result<int> timeoutMsOf(const Query &query);
 /// Reads `w`, `durability` and `timeout` into \a write.
-std::optional<HttpReply> readWriteOptions(const HttpRequest &request, const Query &query,
-                                          const ApiContext &context, core::WriteRequest &write);
+std::optional<HttpResponse> readWriteOptions(const HttpRequest &request, const Query &query,
+                                             const ApiContext &context, core::WriteRequest &write);
 
 /// Reads value, content type and time to live from a PUT into \a write. The body is raw bytes with
 /// `application/octet-stream` or `?raw`, and JSON otherwise.
-std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &query,
-                                     qsizetype valueBytesMax, core::WriteRequest &write);
+std::optional<HttpResponse> readPutBody(const HttpRequest &request, const Query &query,
+                                        qsizetype valueBytesMax, core::WriteRequest &write);
 /// Reads a merge patch, and a time to live if there is one, from a PATCH into \a write.
-std::optional<HttpReply> readMergeBody(const HttpRequest &request, const Query &query,
-                                       qsizetype valueBytesMax, core::WriteRequest &write);
+std::optional<HttpResponse> readMergeBody(const HttpRequest &request, const Query &query,
+                                          qsizetype valueBytesMax, core::WriteRequest &write);
 /// Reads the parameter `ttl`, if there is one, into \a write.
-std::optional<HttpReply> readTtlParameter(const Query &query, core::WriteRequest &write);
+std::optional<HttpResponse> readTtlParameter(const Query &query, core::WriteRequest &write);
 /// Converts the numbers of an addition. A bound that is not given is null. \a amountName is for the
 /// error message.
 base::Result<updates::Addition> additionFrom(const char *amountName, QByteArrayView amount,
@@ -55,6 +55,6 @@ QByteArray bareType(const QByteArray &contentType);
 /// Returns why the Content-Encoding of the body is refused. Empty: it leaves the body unchanged.
 QByteArray encodingFault(const HttpRequest &request);
 /// Returns 411 for a missing body.
-HttpReply lengthRequiredReply();
+HttpResponse lengthRequiredResponse();
 
 } // namespace dynakv::rest

@@ -15,7 +15,7 @@
 namespace dynakv::rest {
 namespace {
 
-/// Room for the JSON around a value.
+/// Space for the JSON around a value.
 constexpr qsizetype kEnvelopeBytesMax = 64 * 1024;
 
 qint64 currentWallMs()

@@ -5,11 +5,11 @@
 
 #include <span>
 
-/// The routing table, and the answers to requests without a route.
+/// The routing table, and the responses to requests without a route.
 namespace dynakv::rest {
 
 /// The right that a client needs for a request.
-enum class Need : quint8 {
+enum class Permission : quint8 {
     Everything, ///< An unlimited token. The default, so that a new route is protected.
     Monitoring,
     WriteKey, ///< The key of the path.
@@ -26,7 +26,7 @@ struct Route
     Method method = Method::Get; ///< Get serves HEAD too.
     const char *path = "";       ///< A parameter in braces takes the rest: `/key/{key}`.
     Handler *handler = nullptr;
-    Need need = Need::Everything;
+    Permission permission = Permission::Everything;
     ParameterNames parameters = {}; ///< Any other is refused, so that none is silently ignored.
 
     /// Compares bytes: \a requested is as sent, still percent-encoded.
@@ -42,11 +42,11 @@ struct Route
 std::span<const Route> routes();
 
 /// Calls the handler of \a route. Without a route it answers 404, 405 with Allow, or OPTIONS.
-Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext &context);
-/// Whether a request for \a route that got \a answer belongs into the audit log.
-bool isAudited(const Route &route, const Answer &answer);
+HandlerResult answerBy(const Route *route, const HttpRequest &request, const ApiContext &context);
+/// Whether a request for \a route that got \a response belongs into the audit log.
+bool isAudited(const Route &route, const HandlerResult &answer);
 /// Finds the route as QHttpServer does for a client, and answers by it. For tests.
-Answer route(const HttpRequest &request, const ApiContext &context);
+HandlerResult route(const HttpRequest &request, const ApiContext &context);
 
 /// Returns the index of the counters of \a route, see HttpMetrics::endpoints. It may be null.
 std::size_t endpointIndexOf(const Route *route);

@@ -40,18 +40,18 @@ void DiskReserve::measure()
     const qint64 copied = m_copiedBytes;
     m_reserveBytes =
         copied < 0 ? liveBytes() + 2 * spare : qMax<qint64>(0, liveBytes() - copied) + spare;
-    m_roomBytes = m_space.free - m_reserveBytes;
+    m_freeBytes = m_space.free - m_reserveBytes;
     m_passingBytes = copied < 0 ? 0 : spare;
     // Two different limits, so that the state does not alternate.
-    m_isFull = m_roomBytes < (m_isFull ? spare : 0);
+    m_isFull = m_freeBytes < (m_isFull ? spare : 0);
     if (!m_isFull)
         m_lentBytes = 0;
 }
 
 void DiskReserve::expect(qint64 bytes)
 {
-    if (2 * bytes > m_roomBytes)
-        measure(); // There may be more room: a second copy does not contain replaced values.
+    if (2 * bytes > m_freeBytes)
+        measure(); // There may be more space: a second copy does not contain replaced values.
 }
 
 bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
@@ -59,14 +59,14 @@ bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
     if (m_space.total == 0)
         return true;
     const qint64 needed = 2 * bytes; // For the file and for its second copy.
-    if (m_isFull || needed > m_roomBytes) {
+    if (m_isFull || needed > m_freeBytes) {
         if (!mayUseReserve || !mayLend(needed)) {
             m_isFull = true;
             return false;
         }
         m_lentBytes += needed;
     }
-    m_roomBytes -= needed;
+    m_freeBytes -= needed;
     return true;
 }
 
@@ -74,15 +74,15 @@ bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
 /// another program has taken a part of the reserve, this holds for the rest.
 bool DiskReserve::mayLend(qint64 bytes) const
 {
-    // If the keys were deleted already, only a compaction makes room. So it has to stay possible.
+    // If the keys were deleted already, only a compaction makes space. So it has to stay possible.
     const qint64 live = liveBytes();
     const qint64 spare = spareOn(m_space);
     const qint64 bytesMax = m_fileBytes - live > qMax(live / 8, spare) ? spare / 4 : m_space.total;
-    return bytes <= m_roomBytes + qMin(m_reserveBytes / 4, bytesMax) ||
+    return bytes <= m_freeBytes + qMin(m_reserveBytes / 4, bytesMax) ||
            m_lentBytes + bytes <= qMin(m_space.free / 4, bytesMax);
 }
 
-void DiskReserve::makeRoomForStart()
+void DiskReserve::makeSpaceForStart()
 {
     constexpr qint64 kStartBytes = qint64{32} << 10;
     // Btrfs frees only whole extents. A hole before each piece gives the piece its own extent.
@@ -121,7 +121,7 @@ QByteArray DiskReserve::whyFull() const
 
 bool DiskReserve::isTight() const
 {
-    return m_space.total != 0 && m_roomBytes < spareOn(m_space) + liveBytes() / 8;
+    return m_space.total != 0 && m_freeBytes < spareOn(m_space) + liveBytes() / 8;
 }
 
 quint32 DiskReserve::usedPermille() const
@@ -133,9 +133,9 @@ quint32 DiskReserve::usedPermille() const
     return static_cast<quint32>(qMax<qint64>(1, used * 1000 / m_space.total));
 }
 
-qint64 DiskReserve::roomBytes() const
+qint64 DiskReserve::freeBytes() const
 {
-    return m_space.total == 0 ? -1 : qMax<qint64>(0, (m_roomBytes - m_passingBytes) / 2);
+    return m_space.total == 0 ? -1 : qMax<qint64>(0, (m_freeBytes - m_passingBytes) / 2);
 }
 
 qint64 DiskReserve::liveBytes() const
@@ -154,7 +154,7 @@ base::Result<void> DiskReserve::checkCopy() const
     const qint64 needed = liveBytes() + spareOn(*space) / 2;
     if (space->free >= needed)
         return {};
-    return {base::ErrorCode::NoSpace, "the disk has room for " + base::api::sizeText(space->free) +
+    return {base::ErrorCode::NoSpace, "the disk has space for " + base::api::sizeText(space->free) +
                                           ", this needs about " + base::api::sizeText(needed)};
 }
 

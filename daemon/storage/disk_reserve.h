@@ -41,7 +41,7 @@ public:
     bool take(qint64 bytes, bool mayUseReserve = false);
     /// Frees some space of storage.db.spare, so that a node can store its state and start on a full
     /// disk. It first refills that file as far as possible.
-    void makeRoomForStart();
+    void makeSpaceForStart();
     /// Returns why clients' values are refused. Empty: they are not.
     [[nodiscard]] QByteArray whyFull() const;
     /// Returns whether even a small value of another member is refused.
@@ -51,13 +51,13 @@ public:
     /// Returns the part of the disk that is used or reserved. At 1000 it is full. 0: not known.
     [[nodiscard]] quint32 usedPermille() const;
     /// Returns how many more bytes of values fit. -1: not known.
-    [[nodiscard]] qint64 roomBytes() const;
+    [[nodiscard]] qint64 freeBytes() const;
     /// Returns the size of the keys and values in the table.
     [[nodiscard]] qint64 heldBytes() const { return m_table.byteCount(); }
 
     /// Returns the estimated size of a file that holds only the current records.
     [[nodiscard]] qint64 liveBytes() const;
-    /// Fails with NoSpace if there is no room for such a file, which will replace the current one.
+    /// Fails with NoSpace if there is no space for such a file, which will replace the current one.
     [[nodiscard]] base::Result<void> checkCopy() const;
     [[nodiscard]] qint64 totalBytes() const { return m_space.total; }
 
@@ -74,7 +74,7 @@ private:
     std::atomic<qint64> m_fileBytes = 0;
     qint64 m_reserveBytes = 0;
     qint64 m_lentBytes = 0; ///< What values have taken of the reserve since the disk became full.
-    qint64 m_roomBytes = 0; ///< Free space beyond the reserve.
+    qint64 m_freeBytes = 0; ///< Free space beyond the reserve.
     qint64 m_passingBytes = 0; ///< What of that space is free only while a compaction runs.
     bool m_isFull = false;
 };

@@ -33,8 +33,8 @@ base::Result<OpenReport> StorageEngine::open(const QString &directory, const Fil
     if (m_options.durability == core::Durability::Memory)
         return OpenReport{.isNew = true};
     m_paths = DataPaths(directory);
-    if (const auto made = makeDirectory(directory); !made)
-        return inDirectory(made.error(), directory,
+    if (const auto result = makeDirectory(directory); !result)
+        return inDirectory(result.error(), directory,
                            "choose a directory that this user can write to");
     auto lock = lockDataDirectory(m_files, m_paths);
     if (!lock && lock.error().code == base::ErrorCode::Busy)
@@ -103,8 +103,8 @@ base::Result<void> StorageEngine::makeDirectory(const QString &directory)
         return listed.error();
     const QString parent = parentOf(directory);
     if (parent != directory) {
-        if (const auto made = makeDirectory(parent); !made)
-            return made;
+        if (const auto result = makeDirectory(parent); !result)
+            return result;
     }
     return m_files.makeDirectory(directory);
 }
@@ -344,8 +344,8 @@ base::Result<void> StorageEngine::sync()
 base::Result<void> StorageEngine::lockAgain()
 {
     // The directory may be deleted too. If the one above it is missing, a volume may be missing.
-    if (const auto made = m_files.makeDirectory(m_paths.directory); !made)
-        return made;
+    if (const auto result = m_files.makeDirectory(m_paths.directory); !result)
+        return result;
     if (const auto synced = syncAncestors(m_paths.directory); !synced)
         return synced;
     auto lock = m_files.lock(m_paths.lock);

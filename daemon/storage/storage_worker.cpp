@@ -262,7 +262,7 @@ void StorageWorker::publishStatus()
         status.broken = broken->message;
     status.diskUsedPermille = m_reserve.usedPermille();
     status.refusesCopies = m_reserve.refusesCopies();
-    status.diskRoomBytes = m_reserve.roomBytes();
+    status.diskFreeBytes = m_reserve.freeBytes();
     status.heldBytes = m_reserve.heldBytes();
     status.whyFull = m_reserve.whyFull();
     m_rewrites->setStatus(std::move(status));
@@ -285,7 +285,7 @@ void StorageWorker::commitBatch(Batch batch)
             m_reserve.take(job.bytes, request.mayUseReserve))
             continue;
         refuse(job, CommitResult::Status::NoSpace, m_reserve.whyFull());
-        // Other members send values and tombstones together. The tombstones make room.
+        // Other members send values and tombstones together. The tombstones make space.
         if (request.mayUseReserve)
             std::erase_if(request.records, isValue);
         else
@@ -312,10 +312,10 @@ void StorageWorker::syncIfDue()
         qCWarning(lcWorker, "up to a second of acknowledged writes may not survive a power cut");
 }
 
-void StorageWorker::makeRoomForStart()
+void StorageWorker::makeSpaceForStart()
 {
     if (m_isOpen)
-        runAndWait([this] { m_reserve.makeRoomForStart(); });
+        runAndWait([this] { m_reserve.makeSpaceForStart(); });
 }
 
 base::Result<void> StorageWorker::commitAndWait(CommitRequest request)

@@ -52,7 +52,8 @@ public:
     /// Returns the metas that open() read from the file. Later commits do not change them.
     [[nodiscard]] const Metas &metas() const { return m_metas; }
 
-    /// Writes \a request and calls \a done with the result, at once if open() has not succeeded.
+    /// Writes \a request and calls \a done with the result, immediately if open() has not
+    /// succeeded.
     void commit(CommitRequest request, Completion done);
     /// Runs \a task on the storage thread after all earlier commits are completed and before any
     /// later one is applied, so that the table does not change while it runs.
@@ -60,7 +61,7 @@ public:
     /// Runs \a task as above and waits until it is done.
     void runAndWait(const std::function<void()> &task);
     /// Frees enough space for the first commits, also on a full disk. Only for startup.
-    void makeRoomForStart();
+    void makeSpaceForStart();
     /// Commits and waits for the result. Only for startup, before the event loops run.
     base::Result<void> commitAndWait(CommitRequest request);
 

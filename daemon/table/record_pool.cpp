@@ -150,15 +150,15 @@ void RecordPool::beginEvacuation()
 {
     for (Page *&open : m_open) {
         std::vector<Page *> pages;
-        qint64 room = 0;
+        qint64 freeSpace = 0;
         for (Page *page = open; page != nullptr; page = page->next) {
             pages.push_back(page);
-            room += page->capacity - page->used;
+            freeSpace += page->capacity - page->used;
         }
         std::ranges::sort(pages, {}, &Page::used);
         for (Page *const page : pages) {
-            room -= page->capacity; // Its own room goes, and its blocks need some.
-            if (room < 0)
+            freeSpace -= page->capacity; // Its own space goes, and its blocks need some.
+            if (freeSpace < 0)
                 break;
             unlink(open, page);
             push(m_evacuated, page);

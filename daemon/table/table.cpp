@@ -302,10 +302,10 @@ core::MemoryUse Table::memoryUse() const
     return {qMax<qint64>(0, memoryBytes() - history - deleted), history, deleted};
 }
 
-Listing Table::list(const ListQuery &asked) const
+Listing Table::list(const ListQuery &request) const
 {
-    ListQuery query = asked;
-    query.limit = qBound(1, asked.limit, base::limits::kPageKeysMax);
+    ListQuery query = request;
+    query.limit = qBound(1, request.limit, base::limits::kPageKeysMax);
     Listing listing;
     bool isAllCounted = query.from.isEmpty() && !query.after;
     qint64 counted = 0;

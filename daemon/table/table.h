@@ -116,10 +116,10 @@ public:
     /// Removes all of them.
     void purgeAll(const core::PurgeBound &bound);
     /// Moves records together if removed ones have left more than 3 % of the memory in holes.
-    /// Visits up to \a visits records, at least 1. Returns whether to call it again at once.
+    /// Visits up to \a visits records, at least 1. Returns whether to call it again immediately.
     bool defragment(int visits);
 
-    /// Removes all records of \a partition at once. changes() shows nothing of it.
+    /// Removes all records of \a partition at the same time. changes() shows nothing of it.
     void drop(quint8 partition);
 
     /// Sets the key of the hash tree. If it changes, the tree is rebuilt, which takes O(records).

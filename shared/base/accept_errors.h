@@ -32,7 +32,7 @@ public:
         });
         connect(&server, &Server::acceptError, errors, [&server, errors, failed] {
             // If the first error was a real one, Qt repeats it for each "try again". A real error
-            // comes again at once, without a new connection.
+            // comes again immediately, without a new connection.
             if (std::exchange(errors->m_hasAccepted, false))
                 server.resumeAccepting();
             else

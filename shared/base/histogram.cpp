@@ -60,11 +60,11 @@ qint64 HistogramCounts::percentile(int permille) const
 {
     if (count == 0)
         return 0;
-    const qint64 wanted = (count * permille + 999) / 1000;
+    const qint64 rank = (count * permille + 999) / 1000;
     qint64 seen = 0;
     for (int i = 0; i < kBuckets - 1; ++i) {
         seen += buckets[at(i)];
-        if (seen >= wanted && seen > 0)
+        if (seen >= rank && seen > 0)
             return bucketEnd(i);
     }
     return qint64{1} << kPowers;

@@ -14,7 +14,8 @@ inline constexpr qsizetype kContextBytesMax = 4096;
 inline constexpr int kPageKeysDefault = 100;
 inline constexpr int kPageKeysMax = 1000;
 inline constexpr qsizetype kPageBytesMax = qsizetype{4} << 20;
-/// For a page with values. Small, so that many clients can list at once, also on a slow line.
+/// For a page with values. Small, so that many clients can list at the same time, also on a slow
+/// line.
 inline constexpr qsizetype kValuePageBytesMax = qsizetype{512} << 10;
 inline constexpr int kBatchLinesMax = 10'000;
 /// Limit for the lines of a batch request together, and for the values in its answer together.

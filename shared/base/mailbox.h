@@ -22,7 +22,7 @@ public:
 /// Collects the wakes that one thread requests and sends them when the thread's turn ends. A turn
 /// is one round of the thread's main loop.
 ///
-/// Waking at once would cost two context switches per task. Where several threads share a core,
+/// Waking immediately would cost two context switches per task. Where several threads share a core,
 /// this decides how many writes per second are possible. A turn must not block: until its end, the
 /// tasks of other threads in the same mailbox wait too.
 ///
@@ -38,7 +38,7 @@ public:
     void flush();
     /// Ends the turn of the calling thread now, before work that must not delay it.
     static void endTurn();
-    /// Wakes \a waker when the calling thread's turn ends, or at once without a Wakes object.
+    /// Wakes \a waker when the calling thread's turn ends, or immediately without a Wakes object.
     static void request(const std::shared_ptr<Waker> &waker);
 
 private:
@@ -67,7 +67,7 @@ public:
     ~EndOfTurn();
     Q_DISABLE_COPY_MOVE(EndOfTurn)
 
-    /// Calls the function at once if this thread has no Wakes object.
+    /// Calls the function immediately if this thread has no Wakes object.
     void request();
 
 private:

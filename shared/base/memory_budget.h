@@ -43,7 +43,7 @@ private:
 
 /// What one request or buffer holds of a MemoryBudget. The destructor gives it back.
 ///
-/// It grows in steps, and the first step is free. So small requests always have room, and need no
+/// It grows in steps, and the first step is free. So small requests always have space, and need no
 /// lock.
 ///
 /// Thread: any, but one at a time.
@@ -63,7 +63,7 @@ public:
     Q_DISABLE_COPY_MOVE(Reservation)
 
     [[nodiscard]] qsizetype bytes() const { return m_bytes; }
-    /// Grows to at least \a bytes. Returns false, and stays as it is, if there is no room.
+    /// Grows to at least \a bytes. Returns false, and stays as it is, if there is no space.
     [[nodiscard]] bool reserve(qsizetype bytes) { return bytes <= m_bytes || resize(bytes, false); }
     /// The same for \a bytes more.
     [[nodiscard]] bool take(qsizetype bytes) { return reserve(m_bytes + bytes); }

@@ -1,8 +1,8 @@
 # The REST client, used by DynaKV Admin and by dynakv.
 dynakv_library(dynakv_client
     SOURCES
-        answer.h
-        answer_reader.h answer_reader.cpp
+        result.h
+        result_reader.h result_reader.cpp
         api.h api.cpp
         call.h call.cpp
         connection_pool.h connection_pool.cpp

@@ -4,7 +4,7 @@
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/api/json_reader.h"
 #include "shared/base/limits.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <algorithm>
 
@@ -13,9 +13,9 @@ namespace {
 
 using base::api::JsonReader;
 
-constexpr qsizetype kListAnswerMax = qsizetype{8} << 20;
+constexpr qsizetype kListResponseMax = qsizetype{8} << 20;
 /// The largest value in base64, plus the other fields.
-constexpr qsizetype kValueAnswerMax = base::limits::kValueBytesMax / 3 * 4 + kSmallAnswerMax;
+constexpr qsizetype kValueResponseMax = base::limits::kValueBytesMax / 3 * 4 + kSmallResponseMax;
 
 Request operation(const QByteArray &name)
 {
@@ -47,7 +47,7 @@ base::Result<Replica> replicaFrom(JsonReader &fields)
 
 Request getRequest(const QByteArray &key, const QByteArray &replicas)
 {
-    Request request{.target = keyTarget(key), .answerBytesMax = kValueAnswerMax};
+    Request request{.target = keyTarget(key), .responseBytesMax = kValueResponseMax};
     addParameter(request.target, "meta", "true");
     addParameter(request.target, "r", replicas);
     return request;
@@ -57,8 +57,8 @@ Request listRequest(const ListQuery &query)
 {
     // A page of values can exceed the usual limit, because it always has its first value.
     Request request{.target = "/v1/keys",
-                    .answerBytesMax =
-                        std::max(kListAnswerMax, query.hasValues ? kValueAnswerMax : 0)};
+                    .responseBytesMax =
+                        std::max(kListResponseMax, query.hasValues ? kValueResponseMax : 0)};
     if (query.limit != 0)
         addParameter(request.target, "limit", QByteArray::number(query.limit));
     addParameter(request.target, "prefix", query.prefix);
@@ -94,9 +94,9 @@ Request deletePrefixRequest(const QByteArray &prefix)
     return request;
 }
 
-base::Result<qint64> readDeletedCount(const Exchange &exchange)
+base::Result<qint64> readDeletedCount(const Response &response)
 {
-    JsonReader fields(objectOf(exchange), "deletion");
+    JsonReader fields(objectOf(response), "deletion");
     return fields.result(fields.integer("deleted"));
 }
 
@@ -105,13 +105,13 @@ Request countRequest(const QByteArray &prefix)
     Request request = deletePrefixRequest(prefix);
     addParameter(request.target, "dry_run", "true");
     request.isDryRun = true;
-    request.isPoor = isStaleAnswer; // That node would count and delete too few keys.
+    request.isPoor = isStaleResponse; // That node would count and delete too few keys.
     return request;
 }
 
-base::Result<KeyCount> readKeyCount(const Exchange &exchange)
+base::Result<KeyCount> readKeyCount(const Response &response)
 {
-    JsonReader fields(objectOf(exchange), "count of keys");
+    JsonReader fields(objectOf(response), "count of keys");
     return fields.result(KeyCount{fields.integer("count"), fields.optionalFlag("estimated")});
 }
 
@@ -123,9 +123,9 @@ Request replicasRequest(const QByteArray &key, int timeoutMs)
     return request;
 }
 
-base::Result<Replicas> readReplicas(const Exchange &exchange)
+base::Result<Replicas> readReplicas(const Response &response)
 {
-    JsonReader fields(objectOf(exchange), "replicas of a key");
+    JsonReader fields(objectOf(response), "replicas of a key");
     Replicas result{int(std::min<qint64>(fields.integer("partition"), base::api::kPartitions - 1)),
                     fields.optionalFlag("equal")};
     for (const QJsonValue each : fields.array("replicas")) {
@@ -141,7 +141,7 @@ base::Result<Replicas> readReplicas(const Exchange &exchange)
 Request statusRequest(bool hasGroups)
 {
     return {.target = hasGroups ? "/v1/cluster?placement" : "/v1/cluster",
-            .answerBytesMax = kListAnswerMax};
+            .responseBytesMax = kListResponseMax};
 }
 
 Request readinessRequest(Readiness readiness)
@@ -166,9 +166,9 @@ Request repairRequest()
     return operation("repair");
 }
 
-base::Result<qint64> readRepairPeers(const Exchange &exchange)
+base::Result<qint64> readRepairPeers(const Response &response)
 {
-    JsonReader fields(objectOf(exchange), "repair");
+    JsonReader fields(objectOf(response), "repair");
     return fields.result(fields.integer("comparing_with"));
 }
 
@@ -187,9 +187,9 @@ Request forgetRequest(const QByteArray &member, bool isForced)
     return operation("forget?member=" + member.toPercentEncoding() + (isForced ? "&force" : ""));
 }
 
-QByteArray readDetail(const Exchange &exchange)
+QByteArray readDetail(const Response &response)
 {
-    return JsonReader(objectOf(exchange), "operation").optionalText("detail");
+    return JsonReader(objectOf(response), "operation").optionalText("detail");
 }
 
 Request logLevelRequest(const QByteArray &rules)
@@ -199,9 +199,9 @@ Request logLevelRequest(const QByteArray &rules)
     return request;
 }
 
-base::Result<LogRules> readLogRules(const Exchange &exchange)
+base::Result<LogRules> readLogRules(const Response &response)
 {
-    JsonReader fields(objectOf(exchange), "log level");
+    JsonReader fields(objectOf(response), "log level");
     return fields.result(LogRules{fields.text("level"), fields.text("before")});
 }
 
@@ -214,21 +214,21 @@ Request revokeRequest(const QByteArray &id, std::optional<qint64> untilSeconds)
     return request;
 }
 
-base::Result<Revocation> readRevocation(const Exchange &exchange)
+base::Result<Revocation> readRevocation(const Response &response)
 {
-    JsonReader fields(objectOf(exchange), "revocation");
+    JsonReader fields(objectOf(response), "revocation");
     return fields.result(Revocation{fields.integer("members"), fields.optionalTexts("not_reached"),
                                     fields.optionalFlag("on_disk"), fields.optionalText("detail")});
 }
 
 Request revokedTokensRequest()
 {
-    return {.target = "/v1/revoked-tokens", .answerBytesMax = kListAnswerMax};
+    return {.target = "/v1/revoked-tokens", .responseBytesMax = kListResponseMax};
 }
 
-base::Result<std::map<QByteArray, qint64>> readRevokedTokens(const Exchange &exchange)
+base::Result<std::map<QByteArray, qint64>> readRevokedTokens(const Response &response)
 {
-    JsonReader fields(objectOf(exchange), "revoked tokens");
+    JsonReader fields(objectOf(response), "revoked tokens");
     std::map<QByteArray, qint64> tokens;
     for (const QJsonValue each : fields.array("tokens")) {
         JsonReader token(each.toObject(), "revoked token");

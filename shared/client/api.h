@@ -29,7 +29,7 @@ Request renewRequest(const QByteArray &key, qint64 ttlSeconds);
 /// for that, so send the request with runToEnd().
 Request deletePrefixRequest(const QByteArray &prefix);
 /// Returns the number of deleted keys, if the node has started no job.
-base::Result<qint64> readDeletedCount(const Exchange &exchange);
+base::Result<qint64> readDeletedCount(const Response &response);
 
 struct KeyCount
 {
@@ -38,7 +38,7 @@ struct KeyCount
 };
 /// Counts the keys that deletePrefixRequest() would delete.
 Request countRequest(const QByteArray &prefix);
-base::Result<KeyCount> readKeyCount(const Exchange &exchange);
+base::Result<KeyCount> readKeyCount(const Response &response);
 
 /// One member's copy of a key.
 struct Replica
@@ -66,7 +66,7 @@ struct Replicas
 };
 /// Asks each member of \a key for its copy. The node waits \a timeoutMs for a silent member.
 Request replicasRequest(const QByteArray &key, int timeoutMs);
-base::Result<Replicas> readReplicas(const Exchange &exchange);
+base::Result<Replicas> readReplicas(const Response &response);
 
 /// Asks for the cluster as one node sees it. The reader is readCluster(). With \a hasGroups, the
 /// response has the members of each partition.
@@ -89,7 +89,7 @@ Request compactRequest();
 /// Starts anti-entropy between one node and all others.
 Request repairRequest();
 /// Returns the number of those other nodes.
-base::Result<qint64> readRepairPeers(const Exchange &exchange);
+base::Result<qint64> readRepairPeers(const Response &response);
 
 /// Lets the member with the id \a member hand its data over and leave. While its partitions are
 /// moving, the request fails with the code `still_moving`, and can be repeated.
@@ -97,7 +97,7 @@ Request leaveRequest(const QByteArray &member);
 /// Removes a dead member. \a member is its id, or `down` for all members that are down.
 Request forgetRequest(const QByteArray &member, bool isForced);
 /// Returns what a node says about a member that has left or was forgotten.
-QByteArray readDetail(const Exchange &exchange);
+QByteArray readDetail(const Response &response);
 
 struct LogRules
 {
@@ -106,7 +106,7 @@ struct LogRules
 };
 /// Changes what one node logs. Empty \a rules change nothing.
 Request logLevelRequest(const QByteArray &rules);
-base::Result<LogRules> readLogRules(const Exchange &exchange);
+base::Result<LogRules> readLogRules(const Response &response);
 
 struct Revocation
 {
@@ -117,10 +117,10 @@ struct Revocation
 };
 /// Revokes the token \a id. \a untilSeconds is its expiry in Unix seconds, if that is known.
 Request revokeRequest(const QByteArray &id, std::optional<qint64> untilSeconds);
-base::Result<Revocation> readRevocation(const Exchange &exchange);
+base::Result<Revocation> readRevocation(const Response &response);
 
 Request revokedTokensRequest();
 /// Returns the expiry of each revoked token in Unix seconds, by its id.
-base::Result<std::map<QByteArray, qint64>> readRevokedTokens(const Exchange &exchange);
+base::Result<std::map<QByteArray, qint64>> readRevokedTokens(const Response &response);
 
 } // namespace dynakv::client

@@ -35,45 +35,45 @@ QByteArray describeFailures(const std::vector<std::pair<base::Endpoint, QByteArr
 }
 
 /// Returns the failure that an error response of a node describes.
-Failure failureFromResponse(const Exchange &exchange)
+Failure failureFromResponse(const Response &response)
 {
     Failure failure;
     failure.kind = FailureKind::Refused;
-    auto problem = base::api::problemFromJson(exchange.body);
+    auto problem = base::api::problemFromJson(response.body);
     failure.problem = problem ? *std::move(problem) : base::api::Problem{};
-    failure.problem.status = exchange.status;
+    failure.problem.status = response.status;
     const base::api::Problem &reported = failure.problem;
     failure.message = !reported.detail.isEmpty() ? reported.detail : reported.title;
     if (failure.message.isEmpty())
-        failure.message = exchange.node.toString() + " answered with HTTP status " +
-                          QByteArray::number(exchange.status);
+        failure.message = response.node.toString() + " answered with HTTP status " +
+                          QByteArray::number(response.status);
     failure.outcomeUnknown =
         reported.extra.value(QLatin1String("outcome")).toString() == QLatin1String("unknown");
     return failure;
 }
 
-/// Returns whether the answer comes from a web server, or from a cluster that needs TLS. The usual
-/// errors of a proxy do not count, because the cluster may be behind it.
-bool isFromWrongServer(const Exchange &exchange)
+/// Returns whether the response comes from a web server, or from a cluster that needs TLS. The
+/// usual errors of a proxy do not count, because the cluster may be behind it.
+bool isFromWrongServer(const Response &response)
 {
     constexpr std::array kStatuses{301, 302, 303, 307, 308, 400, 404, 405, 501};
-    const QByteArray &code = exchange.failure.problem.code;
-    return code == "https_needed" || (code.isEmpty() && exchange.requestId.isEmpty() &&
-                                      std::ranges::count(kStatuses, exchange.status) > 0);
+    const QByteArray &code = response.failure.problem.code;
+    return code == "https_needed" || (code.isEmpty() && response.requestId.isEmpty() &&
+                                      std::ranges::count(kStatuses, response.status) > 0);
 }
 
 /// Returns whether a proxy says that no node has answered. A node may have got the request.
-bool isFailureOfProxy(const Exchange &exchange)
+bool isFailureOfProxy(const Response &response)
 {
-    return exchange.failure.problem.code.isEmpty() &&
-           (exchange.status == 502 || exchange.status == 504 ||
-            (exchange.status == kUnavailable && exchange.requestId.isEmpty()));
+    return response.failure.problem.code.isEmpty() &&
+           (response.status == 502 || response.status == 504 ||
+            (response.status == kUnavailable && response.requestId.isEmpty()));
 }
 
-/// Returns how much the failed or poor \a exchange tells the user.
-int worthOf(const Exchange &exchange)
+/// Returns how much the failed or poor \a response tells the user.
+int worthOf(const Response &response)
 {
-    return isSuccess(exchange.status) ? 2 : exchange.status == kUnavailable ? 1 : 0;
+    return isSuccess(response.status) ? 2 : response.status == kUnavailable ? 1 : 0;
 }
 
 } // namespace
@@ -132,12 +132,12 @@ void Call::noteProgress()
         return;
     }
     const qint64 announced = m_trip->response().announcedBytes();
-    if (std::max<qint64>(announced, body.size()) > m_request.answerBytesMax) {
+    if (std::max<qint64>(announced, body.size()) > m_request.responseBytesMax) {
         return abortAttempt(FailureKind::TooLarge,
                             "its answer is larger than " +
-                                QByteArray::number(m_request.answerBytesMax) + " bytes");
+                                QByteArray::number(m_request.responseBytesMax) + " bytes");
     }
-    if (announced > body.capacity()) // To copy a large answer later would hold up the thread.
+    if (announced > body.capacity()) // To copy a large response later would hold up the thread.
         body.reserve(announced);
 }
 
@@ -173,93 +173,93 @@ void Call::abortAttempt(FailureKind kind, const QByteArray &why)
 void Call::finishAttempt()
 {
     m_silence.stop();
-    Exchange exchange{.node = m_route[m_place], .latencyMs = static_cast<int>(m_latency.elapsed())};
+    Response response{.node = m_route[m_place], .latencyMs = static_cast<int>(m_latency.elapsed())};
     const Verdict verdict =
-        m_trip->fault() && !m_isSinkDone ? takeFault(exchange) : takeAnswer(exchange);
+        m_trip->fault() && !m_isSinkDone ? takeFault(response) : takeResponse(response);
     std::exchange(m_trip, nullptr)->deleteLater();
-    m_outcomeUnknown |= exchange.failure.outcomeUnknown;
-    std::erase_if(m_failed, [&](const auto &each) { return each.first == exchange.node; });
+    m_outcomeUnknown |= response.failure.outcomeUnknown;
+    std::erase_if(m_failed, [&](const auto &each) { return each.first == response.node; });
     if (verdict == Verdict::Final)
-        return report(std::move(exchange));
+        return report(std::move(response));
     // Behind a load balancer, a new connection can lead to another node.
     m_pool->closeIdle();
     if (m_outcomeUnknown && !m_request.isRepeatable)
         m_best.reset();
-    noteFailure(std::move(exchange));
+    noteFailure(std::move(response));
     m_mayPass |= verdict == Verdict::Passing;
     tryNext();
 }
 
-Call::Verdict Call::takeFault(Exchange &exchange)
+Call::Verdict Call::takeFault(Response &response)
 {
     const SocketFault &fault = *m_trip->fault();
-    exchange.failure = m_abort.value_or(Failure{FailureKind::Unreachable, fault.message});
-    exchange.failure.outcomeUnknown = m_request.isWrite() && m_trip->wasSent();
+    response.failure = m_abort.value_or(Failure{FailureKind::Unreachable, fault.message});
+    response.failure.outcomeUnknown = m_request.isWrite() && m_trip->wasSent();
     m_isUntrusted |= fault.error == QAbstractSocket::SslHandshakeFailedError;
-    // Every node would send the same large answer.
-    if (m_isStreaming || exchange.failure.kind == FailureKind::TooLarge) {
-        exchange.failure.message.prepend(exchange.node.toString() + ": ");
+    // Every node would send the same large response.
+    if (m_isStreaming || response.failure.kind == FailureKind::TooLarge) {
+        response.failure.message.prepend(response.node.toString() + ": ");
         return Verdict::Final;
     }
     return m_abort || fault.error == QAbstractSocket::RemoteHostClosedError ? Verdict::Passing
                                                                             : Verdict::Lasting;
 }
 
-Call::Verdict Call::takeAnswer(Exchange &exchange)
+Call::Verdict Call::takeResponse(Response &response)
 {
-    const ResponseReader &response = m_trip->response();
-    exchange.status = response.status();
-    exchange.body = std::exchange(m_trip->body(), {});
-    exchange.etag = response.field("etag");
-    exchange.ttlSeconds = response.field("dynakv-ttl").toLongLong();
-    exchange.requestId = response.field("x-request-id");
-    exchange.durability = response.field("dynakv-durability");
-    exchange.isStale = response.field("dynakv-stale") == "true";
-    if (exchange.status < 300) {
-        const bool isPoor = m_request.isPoor && m_request.isPoor(exchange);
+    const ResponseReader &reader = m_trip->response();
+    response.status = reader.status();
+    response.body = std::exchange(m_trip->body(), {});
+    response.etag = reader.field("etag");
+    response.ttlSeconds = reader.field("dynakv-ttl").toLongLong();
+    response.requestId = reader.field("x-request-id");
+    response.durability = reader.field("dynakv-durability");
+    response.isStale = reader.field("dynakv-stale") == "true";
+    if (response.status < 300) {
+        const bool isPoor = m_request.isPoor && m_request.isPoor(response);
         return isPoor ? Verdict::Lasting : Verdict::Final;
     }
-    exchange.failure = failureFromResponse(exchange);
-    const QByteArray code = exchange.failure.problem.code;
-    const auto noNode = [&exchange](const QByteArray &why) {
-        exchange = {.failure = {FailureKind::Unreachable, why}, .node = exchange.node};
+    response.failure = failureFromResponse(response);
+    const QByteArray code = response.failure.problem.code;
+    const auto noNode = [&response](const QByteArray &why) {
+        response = {.failure = {FailureKind::Unreachable, why}, .node = response.node};
     };
-    if (isFailureOfProxy(exchange)) {
+    if (isFailureOfProxy(response)) {
         noNode("it is a proxy, and no node has answered it (HTTP status " +
-               QByteArray::number(exchange.status) + ')');
-        exchange.failure.outcomeUnknown = m_request.isWrite();
+               QByteArray::number(response.status) + ')');
+        response.failure.outcomeUnknown = m_request.isWrite();
         return Verdict::Passing;
     }
     // The address of a node that is gone can be given to any other server.
-    if (!m_request.cluster.isEmpty() && isFromWrongServer(exchange)) {
+    if (!m_request.cluster.isEmpty() && isFromWrongServer(response)) {
         noNode(code.isEmpty() ? "it is not a DynaKV node" : "it needs a secret or an access file");
         return Verdict::Lasting;
     }
     if (code == "other_node") {
-        exchange.failure.message = exchange.node.toString() + " does not lead to the member " +
+        response.failure.message = response.node.toString() + " does not lead to the member " +
                                    m_request.member + "; use an address of that member";
         return Verdict::Passing;
     }
-    if (exchange.status == kUnavailable && code != "still_moving") // The node has begun to leave.
+    if (response.status == kUnavailable && code != "still_moving") // The node has begun to leave.
         return code == "full" || code == "left" ? Verdict::Lasting : Verdict::Passing;
-    return exchange.status == kOtherCluster ? Verdict::Lasting : Verdict::Final;
+    return response.status == kOtherCluster ? Verdict::Lasting : Verdict::Final;
 }
 
-void Call::noteFailure(Exchange exchange)
+void Call::noteFailure(Response response)
 {
-    QByteArray why = exchange.failure.message;
-    if (exchange.status == 0)
-        exchange.failure.message.prepend(exchange.node.toString() + ": ");
-    else if (exchange.status == kOtherCluster)
+    QByteArray why = response.failure.message;
+    if (response.status == 0)
+        response.failure.message.prepend(response.node.toString() + ": ");
+    else if (response.status == kOtherCluster)
         why = "it is not in this cluster now";
     else
-        why = isSuccess(exchange.status) ? "it has left, is cut off, or is behind"
+        why = isSuccess(response.status) ? "it has left, is cut off, or is behind"
                                          : "it is not ready: " + why;
-    m_failed.emplace_back(exchange.node, why);
+    m_failed.emplace_back(response.node, why);
     // Of equal ones, the latest of the first node counts.
-    const int gain = m_best ? worthOf(exchange) - worthOf(*m_best) : 1;
-    if (gain > 0 || (gain == 0 && exchange.node == m_best->node))
-        m_best = std::move(exchange);
+    const int gain = m_best ? worthOf(response) - worthOf(*m_best) : 1;
+    if (gain > 0 || (gain == 0 && response.node == m_best->node))
+        m_best = std::move(response);
 }
 
 void Call::tryNext()
@@ -299,16 +299,16 @@ void Call::giveUp()
     report(*std::move(m_best));
 }
 
-void Call::report(Exchange exchange)
+void Call::report(Response response)
 {
     m_clock.stop();
-    exchange.failure.outcomeUnknown = m_outcomeUnknown && !isSuccess(exchange.status);
-    exchange.failure.isUntrusted = m_isUntrusted && exchange.status == 0;
-    exchange.failed = std::move(m_failed);
+    response.failure.outcomeUnknown = m_outcomeUnknown && !isSuccess(response.status);
+    response.failure.isUntrusted = m_isUntrusted && response.status == 0;
+    response.failed = std::move(m_failed);
     deleteLater();
     // The callback may delete the client, and this call with it.
     const Done done = std::move(m_done);
-    done(exchange);
+    done(response);
 }
 
 } // namespace dynakv::client

@@ -22,9 +22,9 @@ class Call final : public QObject
 {
     Q_OBJECT
 public:
-    using Done = std::function<void(const Exchange &)>;
+    using Done = std::function<void(const Response &)>;
 
-    /// \a route is asked in order and must not be empty. Each 8 kB of a request or its answer add
+    /// \a route is asked in order and must not be empty. Each 8 kB of a request or its response add
     /// a second to \a deadlineMs. A stream that has begun has no deadline.
     Call(std::shared_ptr<ConnectionPool> pool, Request request, std::vector<base::Endpoint> route,
          int deadlineMs, QObject *parent);
@@ -49,13 +49,13 @@ private:
     void noteTime();
     void abortAttempt(FailureKind kind, const QByteArray &why);
     void finishAttempt();
-    Verdict takeFault(Exchange &exchange);
-    Verdict takeAnswer(Exchange &exchange);
-    void noteFailure(Exchange exchange);
+    Verdict takeFault(Response &response);
+    Verdict takeResponse(Response &response);
+    void noteFailure(Response response);
     void tryNext();
     [[nodiscard]] bool isOver() const;
     void giveUp();
-    void report(Exchange exchange);
+    void report(Response response);
 
     const std::shared_ptr<ConnectionPool> m_pool;
     const Request m_request;
@@ -71,13 +71,13 @@ private:
     qint64 m_silentMs = 0;
     int m_pauseMs = 0;
     QElapsedTimer m_latency;
-    bool m_isStreaming = false;          ///< The sink has got a part of the answer.
+    bool m_isStreaming = false;          ///< The sink has got a part of the response.
     bool m_isSinkDone = false;           ///< The sink has returned false.
     bool m_mayPass = false;              ///< A failure of this round was Verdict::Passing.
     bool m_isUntrusted = false;          ///< See Failure::isUntrusted.
     bool m_outcomeUnknown = false;       ///< An attempt of a write may have reached a node.
     std::optional<Failure> m_abort = {}; ///< Why the client has aborted this attempt.
-    std::optional<Exchange> m_best = {}; ///< The result to report if all nodes fail.
+    std::optional<Response> m_best = {}; ///< The result to report if all nodes fail.
     std::vector<std::pair<base::Endpoint, QByteArray>> m_failed; ///< Nodes that failed, and why.
 };
 

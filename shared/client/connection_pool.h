@@ -24,7 +24,7 @@ public:
 
     /// Returns an idle connection to \a node, or null. The caller becomes its parent.
     QTcpSocket *take(const base::Endpoint &node);
-    /// Keeps \a socket, whose last answer is complete, for a later request to \a node.
+    /// Keeps \a socket, whose last response is complete, for a later request to \a node.
     void keep(const base::Endpoint &node, QTcpSocket *socket);
     /// Closes all idle connections: after a change of addresses, each would cost a whole time-out.
     void closeIdle();

@@ -2,7 +2,7 @@
 #include "shared/client/exporter.h"
 
 #include "shared/base/api/hidden_keys.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/client/api.h"
 
 #include <QDateTime>
@@ -30,7 +30,7 @@ Exporter::~Exporter()
 
 void Exporter::start()
 {
-    const auto then = [this](const Answer<base::api::ClusterStatus> &answer) {
+    const auto then = [this](const Result<base::api::ClusterStatus> &answer) {
         if (answer.ok())
             begin(*answer.value);
         else
@@ -93,7 +93,7 @@ void Exporter::open(const transfer::ExportHeader &header)
 
 void Exporter::requestPage()
 {
-    m_client.valuesOfMajority(m_query, m_avoidsGaps, this, [this](const Answer<ValuePage> &answer) {
+    m_client.valuesOfMajority(m_query, m_avoidsGaps, this, [this](const Result<ValuePage> &answer) {
         if (m_isOver)
             return;
         if (!answer.ok()) {

@@ -23,8 +23,8 @@ Request historyRequest(const HistoryQuery &query)
 {
     return {.target =
                 historyTarget(query) + "&limit=1000" + (query.hasValues ? "&values=true" : ""),
-            .answerBytesMax = 2 * base::limits::kValueBytesMax,
-            .isPoor = isStaleAnswer};
+            .responseBytesMax = 2 * base::limits::kValueBytesMax,
+            .isPoor = isStaleResponse};
 }
 
 Request eraseRequest(const HistoryQuery &query)

@@ -2,7 +2,7 @@
 #include "shared/client/node_job.h"
 
 #include "shared/base/api/json_reader.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <QPointer>
 #include <QTimer>
@@ -14,12 +14,12 @@ namespace {
 
 constexpr int kJobPollMs = 100;
 
-using Done = std::function<void(const Exchange &)>;
+using Done = std::function<void(const Response &)>;
 using Progress = std::function<void(const Job &)>;
 
-base::Result<Job> readJob(const Exchange &exchange)
+base::Result<Job> readJob(const Response &response)
 {
-    base::api::JsonReader fields(objectOf(exchange), "job");
+    base::api::JsonReader fields(objectOf(response), "job");
     const QByteArray state = fields.text("state");
     return fields.result(Job{state == "running" ? Job::State::Running
                              : state == "done"  ? Job::State::Done
@@ -34,27 +34,27 @@ base::Result<Job> readJob(const Exchange &exchange)
 void follow(RestClient &client, Request poll, QObject *context, const Done &done,
             const Progress &progress)
 {
-    const auto handle = [=, &client](Exchange exchange) {
-        const Answer<Job> job = answerOf(exchange, readJob);
+    const auto handle = [=, &client](Response response) {
+        const Result<Job> job = resultOf(response, readJob);
         if (!job.ok()) {
-            const QByteArray why = exchange.status == 404 || exchange.status == 409
+            const QByteArray why = response.status == 404 || response.status == 409
                                        ? "its node no longer knows it"
                                        : job.failure.message;
-            exchange.failure = {
+            response.failure = {
                 job.failure.kind,
                 "it is not known how much the job has done, or whether it goes on: " + why};
-            return done(exchange);
+            return done(response);
         }
         if (progress)
             progress(*job.value);
         if (job.value->state == Job::State::Running)
             return follow(client, poll, context, done, progress);
         if (job.value->state == Job::State::Failed) {
-            exchange.failure.message = "the job has ended after " +
+            response.failure.message = "the job has ended after " +
                                        QByteArray::number(job.value->records) +
                                        " keys: " + job.value->detail;
         }
-        done(exchange);
+        done(response);
     };
     QTimer::singleShot(kJobPollMs, context, [=, alive = QPointer(&client)]() mutable {
         // The poll itself is never abandoned: it must find its member to stop the job.
@@ -71,14 +71,14 @@ void follow(RestClient &client, Request poll, QObject *context, const Done &done
 void runToEnd(RestClient &client, const Request &request, QObject *context, const Done &done,
               const Progress &progress)
 {
-    client.ask(request, context, [=, &client](const Exchange &exchange) {
+    client.ask(request, context, [=, &client](const Response &response) {
         constexpr int accepted = 202;
-        if (exchange.status != accepted)
-            return done(exchange);
-        const QJsonObject body = objectOf(exchange);
+        if (response.status != accepted)
+            return done(response);
+        const QJsonObject body = objectOf(response);
         const QByteArray id = body[u"job"][u"id"].toString().toUtf8();
         const Request poll{.target = "/v1/jobs/" + id.toPercentEncoding(),
-                           .nodes = {exchange.node},
+                           .nodes = {response.node},
                            .member = body[u"node"].toString().toUtf8(),
                            .isAbandoned = request.isAbandoned};
         if (progress)

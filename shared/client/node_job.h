@@ -22,7 +22,7 @@ struct Job
 /// message unless all went well. If `request.isAbandoned` returns true while the job runs, the node
 /// is asked to stop the job.
 void runToEnd(RestClient &client, const Request &request, QObject *context,
-              const std::function<void(const Exchange &)> &done,
+              const std::function<void(const Response &)> &done,
               const std::function<void(const Job &)> &progress = {});
 
 } // namespace dynakv::client

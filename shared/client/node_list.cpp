@@ -9,7 +9,7 @@
 namespace dynakv::client {
 
 std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
-                                        const base::Endpoint &asked)
+                                        const base::Endpoint &source)
 {
     std::vector<base::Endpoint> addresses;
     const auto hasLeft = [](const auto &member) { return member.state == "left"; };
@@ -23,9 +23,9 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
         // A node without connections does not know its address, and names the loopback. A
         // single node can also be behind a forwarded port of this machine.
         const bool isUnknown =
-            member.isSelf && address->isLoopback() && (isAlone || !asked.isLoopback());
+            member.isSelf && address->isLoopback() && (isAlone || !source.isLoopback());
         if (member.isSelf)
-            last.insert(last.begin(), isUnknown ? asked : *address);
+            last.insert(last.begin(), isUnknown ? source : *address);
         else
             (member.state == "down" ? last : addresses).push_back(*address);
     }

@@ -8,10 +8,10 @@
 
 namespace dynakv::client {
 
-/// Returns the addresses of the members in \a status, which is the answer of the node \a asked.
+/// Returns the addresses of the members in \a status, which is the response of the node \a source.
 /// That node comes after the others that are up. Members that are down come last.
 std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
-                                        const base::Endpoint &asked);
+                                        const base::Endpoint &source);
 
 /// Returns whether the node of \a status reaches no majority, or not a member that is up.
 bool isCutOff(const base::api::ClusterStatus &status);

@@ -30,7 +30,7 @@ QByteArray keyTarget(const QByteArray &key, const QByteArray &path)
 Request putRequest(const QByteArray &key, const Value &value, int timeoutMs)
 {
     Request request{
-        .method = Method::Put, .target = keyTarget(key), .answerBytesMax = kSmallAnswerMax};
+        .method = Method::Put, .target = keyTarget(key), .responseBytesMax = kSmallResponseMax};
     if (value.keepsExpiry)
         addParameter(request.target, "ttl", "keep");
     else if (value.ttlSeconds > 0)

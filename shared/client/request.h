@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 
 #include <QByteArray>
 
@@ -15,7 +15,7 @@ namespace dynakv::client {
 inline constexpr int kUnavailable = 503;
 inline constexpr int kOtherCluster = 421;
 
-struct Exchange;
+struct Response;
 
 enum class Method : quint8 { Get, Put, Post, Patch, Delete };
 
@@ -33,26 +33,26 @@ struct Request
     std::vector<base::Endpoint> nodes = {};
     /// The id of the member that must answer, sent as `node=`. Other members refuse. Empty: any.
     QByteArray member = {};
-    qsizetype answerBytesMax = qsizetype{1} << 20;
+    qsizetype responseBytesMax = qsizetype{1} << 20;
     int extraWaitMs = 0;       ///< A node that has the request may be silent for so much longer.
     bool isOneRound = false;   ///< The request ends when each node has failed once.
     bool isRepeatable = false; ///< A write that does no harm twice: a renewal or a release.
     bool isDryRun = false;     ///< It changes nothing, whatever its method.
-    /// Optional. If it returns true for a successful answer, the other nodes are asked for a better
-    /// one.
-    std::function<bool(const Exchange &)> isPoor = {};
+    /// Optional. If it returns true for a successful response, the other nodes are asked for a
+    /// better one.
+    std::function<bool(const Response &)> isPoor = {};
     /// Optional. Is asked before each further attempt. If it returns true, the request ends.
     std::function<bool()> isAbandoned = {};
-    /// Gets the body of a successful answer piece by piece, without a limit for its size. Returns
+    /// Gets the body of a successful response piece by piece, without a limit for its size. Returns
     /// false to end the request. As soon as it has got a piece, no other node is asked.
     std::function<bool(const QByteArray &piece)> sink = {};
-    int streamSilenceMs = 40'000; ///< Limit for a pause within an answer for the sink.
+    int streamSilenceMs = 40'000; ///< Limit for a pause within a response for the sink.
 
     [[nodiscard]] bool isWrite() const { return method != Method::Get && !isDryRun; }
 };
 
 /// The result of a Call: an HTTP response, or a failure.
-struct Exchange
+struct Response
 {
     int status = 0; ///< HTTP status; 0 without a usable response, then `failure` says why.
     QByteArray body = {};
@@ -68,31 +68,31 @@ struct Exchange
     std::vector<std::pair<base::Endpoint, QByteArray>> failed = {};
 };
 
-/// Returns the value that \a read makes of a successful \a exchange, or else the failure.
+/// Returns the value that \a read makes of a successful \a response, or else the failure.
 template <typename Read>
-auto answerOf(const Exchange &exchange, Read read)
+auto resultOf(const Response &response, Read read)
 {
-    using Type = std::remove_cvref_t<decltype(*read(exchange))>;
-    Answer<Type> answer{{}, exchange.failure, exchange.node, exchange.latencyMs};
-    if (exchange.status / 100 != 2)
+    using Type = std::remove_cvref_t<decltype(*read(response))>;
+    Result<Type> answer{{}, response.failure, response.node, response.latencyMs};
+    if (response.status / 100 != 2)
         return answer;
-    if (auto value = read(exchange)) {
+    if (auto value = read(response)) {
         answer.value = *std::move(value);
     } else {
-        answer.failure.kind = FailureKind::BadAnswer;
-        answer.failure.message = exchange.node.toString() +
+        answer.failure.kind = FailureKind::BadResponse;
+        answer.failure.message = response.node.toString() +
                                  " did not answer like a DynaKV node: " + value.error().message;
     }
     return answer;
 }
 
-/// For Request::isPoor: another node may have a better answer.
-inline bool isStaleAnswer(const Exchange &exchange)
+/// For Request::isPoor: another node may have a better response.
+inline bool isStaleResponse(const Response &response)
 {
-    return exchange.isStale;
+    return response.isStale;
 }
 
-inline constexpr qsizetype kSmallAnswerMax = qsizetype{64} << 10;
+inline constexpr qsizetype kSmallResponseMax = qsizetype{64} << 10;
 
 /// Adds `name=value` to the query of \a target, unless \a value is empty.
 void addParameter(QByteArray &target, QByteArrayView name, const QByteArray &value);

@@ -2,7 +2,7 @@
 #include "shared/client/rest_client.h"
 
 #include "shared/base/limits.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/client/api.h"
 #include "shared/client/call.h"
 #include "shared/text/strict_json.h"
@@ -19,7 +19,7 @@ using base::api::ClusterStatus;
 using base::api::KeyPage;
 
 /// A batch is answered with some hundred bytes per line, and keys may be longer when escaped.
-constexpr qsizetype kLinesAnswerMax = 2 * base::limits::kBatchBytesMax;
+constexpr qsizetype kLinesResponseMax = 2 * base::limits::kBatchBytesMax;
 
 QByteArray tagOf(const QByteArray &version)
 {
@@ -64,10 +64,10 @@ void RestClient::useNextNode()
         use(route[1]);
 }
 
-void RestClient::ask(Request request, QObject *context, std::function<void(const Exchange &)> done)
+void RestClient::ask(Request request, QObject *context, std::function<void(const Response &)> done)
 {
     if (m_isReadOnly && request.method != Method::Get) {
-        const Exchange refused{.failure = {FailureKind::Refused, "This connection is read only."}};
+        const Response refused{.failure = {FailureKind::Refused, "This connection is read only."}};
         QMetaObject::invokeMethod(
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
         return;
@@ -84,56 +84,56 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     if (isStream)
         connect(context, &QObject::destroyed, call, &Call::endStream);
     call->start([this, isForAny, readsKeys, context = QPointer<QObject>(context),
-                 done = std::move(done)](const Exchange &exchange) {
+                 done = std::move(done)](const Response &response) {
         const QPointer<RestClient> alive(this);
         if (isForAny)
-            updateNodeInUse(exchange);
-        if (alive && readsKeys && (exchange.isStale || exchange.status == 200))
-            Q_EMIT keysRead(exchange.isStale);
+            updateNodeInUse(response);
+        if (alive && readsKeys && (response.isStale || response.status == 200))
+            Q_EMIT keysRead(response.isStale);
         if (alive && context)
-            done(exchange);
+            done(response);
     });
 }
 
-void RestClient::updateNodeInUse(const Exchange &exchange)
+void RestClient::updateNodeInUse(const Response &response)
 {
-    for (const auto &[node, why] : exchange.failed)
+    for (const auto &[node, why] : response.failed)
         m_nodes.markFailed(node);
-    const auto failureOf = [&exchange](const base::Endpoint &node) {
-        return std::ranges::find_if(exchange.failed,
+    const auto failureOf = [&response](const base::Endpoint &node) {
+        return std::ranges::find_if(response.failed,
                                     [&](const auto &each) { return each.first == node; });
     };
     // If the call has not asked the node in use, another call has switched nodes since.
     const auto own = failureOf(m_nodes.inUse());
-    if (own != exchange.failed.end() && failureOf(exchange.node) == exchange.failed.end())
-        moveTo(exchange.node, own->second);
+    if (own != response.failed.end() && failureOf(response.node) == response.failed.end())
+        moveTo(response.node, own->second);
 }
 
-void RestClient::askStatus(QObject *context, std::function<void(const Exchange &)> done,
+void RestClient::askStatus(QObject *context, std::function<void(const Response &)> done,
                            bool prefersCurrent)
 {
-    const auto isPoor = [prefersCurrent](const Exchange &exchange) {
-        const auto status = readCluster(exchange);
+    const auto isPoor = [prefersCurrent](const Response &response) {
+        const auto status = readCluster(response);
         return status && (prefersCurrent ? !isCurrent(*status) : status->state == "left");
     };
     Request request = statusRequest(m_wantsGroups);
     request.isPoor = isPoor;
-    ask(request, context, [this, done = std::move(done)](const Exchange &exchange) {
+    ask(request, context, [this, done = std::move(done)](const Response &response) {
         // A node that has left knows nothing of the others.
-        if (const auto status = readCluster(exchange); status && status->state != "left") {
-            m_nodes.setMembers(addressesOf(*status, exchange.node));
+        if (const auto status = readCluster(response); status && status->state != "left") {
+            m_nodes.setMembers(addressesOf(*status, response.node));
             // A node that has run alone gives up its cluster when it joins another one.
             if (m_cluster.isEmpty() && status->state != "joining")
                 m_cluster = status->clusterId;
         }
-        done(exchange);
+        done(response);
     });
 }
 
 void RestClient::cluster(QObject *context, Callback<ClusterStatus> done, bool prefersCurrent)
 {
-    const auto read = [done = std::move(done)](const Exchange &exchange) {
-        done(answerOf(exchange, readCluster));
+    const auto read = [done = std::move(done)](const Response &response) {
+        done(resultOf(response, readCluster));
     };
     askStatus(context, read, prefersCurrent);
 }
@@ -155,7 +155,7 @@ void RestClient::valuesOfMajority(ListQuery query, bool avoidsGaps, QObject *con
     query.hasValues = true;
     Request request = listRequest(query);
     addParameter(request.target, "majority", "true");
-    request.isPoor = avoidsGaps ? isStaleAnswer : nullptr;
+    request.isPoor = avoidsGaps ? isStaleResponse : nullptr;
     send(std::move(request), readValuePage, context, std::move(done));
 }
 
@@ -200,7 +200,7 @@ void RestClient::store(Request request, const Value &value, QObject *context,
     if (const auto fault = value.isRaw ? std::nullopt : text::findJsonFault(value.bytes)) {
         if (!context)
             return;
-        const Answer<Receipt> refused{
+        const Result<Receipt> refused{
             .failure = {FailureKind::Refused, "the value is not JSON. " + toText(*fault)}};
         QMetaObject::invokeMethod(
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
@@ -210,16 +210,16 @@ void RestClient::store(Request request, const Value &value, QObject *context,
 }
 
 void RestClient::batch(const QByteArray &lines, QObject *context,
-                       Callback<std::vector<LineAnswer>> done)
+                       Callback<std::vector<LineResult>> done)
 {
     Request request{.method = Method::Post,
                     .target = "/v1/batch?timeout=" + QByteArray::number(m_deadlineMs / 4),
                     .body = lines,
                     .contentType = "application/x-ndjson",
-                    .answerBytesMax = kLinesAnswerMax};
+                    .responseBytesMax = kLinesResponseMax};
     const auto read = [count = lines.count('\n')](
-                          const Exchange &exchange) -> base::Result<std::vector<LineAnswer>> {
-        auto answers = readLines(exchange);
+                          const Response &response) -> base::Result<std::vector<LineResult>> {
+        auto answers = readLines(response);
         if (answers && static_cast<qsizetype>(answers->size()) != count)
             return base::Error{base::ErrorCode::Invalid,
                                "the number of lines differs from the request"};
@@ -234,7 +234,7 @@ void RestClient::remove(const QByteArray &key, QObject *context, Callback<Receip
     const Request request{.method = Method::Delete,
                           .target = keyTarget(key),
                           .ifMatch = tagOf(ifVersion),
-                          .answerBytesMax = kSmallAnswerMax};
+                          .responseBytesMax = kSmallResponseMax};
     send(request, readReceipt, context, std::move(done));
 }
 

@@ -3,7 +3,7 @@
 
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/api/key_page.h"
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 #include "shared/client/credentials.h"
 #include "shared/client/node_list.h"
 #include "shared/client/request.h"
@@ -20,7 +20,7 @@ class ConnectionPool;
 /// Client for the REST API of a cluster. It starts with one node and finds the others.
 ///
 /// Each request goes to the node in use first, and then follows the retry rule, see Call. The node
-/// that answers becomes the node in use. The client learns the members from each answer to
+/// that answers becomes the node in use. The client learns the members from each response to
 /// cluster(). If a write was sent but no node confirmed it, the failure has outcomeUnknown set.
 ///
 /// All calls are asynchronous and need an event loop on the thread of this object. A callback runs
@@ -61,22 +61,22 @@ public:
     /// Lets each status contain the members of each partition.
     void requestGroups() { m_wantsGroups = true; }
 
-    /// Sends any request. \a done gets the answer as it is; answer_reader.h can read it.
+    /// Sends any request. \a done gets the response as it is; result_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
-    void ask(Request request, QObject *context, std::function<void(const Exchange &)> done);
-    /// Sends a request of api.h. \a done gets an Answer with what its reader \a read returns.
+    void ask(Request request, QObject *context, std::function<void(const Response &)> done);
+    /// Sends a request of api.h. \a done gets a response with what its reader \a read returns.
     template <typename Read, typename Done>
     void send(Request request, Read read, QObject *context, Done done)
     {
         ask(std::move(request), context,
-            [read, done](const Exchange &exchange) mutable { done(answerOf(exchange, read)); });
+            [read, done](const Response &response) mutable { done(resultOf(response, read)); });
     }
-    /// Asks for `/v1/cluster`, and learns the members. The first answer of a node that has joined
+    /// Asks for `/v1/cluster`, and learns the members. The first response of a node that has joined
     /// also works like setCluster(), unless that was called. It passes over a node that has left
     /// its cluster, and with \a prefersCurrent also over one that is not isCurrent().
-    void askStatus(QObject *context, std::function<void(const Exchange &)> done,
+    void askStatus(QObject *context, std::function<void(const Response &)> done,
                    bool prefersCurrent = false);
-    /// Works like askStatus(), and reads the answer.
+    /// Works like askStatus(), and reads the response.
     void cluster(QObject *context, Callback<base::api::ClusterStatus> done,
                  bool prefersCurrent = false);
     /// Lists keys, or groups of keys if the query has a delimiter.
@@ -102,9 +102,9 @@ public:
     /// Stores \a value only if the key does not exist. Otherwise fails with status 412.
     void create(const QByteArray &key, const Value &value, QObject *context,
                 Callback<Receipt> done);
-    /// Sends several writes in one request and returns one answer for each, in the same order.
+    /// Sends several writes in one request and returns one response for each, in the same order.
     /// \a lines are results of batchLine(), up to limits::kBatchLinesMax and kBatchBytesMax.
-    void batch(const QByteArray &lines, QObject *context, Callback<std::vector<LineAnswer>> done);
+    void batch(const QByteArray &lines, QObject *context, Callback<std::vector<LineResult>> done);
     /// With \a ifVersion, fails with status 412 unless that version is stored.
     void remove(const QByteArray &key, QObject *context, Callback<Receipt> done,
                 const QByteArray &ifVersion = {});
@@ -112,7 +112,7 @@ public:
 Q_SIGNALS:
     /// Emitted when all nodes have failed, and a request waits for its next round.
     void waiting(const QByteArray &why);
-    /// Emitted for each answer to a read or a list. \a isStale: see Exchange.
+    /// Emitted for each response to a read or a list. \a isStale: see Response.
     void keysRead(bool isStale);
     /// Emitted when use() has chosen another node.
     void nodeChosen();
@@ -122,7 +122,7 @@ Q_SIGNALS:
 
 private:
     void store(Request request, const Value &value, QObject *context, Callback<Receipt> done);
-    void updateNodeInUse(const Exchange &exchange);
+    void updateNodeInUse(const Response &response);
 
     std::shared_ptr<ConnectionPool> m_pool; ///< Shared with the calls that use it.
     std::shared_ptr<const Credentials> m_credentials;

@@ -6,7 +6,7 @@
 
 namespace dynakv::client {
 
-/// Delay of the first request. A watch that is replaced at once costs no connection.
+/// Delay of the first request. A watch that is replaced immediately costs no connection.
 constexpr int kWatchDelayMs = 100;
 constexpr int kWatchRetryMs = 1000;
 
@@ -51,14 +51,14 @@ void Watch::request()
         }
         return true;
     };
-    m_client->ask(std::move(request), m_stream.get(), [this](const Exchange &exchange) {
+    m_client->ask(std::move(request), m_stream.get(), [this](const Response &response) {
         // A token can be renewed, and a node of the right cluster can get the address back. Other
         // refusals would only be repeated.
-        if (exchange.status / 100 != 4 || exchange.status == 401 || exchange.status == 421)
+        if (response.status / 100 != 4 || response.status == 401 || response.status == 421)
             m_timer.start(kWatchRetryMs);
-        if (exchange.status / 100 == 4)
-            m_refusal = exchange;
-        m_handler({"error", {}, exchange.failure.message});
+        if (response.status / 100 == 4)
+            m_refusal = response;
+        m_handler({"error", {}, response.failure.message});
     });
 }
 

@@ -28,8 +28,8 @@ public:
     Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler,
           qint64 sinceMs = 0);
 
-    /// Returns the last answer with a status of 4xx. Its status is 0 if there was none.
-    [[nodiscard]] const Exchange &refusal() const { return m_refusal; }
+    /// Returns the last response with a status of 4xx. Its status is 0 if there was none.
+    [[nodiscard]] const Response &refusal() const { return m_refusal; }
 
 private:
     void request();
@@ -39,7 +39,7 @@ private:
     bool m_hasValues;
     qint64 m_sinceMs;
     QByteArray m_lastId;
-    Exchange m_refusal;
+    Response m_refusal;
     Handler m_handler;
     QTimer m_timer;
     std::unique_ptr<QObject> m_stream; ///< Context of the running request.

@@ -14,6 +14,6 @@ dynakv_library(dynakv_console
         exit_code.h
         help_text.h help_text.cpp
         stop_signals.h ${platform_sources}
-        surroundings.h surroundings.cpp
+        environment.h environment.cpp
         terminal.h terminal.cpp
     LINK dynakv_base Qt6::Core Qt6::Network)

@@ -41,7 +41,7 @@ public:
     Q_DISABLE_COPY_MOVE(NameLookup)
 
     /// Looks \a name up, unless that is already under way. Ends with found(), or with no answer if
-    /// there are too many lookups. After a slow lookup, found() also comes at once.
+    /// there are too many lookups. After a slow lookup, found() also comes immediately.
     void start(const QByteArray &name);
 
 Q_SIGNALS:

@@ -40,8 +40,8 @@ struct Ends
 /// Tells the peer that no more follows. Without this, closing a socket that still has unread input
 /// makes the system reset the connection, and the client may lose the answer.
 void closeWriting(qintptr descriptor);
-/// Probes a silent peer every 5 seconds. The connection then fails at once if the peer's machine
-/// has rebooted, and after a minute if it has vanished.
+/// Probes a silent peer every 5 seconds. The connection then fails immediately if the peer's
+/// machine has rebooted, and after a minute if it has vanished.
 void keepAlive(qintptr descriptor);
 /// Makes the connection fail if the peer takes none of the waiting data for \a ms. Only on Linux.
 void limitDeliveryTime(qintptr descriptor, int ms);

@@ -169,33 +169,33 @@ QByteArray Authority::certificate() const
 {
     constexpr qint64 from = 1'577'836'800;  // 2020-01-01
     constexpr qint64 until = 2'524'521'600; // 2049-12-31
-    const Certificate made = newCertificate(m_name, m_name, m_key.get(), from, until);
-    addExtension(*made, *made, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
-    addExtension(*made, *made, NID_key_usage, "critical,keyCertSign,cRLSign");
-    addExtension(*made, *made, NID_subject_key_identifier, "hash");
-    require(X509_sign(made.get(), m_key.get(), EVP_sha256()) != 0);
-    return pemOf(*made);
+    const Certificate result = newCertificate(m_name, m_name, m_key.get(), from, until);
+    addExtension(*result, *result, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+    addExtension(*result, *result, NID_key_usage, "critical,keyCertSign,cRLSign");
+    addExtension(*result, *result, NID_subject_key_identifier, "hash");
+    require(X509_sign(result.get(), m_key.get(), EVP_sha256()) != 0);
+    return pemOf(*result);
 }
 
 Identity Authority::issue(const std::vector<QByteArray> &names, qint64 unixSeconds) const
 {
     const Key key(EVP_EC_gen(kCurve));
     require(key != nullptr);
-    const Certificate made = newCertificate("DynaKV node", m_name, key.get(),
-                                            unixSeconds - 2 * kDay, unixSeconds + 90 * kDay);
+    const Certificate result = newCertificate("DynaKV node", m_name, key.get(),
+                                              unixSeconds - 2 * kDay, unixSeconds + 90 * kDay);
     const Certificate issuer = newCertificate(m_name, m_name, m_key.get(), 0, 0);
     addExtension(*issuer, *issuer, NID_subject_key_identifier, "hash");
-    addExtension(*made, *issuer, NID_basic_constraints, "critical,CA:FALSE");
-    addExtension(*made, *issuer, NID_key_usage, "critical,digitalSignature");
-    addExtension(*made, *issuer, NID_ext_key_usage, "serverAuth");
-    addExtension(*made, *issuer, NID_subject_key_identifier, "hash");
-    addExtension(*made, *issuer, NID_authority_key_identifier, "keyid");
-    addExtension(*made, *issuer, NID_subject_alt_name, alternativeNames(names));
-    require(X509_sign(made.get(), m_key.get(), EVP_sha256()) != 0);
+    addExtension(*result, *issuer, NID_basic_constraints, "critical,CA:FALSE");
+    addExtension(*result, *issuer, NID_key_usage, "critical,digitalSignature");
+    addExtension(*result, *issuer, NID_ext_key_usage, "serverAuth");
+    addExtension(*result, *issuer, NID_subject_key_identifier, "hash");
+    addExtension(*result, *issuer, NID_authority_key_identifier, "keyid");
+    addExtension(*result, *issuer, NID_subject_alt_name, alternativeNames(names));
+    require(X509_sign(result.get(), m_key.get(), EVP_sha256()) != 0);
     const QByteArray keyText = pemFrom([&](BIO *buffer) {
         return PEM_write_bio_PrivateKey(buffer, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
     });
-    return {pemOf(*made), keyText};
+    return {pemOf(*result), keyText};
 }
 
 } // namespace dynakv::security

@@ -49,7 +49,7 @@ public:
     bool RawNumber(const char *, SizeType, bool) { return scalar(); }
     bool String(const char *text, SizeType length, bool)
     {
-        return isSound(text, length) && scalar();
+        return isIntact(text, length) && scalar();
     }
     bool StartObject() { return open(); }
     bool EndObject(SizeType) { return close(); }
@@ -83,7 +83,7 @@ private:
     }
     [[nodiscard]] qsizetype at() const { return static_cast<qsizetype>(m_stream.Tell()); }
     [[nodiscard]] bool isKept() const { return m_names.depth() <= m_keptLevels; }
-    bool isSound(const char *text, SizeType length);
+    bool isIntact(const char *text, SizeType length);
     [[nodiscard]] QByteArray nameFrom(const char *text, qsizetype length) const;
     bool open();
     bool close();
@@ -107,7 +107,7 @@ private:
 
 /// Refuses a low surrogate escape that stands alone, which the reader accepts. Decoded, it gives
 /// bytes that are invalid in UTF-8. The source is valid UTF-8, so only an escape can produce them.
-bool Handler::isSound(const char *text, SizeType length)
+bool Handler::isIntact(const char *text, SizeType length)
 {
     const char *at = text;
     const char *const end = text + length;
@@ -188,7 +188,7 @@ QByteArray Handler::nameFrom(const char *text, qsizetype length) const
 
 bool Handler::Key(const char *text, SizeType length, bool)
 {
-    if (!isSound(text, length))
+    if (!isIntact(text, length))
         return false;
     QByteArray name = nameFrom(text, static_cast<qsizetype>(length));
     if (!m_names.add(name))

@@ -14,7 +14,7 @@
 #include <string>
 #include <unordered_map>
 
-/// A server that returns the same answer to every GET of /key/..., for comparison.
+/// A server that returns the same response to every GET of /key/..., for comparison.
 ///
 ///   bench_answer plain|epoll PORT BODY
 ///

@@ -101,7 +101,7 @@ struct Comparison
         bytes += frame.size();
         return frame;
     }
-    core::Message answerOf(const core::Message &message)
+    core::Message resultOf(const core::Message &message)
     {
         if (const auto *roots = std::get_if<core::RootsRequest>(&message))
             return core::RootsReply{roots->id, theirs.treeRoots(), true};
@@ -185,7 +185,7 @@ struct Comparison
         }
         const core::Message &asked = std::get<core::Send>(effect).message;
         carried(asked);
-        const core::Message reply = answerOf(asked);
+        const core::Message reply = resultOf(asked);
         carried(reply);
         take(timed(turnOf(reply), [&] { return deliver(reply); }));
     }

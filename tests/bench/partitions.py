@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Measures a cluster with more nodes than copies. Needs Linux, wrk and 2 GiB of memory.
 
-room     values until the first `503 full`: six nodes of 256 MiB against one
+capacity  values until the first `503 full`: six nodes of 256 MiB against one
 reads    GET through a node without the key against one with it, and reads that miss a write
 writes   writes per second: six nodes against three
 leases   three nodes: the share of local reads, and the longest write when a node dies or stops
@@ -190,7 +190,7 @@ def result_of(run):
     return float(rate), float(p50), float(p99)
 
 
-def room(program, _):
+def capacity(program, _):
     counts = []
     for size in (1, 6):
         with Cluster(program, size, "--max-memory", "256M", "--durability", "os") as cluster:
@@ -445,7 +445,7 @@ def strike(cluster, node):
 
 
 def main():
-    parts = {part.__name__: part for part in (room, reads, writes, leases, history, grow, same, faults)}
+    parts = {part.__name__: part for part in (capacity, reads, writes, leases, history, grow, same, faults)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
     parser.add_argument("parts", nargs="*", default=list(parts)[:-2])

@@ -458,7 +458,7 @@ class ClientTests:
         self.connect_to_cluster(3)
         self.call("watch", "app/")
         subprocess.run(["cp", "/dev/zero", ADDRESSES[0]], stderr=subprocess.DEVNULL)
-        # Fill the room that is left in its data file. This key causes no events in the cache.
+        # Fill the space that is left in its data file. This key causes no events in the cache.
         current = f"curl -sk https://{ADDRESSES[0]}/readyz?reads&current".split()
         wait_for(lambda: self.dynakv("put", "other", "x" * 100_000, node=ADDRESSES[1])
                  and b"catching_up" in subprocess.run(current, capture_output=True).stdout)

@@ -89,7 +89,7 @@ Validated PrismProxy::ask(const QByteArray &method, const QByteArray &target,
     if (!body.isEmpty() && !fields.contains("Content-Length"))
         head += "Content-Length: " + QByteArray::number(body.size()) + "\r\n";
     Validated validated;
-    validated.answer = Exchange(m_address, head, body).finish(30'000);
+    validated.answer = Response(m_address, head, body).finish(30'000);
     readFaults(validated);
     return validated;
 }

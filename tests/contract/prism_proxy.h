@@ -13,7 +13,7 @@ namespace dynakv::test {
 /// An answer that came through the proxy, and the differences that Prism found.
 struct Validated
 {
-    HttpAnswer answer = {};
+    HttpResult answer = {};
     QList<QByteArray> requestFaults = {}; ///< Differences between the request and the document.
     QList<QByteArray> answerFaults = {};  ///< Differences between the answer and the document.
 };

@@ -15,7 +15,7 @@
 using namespace dynakv;
 using test::Cluster;
 using test::DocumentRequest;
-using test::HttpAnswer;
+using test::HttpResult;
 using test::PrismProxy;
 using test::Validated;
 
@@ -55,7 +55,7 @@ QByteArray with(const QByteArray &target, const QByteArray &parameter)
 }
 
 /// Returns a header of the answer. \a name is in lower case.
-QByteArray fieldOf(const HttpAnswer &answer, const char *name)
+QByteArray fieldOf(const HttpResult &answer, const char *name)
 {
     const auto field = answer.headers.find(name);
     return field == answer.headers.end() ? QByteArray() : field->second;
@@ -118,15 +118,15 @@ private:
     }
     /// Sends a request through the proxy. Fails the test if the answer has another status or Prism
     /// found a difference. The test function continues after a failure.
-    HttpAnswer expect(int status, const QByteArray &method, const QByteArray &target,
+    HttpResult expect(int status, const QByteArray &method, const QByteArray &target,
                       const QByteArray &fields = {}, const QByteArray &body = {});
     /// Does the same as expect(), but accepts every documented status.
-    HttpAnswer expectDocumented(const DocumentRequest &request);
-    HttpAnswer check(const Validated &came, const QByteArray &name, int status);
+    HttpResult expectDocumented(const DocumentRequest &request);
+    HttpResult check(const Validated &came, const QByteArray &name, int status);
     /// Sends a batch through the proxy and checks each line of the answer.
-    HttpAnswer expectLines(const QByteArray &body, const QByteArray &query = {});
+    HttpResult expectLines(const QByteArray &body, const QByteArray &query = {});
     /// Sends a request directly to a node and checks its answer.
-    HttpAnswer expectDirectly(int status, const QByteArray &method, const QByteArray &target,
+    HttpResult expectDirectly(int status, const QByteArray &method, const QByteArray &target,
                               const QByteArray &fields = {});
     static void fail(const QByteArray &why) { QTest::qFail(why.constData(), __FILE__, __LINE__); }
 
@@ -187,7 +187,7 @@ void TestContract::recordAnswer(const QByteArray &method, const QByteArray &targ
     ++m_asked;
 }
 
-HttpAnswer TestContract::check(const Validated &came, const QByteArray &name, int status)
+HttpResult TestContract::check(const Validated &came, const QByteArray &name, int status)
 {
     QList<QByteArray> faults = came.answerFaults;
     if (!isRequestError(came.answer.status))
@@ -204,7 +204,7 @@ HttpAnswer TestContract::check(const Validated &came, const QByteArray &name, in
     return came.answer;
 }
 
-HttpAnswer TestContract::expect(int status, const QByteArray &method, const QByteArray &target,
+HttpResult TestContract::expect(int status, const QByteArray &method, const QByteArray &target,
                                 const QByteArray &fields, const QByteArray &body)
 {
     recordAnswer(method, target, status);
@@ -212,7 +212,7 @@ HttpAnswer TestContract::expect(int status, const QByteArray &method, const QByt
     return check(proxy.ask(method, target, fields, body), method + ' ' + target, status);
 }
 
-HttpAnswer TestContract::expectDocumented(const DocumentRequest &request)
+HttpResult TestContract::expectDocumented(const DocumentRequest &request)
 {
     const Validated came =
         strictProxy().ask(request.method, request.target, request.fields, request.body);
@@ -223,9 +223,9 @@ HttpAnswer TestContract::expectDocumented(const DocumentRequest &request)
     return check(came, request.name(), came.answer.status);
 }
 
-HttpAnswer TestContract::expectLines(const QByteArray &body, const QByteArray &query)
+HttpResult TestContract::expectLines(const QByteArray &body, const QByteArray &query)
 {
-    const HttpAnswer answer = expect(200, "POST", "/v1/batch" + query, kLines, body);
+    const HttpResult answer = expect(200, "POST", "/v1/batch" + query, kLines, body);
     const QJsonObject response =
         member(member(operationOf("POST", "/v1/batch"), "responses"), "200");
     const QJsonObject content = member(member(response, "content"), "application/x-ndjson");
@@ -236,12 +236,12 @@ HttpAnswer TestContract::expectLines(const QByteArray &body, const QByteArray &q
     return answer;
 }
 
-HttpAnswer TestContract::expectDirectly(int status, const QByteArray &method,
+HttpResult TestContract::expectDirectly(int status, const QByteArray &method,
                                         const QByteArray &target, const QByteArray &fields)
 {
     recordAnswer(method, target, status);
     const QByteArray head = method + ' ' + target + " HTTP/1.1\r\n" + fields;
-    const HttpAnswer answer = test::Exchange(m_cluster->node(0).address(), head, {}).finish();
+    const HttpResult answer = test::Response(m_cluster->node(0).address(), head, {}).finish();
     QList<QByteArray> faults;
     if (answer.status != status)
         faults.append("the status is " + QByteArray::number(answer.status));
@@ -409,7 +409,7 @@ void TestContract::listingsPass()
             int pages = 0;
             do {
                 const QByteArray query = "/v1/keys?prefix=l%2F&values=true&limit=2";
-                const HttpAnswer page = expect(200, "GET", query + reverse + delimiter + after);
+                const HttpResult page = expect(200, "GET", query + reverse + delimiter + after);
                 const QByteArray next =
                     page.object().value(QLatin1String("next")).toString().toUtf8();
                 QCOMPARE(page.headers.count("link") == 1, !next.isEmpty());
@@ -453,7 +453,7 @@ void TestContract::prefixDeletionsPass()
     expectLines(lines);
     expect(200, "DELETE", "/v1/keys?prefix=many:1&dry_run=true");
     expect(200, "DELETE", "/v1/keys?prefix=many:&dry_run=true");
-    const HttpAnswer begun = expect(202, "DELETE", "/v1/keys?prefix=many:&w=quorum");
+    const HttpResult begun = expect(202, "DELETE", "/v1/keys?prefix=many:&w=quorum");
     const QByteArray location = fieldOf(begun, "location");
     expect(200, "GET", location);
     QVERIFY(test::waitUntil(
@@ -475,7 +475,7 @@ void TestContract::operationsPass()
             20'000);
     };
     QVERIFY(settle());
-    const HttpAnswer begun = expect(202, "POST", "/v1/admin/compact");
+    const HttpResult begun = expect(202, "POST", "/v1/admin/compact");
     expect(200, "GET", fieldOf(begun, "location"));
     QVERIFY(settle());
     expect(200, "GET", "/v1/keys?majority=true&values=true");
@@ -523,7 +523,7 @@ void TestContract::directRequestsMatchDocument()
     expectDirectly(200, "GET", "/key/%FF");
     expectDirectly(200, "GET", "/v1/keys?prefix=%FF");
     expectDirectly(404, "GET", "/no/such/path");
-    const HttpAnswer refused = expectDirectly(405, "POST", "/v1/keys", "Content-Length: 0\r\n");
+    const HttpResult refused = expectDirectly(405, "POST", "/v1/keys", "Content-Length: 0\r\n");
     QCOMPARE(fieldOf(refused, "allow"), "GET, HEAD, DELETE, OPTIONS");
     expectDirectly(204, "OPTIONS", "/v1/keys");
     expectDirectly(411, "PUT", "/key/k");
@@ -532,7 +532,7 @@ void TestContract::directRequestsMatchDocument()
     expectDirectly(400, "GET", "http://elsewhere.example/livez");
     expectDirectly(400, "GET", "/v1/keys?prefix=%FG");
     for (const char *target : {"/livez", "/v1/keys", "/v1/watch", "/metrics"}) {
-        const HttpAnswer head = expectDirectly(200, "HEAD", target);
+        const HttpResult head = expectDirectly(200, "HEAD", target);
         QVERIFY2(head.body.isEmpty() && head.headers.count("content-type") == 1, target);
     }
 

@@ -4,7 +4,7 @@
 // their values. Each line must get exactly one line of the answer, in the same order.
 #include "daemon/rest/keys/batch.h"
 #include "daemon/rest/keys/batch_line.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 #include "tests/fuzz/require.h"

@@ -3,9 +3,9 @@
 // Fuzzes the client. No answer may crash it. The daemon must read the right key and value from each
 // batch line of the client.
 #include "daemon/rest/keys/batch_line.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "shared/base/limits.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/client/request.h"
 #include "shared/client/response_reader.h"
 #include "shared/text/field_text.h"
@@ -20,7 +20,7 @@ using namespace dynakv;
 
 void checkReaders(const QByteArray &text)
 {
-    client::Exchange exchange;
+    client::Response exchange;
     exchange.status = 200;
     exchange.body = text;
     exchange.etag = text.left(40);

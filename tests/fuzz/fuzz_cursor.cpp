@@ -2,7 +2,7 @@
 
 // Fuzzes the short texts of a request: listing cursors, queries, keys, conditions, accepted types.
 #include "daemon/rest/handlers.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/keys/list_page.h"
 #include "daemon/rest/query.h"
 #include "daemon/rest/request_options.h"

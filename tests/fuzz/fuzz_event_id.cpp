@@ -2,7 +2,7 @@
 
 // Fuzzes `Last-Event-ID` and the events of `GET /v1/watch`. Each valid id must have only one text
 // form. Keys, values and types must not be able to end an event early.
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/watch/watch_event.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"

@@ -36,19 +36,19 @@ void checkQuery(const QByteArray &text)
 {
     std::set<QByteArray> names;
     QByteArrayList values;
-    bool isSound = true;
+    bool isIntact = true;
     for (const QByteArray &part : text.split('&')) {
         if (part.isEmpty())
             continue;
         const qsizetype equals = part.indexOf('=');
         const auto name = percentDecoded(equals < 0 ? part : part.first(equals));
         const auto value = percentDecoded(equals < 0 ? QByteArray() : part.sliced(equals + 1));
-        isSound = isSound && name && value && names.insert(*name).second;
-        if (isSound && *name == "limit")
+        isIntact = isIntact && name && value && names.insert(*name).second;
+        if (isIntact && *name == "limit")
             values.append(*value);
     }
     const auto query = Query::parse(text);
-    require(query.ok() == isSound);
+    require(query.ok() == isIntact);
     if (!query)
         return;
     require(query->value("limit") ==

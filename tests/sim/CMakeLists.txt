@@ -15,7 +15,7 @@ dynakv_tests(sim_tests
         membership/tst_lone_accuser membership/tst_monitors membership/tst_names membership/tst_new_addresses
         membership/tst_replaced_nodes membership/tst_revocations membership/tst_single_nodes
         placement/tst_copies placement/tst_full_members placement/tst_move_steps placement/tst_moves
-        placement/tst_partitions placement/tst_room
+        placement/tst_partitions placement/tst_capacity
         repair/tst_missed_writes repair/tst_purge repair/tst_purge_faults repair/tst_repair repair/tst_retiring
         repair/tst_retiring_faults repair/tst_returns repair/tst_truncated_files
         requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history
@@ -37,4 +37,4 @@ if(DYNAKV_SANITIZE)
         APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
     set_property(TEST tst_availability APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=5)
 endif()
-dynakv_slow_tests(ALWAYS tst_false_downs tst_large_cluster tst_lone_accuser tst_room tst_two_faults)
+dynakv_slow_tests(ALWAYS tst_false_downs tst_large_cluster tst_lone_accuser tst_capacity tst_two_faults)

@@ -82,7 +82,7 @@ QByteArray NetworkCluster::addressOf(int machine)
     return base::Endpoint{LocalNetwork::hostOf(machine), kPort}.toString();
 }
 
-HttpAnswer NetworkCluster::ask(int machine, const QByteArray &method, const QByteArray &target,
+HttpResult NetworkCluster::ask(int machine, const QByteArray &method, const QByteArray &target,
                                const QByteArray &body, int timeoutMs)
 {
     const LocalNetwork::OnMachine at(m_network, machine);
@@ -105,7 +105,7 @@ QByteArray NetworkCluster::contentOf(int machine)
     QJsonArray content;
     QByteArray after;
     do {
-        const HttpAnswer answer = ask(machine, "GET", "/v1/keys?values=true&limit=1000" + after);
+        const HttpResult answer = ask(machine, "GET", "/v1/keys?values=true&limit=1000" + after);
         if (answer.status != 200) // It must not be equal to any other content.
             return addressOf(machine) + " gives no list: " + answer.body;
         const QJsonObject page = answer.object();

@@ -36,7 +36,7 @@ public:
     [[nodiscard]] static QByteArray addressOf(int machine);
 
     /// Sends a request. The answer has the status 0 if it does not arrive in time.
-    HttpAnswer ask(int machine, const QByteArray &method, const QByteArray &target,
+    HttpResult ask(int machine, const QByteArray &method, const QByteArray &target,
                    const QByteArray &body = {}, int timeoutMs = 5000);
     /// Returns the members that a node lists in `/v1/cluster`, each as `ADDRESS STATE`.
     [[nodiscard]] QList<QByteArray> statesAt(int machine);

@@ -21,9 +21,9 @@ qsizetype contentLengthOf(const QByteArray &head)
     return -1;
 }
 
-HttpAnswer parse(const QByteArray &received)
+HttpResult parse(const QByteArray &received)
 {
-    HttpAnswer answer;
+    HttpResult answer;
     const qsizetype end = received.indexOf("\r\n\r\n");
     if (end < 0) {
         answer.failure = "the connection ended before the answer did";
@@ -42,12 +42,12 @@ HttpAnswer parse(const QByteArray &received)
 
 } // namespace
 
-QJsonObject HttpAnswer::object() const
+QJsonObject HttpResult::object() const
 {
     return QJsonDocument::fromJson(body).object();
 }
 
-Exchange::Exchange(const base::Endpoint &node, const QByteArray &requestHead,
+Response::Response(const base::Endpoint &node, const QByteArray &requestHead,
                    const QByteArray &body, const QByteArray &token)
     : m_socket(std::make_unique<QSslSocket>())
     , m_request(requestHead + "Host: " + node.toString() + "\r\nConnection: close\r\n" +
@@ -70,7 +70,7 @@ Exchange::Exchange(const base::Endpoint &node, const QByteArray &requestHead,
     m_socket->flush();
 }
 
-bool Exchange::isComplete() const
+bool Response::isComplete() const
 {
     const qsizetype end = m_received.indexOf("\r\n\r\n");
     if (end < 0)
@@ -79,13 +79,13 @@ bool Exchange::isComplete() const
     return length >= 0 && m_received.size() >= end + 4 + length;
 }
 
-bool Exchange::hasBegun()
+bool Response::hasBegun()
 {
     (void)isOver();
     return m_received.contains("\r\n\r\n");
 }
 
-bool Exchange::isOver()
+bool Response::isOver()
 {
     if (m_socket->state() == QAbstractSocket::ConnectedState)
         m_socket->waitForReadyRead(0);
@@ -93,7 +93,7 @@ bool Exchange::isOver()
     return m_socket->state() != QAbstractSocket::ConnectedState || isComplete();
 }
 
-HttpAnswer Exchange::finish(int timeoutMs)
+HttpResult Response::finish(int timeoutMs)
 {
     QElapsedTimer elapsed;
     elapsed.start();
@@ -108,7 +108,7 @@ HttpAnswer Exchange::finish(int timeoutMs)
     return parse(m_received);
 }
 
-Exchange RestProbe::begin(const QByteArray &method, const QByteArray &target,
+Response RestProbe::begin(const QByteArray &method, const QByteArray &target,
                           const QByteArray &body, const QByteArray &fields) const
 {
     QByteArray head = method + ' ' + target + " HTTP/1.1\r\n" + fields;
@@ -121,18 +121,18 @@ Exchange RestProbe::begin(const QByteArray &method, const QByteArray &target,
     return {m_node, head, body, m_token};
 }
 
-HttpAnswer RestProbe::get(const QByteArray &target, int timeoutMs) const
+HttpResult RestProbe::get(const QByteArray &target, int timeoutMs) const
 {
     return begin("GET", target).finish(timeoutMs);
 }
 
 /// Repeats a write that is refused because the node was paused. A node refuses writes for half a
 /// second after a pause, and the test machine can halt at any time.
-HttpAnswer RestProbe::write(const QByteArray &method, const QByteArray &target,
+HttpResult RestProbe::write(const QByteArray &method, const QByteArray &target,
                             const QByteArray &body) const
 {
     constexpr int kRetries = 30;
-    HttpAnswer answer = begin(method, target, body).finish();
+    HttpResult answer = begin(method, target, body).finish();
     for (int i = 0; i < kRetries && answer.body.contains("this node was paused"); ++i) {
         QThread::msleep(100);
         answer = begin(method, target, body).finish();
@@ -140,22 +140,22 @@ HttpAnswer RestProbe::write(const QByteArray &method, const QByteArray &target,
     return answer;
 }
 
-HttpAnswer RestProbe::put(const QByteArray &target, const QByteArray &body) const
+HttpResult RestProbe::put(const QByteArray &target, const QByteArray &body) const
 {
     return write("PUT", target, body);
 }
 
-HttpAnswer RestProbe::del(const QByteArray &target) const
+HttpResult RestProbe::del(const QByteArray &target) const
 {
     return write("DELETE", target, {});
 }
 
-HttpAnswer RestProbe::batch(const QByteArray &lines, const QByteArray &query, int timeoutMs) const
+HttpResult RestProbe::batch(const QByteArray &lines, const QByteArray &query, int timeoutMs) const
 {
     const QByteArray head = "POST /v1/batch" + query +
                             " HTTP/1.1\r\nContent-Type: application/x-ndjson\r\nContent-Length: " +
                             QByteArray::number(lines.size()) + "\r\n";
-    return Exchange(m_node, head, lines, m_token).finish(timeoutMs);
+    return Response(m_node, head, lines, m_token).finish(timeoutMs);
 }
 
 bool RestProbe::putValue(const QByteArray &key, const QByteArray &json) const
@@ -165,7 +165,7 @@ bool RestProbe::putValue(const QByteArray &key, const QByteArray &json) const
 
 QByteArray RestProbe::value(const QByteArray &key) const
 {
-    const HttpAnswer answer = get("/key/" + key);
+    const HttpResult answer = get("/key/" + key);
     const QByteArray start = R"({"value":)";
     if (answer.status != 200 || !answer.body.startsWith(start))
         return {};
@@ -191,7 +191,7 @@ QByteArray RestProbe::nodeId() const
     return get("/v1/cluster").object()[QLatin1String("node_id")].toString().toLatin1();
 }
 
-HttpAnswer RestProbe::leave() const
+HttpResult RestProbe::leave() const
 {
     constexpr int handoverMs = 90'000;
     return begin("POST", "/v1/admin/leave?node=" + nodeId()).finish(handoverMs);

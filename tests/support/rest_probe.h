@@ -14,7 +14,7 @@
 namespace dynakv::test {
 
 /// The answer of a node. Without an answer, `status` is 0 and `failure` says why.
-struct HttpAnswer
+struct HttpResult
 {
     int status = 0;
     std::map<QByteArray, QByteArray> headers = {}; ///< Names in lower case.
@@ -27,18 +27,18 @@ struct HttpAnswer
 
 /// One running HTTP request. The constructor sends it, and finish() waits for the answer. Tests use
 /// several at once to send concurrent requests without threads.
-class Exchange
+class Response
 {
 public:
     /// With a \a token, the connection is encrypted. The certificate is not checked.
-    Exchange(const base::Endpoint &node, const QByteArray &requestHead, const QByteArray &body,
+    Response(const base::Endpoint &node, const QByteArray &requestHead, const QByteArray &body,
              const QByteArray &token = {});
 
     /// Returns whether the head of the answer has arrived.
     bool hasBegun();
     /// Returns whether the answer is complete, so that finish() returns immediately.
     bool isOver();
-    HttpAnswer finish(int timeoutMs = 10'000);
+    HttpResult finish(int timeoutMs = 10'000);
 
 private:
     bool isComplete() const;
@@ -61,13 +61,13 @@ public:
     }
 
     /// Sends a request. \a fields are additional header lines, each with its `\r\n`.
-    [[nodiscard]] Exchange begin(const QByteArray &method, const QByteArray &target,
+    [[nodiscard]] Response begin(const QByteArray &method, const QByteArray &target,
                                  const QByteArray &body = {}, const QByteArray &fields = {}) const;
-    HttpAnswer get(const QByteArray &target, int timeoutMs = 10'000) const;
-    HttpAnswer put(const QByteArray &target, const QByteArray &body) const;
-    HttpAnswer del(const QByteArray &target) const;
+    HttpResult get(const QByteArray &target, int timeoutMs = 10'000) const;
+    HttpResult put(const QByteArray &target, const QByteArray &body) const;
+    HttpResult del(const QByteArray &target) const;
     /// Sends `POST /v1/batch`. \a query is empty or begins with a question mark.
-    HttpAnswer batch(const QByteArray &lines, const QByteArray &query = {},
+    HttpResult batch(const QByteArray &lines, const QByteArray &query = {},
                      int timeoutMs = 20'000) const;
 
     /// Sends `PUT /key/<key>` with `{"value": <json>}`. \a key is not encoded. Returns whether the
@@ -81,11 +81,11 @@ public:
     bool isReady() const;
     /// Returns the id of the node.
     QByteArray nodeId() const;
-    /// Makes the node leave its cluster for ever.
-    HttpAnswer leave() const;
+    /// Makes the node leave its cluster permanently.
+    HttpResult leave() const;
 
 private:
-    [[nodiscard]] HttpAnswer write(const QByteArray &method, const QByteArray &target,
+    [[nodiscard]] HttpResult write(const QByteArray &method, const QByteArray &target,
                                    const QByteArray &body) const;
 
     base::Endpoint m_node;

@@ -7,7 +7,7 @@
 #include "shared/base/api/data_safety.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/console/address.h"
 
 #include <QElapsedTimer>
@@ -24,22 +24,22 @@ constexpr unsigned long kWaitPauseMs = 200;
 
 /// Returns whether a failure can pass, unlike "a token is missing". A node that has not joined yet
 /// says that it is of another cluster.
-bool mayChange(const Exchange &exchange)
+bool mayChange(const Response &response)
 {
-    return exchange.status == 0 || exchange.status == client::kUnavailable ||
-           exchange.status == client::kOtherCluster;
+    return response.status == 0 || response.status == client::kUnavailable ||
+           response.status == client::kOtherCluster;
 }
 
 /// Prints the cluster as JSON or as \a report describes it. \a isHealthy says whether all is well.
 ExitCode showCluster(Session &session, bool isJson, Report report, bool &isHealthy)
 {
-    const Exchange exchange = session.askCluster();
-    if (!isDone(exchange))
-        return fail(exchange);
-    const auto status = client::readCluster(exchange);
+    const Response response = session.askCluster();
+    if (!isDone(response))
+        return fail(response);
+    const auto status = client::readCluster(response);
     if (!status)
-        return failToRead(exchange, status.error());
-    print(isJson ? exchange.body + '\n' : report(*status));
+        return failToRead(response, status.error());
+    print(isJson ? response.body + '\n' : report(*status));
     isHealthy = problemsOf(*status).empty();
     return ExitCode::Done;
 }
@@ -50,19 +50,19 @@ ExitCode waitForCopies(Session &session, bool isJson, qint64 seconds)
     QElapsedTimer elapsed;
     elapsed.start();
     for (;; QThread::msleep(kWaitPauseMs)) {
-        const Exchange exchange = session.askCluster();
+        const Response response = session.askCluster();
         const bool hasTime = elapsed.elapsed() < seconds * 1000;
-        if (mayChange(exchange) && hasTime)
+        if (mayChange(response) && hasTime)
             continue;
-        if (!isDone(exchange))
-            return fail(exchange);
-        const auto status = client::readCluster(exchange);
+        if (!isDone(response))
+            return fail(response);
+        const auto status = client::readCluster(response);
         if (!status)
-            return failToRead(exchange, status.error());
+            return failToRead(response, status.error());
         const QByteArray why = base::api::whyCopiesAreMissing(*status);
         if (!why.isEmpty() && hasTime)
             continue;
-        print(isJson ? exchange.body + '\n' : overview(*status));
+        print(isJson ? response.body + '\n' : overview(*status));
         return why.isEmpty() ? ExitCode::Done
                              : fail(ExitCode::NotReady, "do not stop another node yet. " + why);
     }
@@ -85,11 +85,11 @@ Row rowOf(const client::Replica &replica)
 
 ExitCode runReplicas(Session &session, const QByteArray &key, bool isJson)
 {
-    const Exchange exchange =
+    const Response response =
         session.ask(client::replicasRequest(key, base::limits::kRequestTimeoutMsDefault));
-    return withResult(exchange, client::readReplicas, [&](const client::Replicas &found) {
+    return withResult(response, client::readReplicas, [&](const client::Replicas &found) {
         if (isJson)
-            return print(exchange.body + '\n');
+            return print(response.body + '\n');
         std::vector<Row> rows{{"NODE", "HOLDS", "SIZE", "AGE", "VERSION"}};
         for (const client::Replica &replica : found.replicas)
             rows.push_back(rowOf(replica));
@@ -114,19 +114,19 @@ ExitCode runCopies(Session &session, int copies)
         return "The cluster keeps each key on " +
                (count == base::limits::kMembersMax ? "all nodes" : countText(count, "node"));
     };
-    const Exchange exchange =
+    const Response response =
         copies == 0 ? session.askCluster() : session.ask(client::copiesRequest(copies));
-    if (!isDone(exchange))
-        return fail(exchange);
+    if (!isDone(response))
+        return fail(response);
     if (copies != 0)
         return print(
             keeps(copies) + " from now on. `dynakv status` shows the progress.\n" +
             (copies == 2
                  ? "While a node is down, conditional writes and w=quorum fail for its keys.\n"
                  : ""));
-    const auto status = client::readCluster(exchange);
+    const auto status = client::readCluster(response);
     if (!status)
-        return failToRead(exchange, status.error());
+        return failToRead(response, status.error());
     return print(keeps(status->placement.copies) + ".\n");
 }
 
@@ -150,21 +150,21 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
                           : options.waitSeconds > 0 ? Readiness::Current
                                                     : Readiness::ForWrites;
     while (true) {
-        const Exchange exchange = session.askOnly(target, client::readinessRequest(readiness));
-        if (isDone(exchange))
+        const Response response = session.askOnly(target, client::readinessRequest(readiness));
+        if (isDone(response))
             return print(target.toString() + " is ready\n");
-        if (mayChange(exchange) && elapsed.elapsed() < options.waitSeconds * 1000) {
+        if (mayChange(response) && elapsed.elapsed() < options.waitSeconds * 1000) {
             QThread::msleep(kWaitPauseMs);
             continue;
         }
         // On a busy cluster with slow disks, every node lacks some writes all the time.
-        if (exchange.failure.problem.code == "catching_up" && readiness == Readiness::Current) {
+        if (response.failure.problem.code == "catching_up" && readiness == Readiness::Current) {
             readiness = Readiness::ForWrites;
             continue;
         }
-        if (exchange.status != client::kUnavailable)
-            return fail(exchange);
-        print(target.toString() + " is not ready: " + safe(exchange.failure.message) + '\n');
+        if (response.status != client::kUnavailable)
+            return fail(response);
+        print(target.toString() + " is not ready: " + safe(response.failure.message) + '\n');
         return ExitCode::NotReady;
     }
 }

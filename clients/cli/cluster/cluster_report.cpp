@@ -101,7 +101,7 @@ QByteArray overview(const ClusterStatus &status)
                       (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
                       "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
                       " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
-                      lineOf("memory", memory) + lineOf("room", roomText(status)) +
+                      lineOf("memory", memory) + lineOf("capacity", capacityText(status)) +
                       layoutLines(status) + lineOf("moves", movesText(status)) + "health   " +
                       (problems.empty() ? "good" : "needs attention") + '\n';
     for (const MemberProblem &problem : problems)

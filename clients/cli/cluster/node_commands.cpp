@@ -4,7 +4,7 @@
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
 #include "clients/cli/session.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/console/address.h"
 
 #include <QHostAddress>
@@ -92,7 +92,7 @@ ExitCode failAsAmbiguous(const QByteArray &name)
 template <typename Send>
 ExitCode operate(Session &session, const Endpoint &node, client::Request operation, Send send)
 {
-    const Exchange cluster = session.askOnly(node, client::statusRequest());
+    const Response cluster = session.askOnly(node, client::statusRequest());
     return withResult(cluster, client::readCluster, [&](const base::api::ClusterStatus &status) {
         // A node can also be reached at an address that the members do not know, such as localhost.
         const std::set<QByteArray> found = membersAt(status, node.toString());
@@ -119,14 +119,14 @@ ExitCode runRepair(Session &session, const Endpoint &node)
 ExitCode runCompact(Session &session, const Endpoint &node)
 {
     return operate(session, node, client::compactRequest(), [&](const client::Request &request) {
-        const auto [exchange, job] = session.runToEnd(request, "copied");
+        const auto [response, job] = session.runToEnd(request, "copied");
         if (!job)
-            return fail(exchange);
+            return fail(response);
         if (job->state == client::Job::State::Done)
             return print("The data file has " + sizeText(job->bytes) + " now.\n");
         if (job->state == client::Job::State::Failed)
             return fail(ExitCode::Refused, node.toString() + ": " + job->detail);
-        return fail(ExitCode::OutcomeUnknown, exchange.failure.message);
+        return fail(ExitCode::OutcomeUnknown, response.failure.message);
     });
 }
 
@@ -148,19 +148,19 @@ ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &i
                     const QByteArray &node)
 {
     for (bool isRepeated = false;; isRepeated = true) {
-        const Exchange exchange = session.askOnly(route, client::leaveRequest(id));
-        const QByteArray &code = exchange.failure.problem.code;
+        const Response response = session.askOnly(route, client::leaveRequest(id));
+        const QByteArray &code = response.failure.problem.code;
         // A repeated request finds a node that has finished in between.
-        if (isDone(exchange) || (isRepeated && code == "left")) {
+        if (isDone(response) || (isRepeated && code == "left")) {
             printNote(
                 "remove its address from join lists; repeat `dynakv use` and renew access files "
                 "where they name it");
-            return print(node + (isDone(exchange)
-                                     ? " left: " + safe(client::readDetail(exchange)) + '\n'
+            return print(node + (isDone(response)
+                                     ? " left: " + safe(client::readDetail(response)) + '\n'
                                      : QByteArray(" left. Stop it now\n")));
         }
         if (code != "still_moving")
-            return fail(exchange);
+            return fail(response);
         printNote("the partitions of " + node +
                   " are still moving; `dynakv status` shows the "
                   "progress. The node also leaves if you end this command, unless you restart it");
@@ -169,7 +169,7 @@ ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &i
 
 ExitCode runLeave(Session &session, const LeaveOptions &options)
 {
-    const Exchange cluster = session.askOnly(options.node, client::statusRequest());
+    const Response cluster = session.askOnly(options.node, client::statusRequest());
     if (!isDone(cluster))
         return fail(cluster);
     const auto status = client::readCluster(cluster);
@@ -200,7 +200,7 @@ ExitCode runLeave(Session &session, const LeaveOptions &options)
                     node + " is no longer a member: it has left, or was forgotten");
     if (!options.isConfirmed &&
         !isConfirmed("Remove " + node +
-                         " from the cluster for ever? The other nodes keep its data. To stop it "
+                         " from the cluster permanently? The other nodes keep its data. To stop it "
                          "only for a while, stop dynakvd instead.",
                      "--yes"))
         return ExitCode::Usage;
@@ -223,7 +223,7 @@ QByteArrayList downMembersOf(const base::api::ClusterStatus &status)
 ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForced)
 {
     const bool isAll = name == "down";
-    const Exchange cluster = session.askCluster();
+    const Response cluster = session.askCluster();
     if (!isDone(cluster))
         return fail(cluster);
     const auto status = client::readCluster(cluster);
@@ -243,29 +243,30 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
     if (isAll && down.isEmpty())
         return fail(ExitCode::Conflict, "no member is down");
     if (isAsked &&
-        !isConfirmed(
-            "Remove " + (isAll ? "all nodes that are down (" + down.join(", ") + ")" : name) +
-                " from the cluster for ever? A removed node can never come back with its old data.",
-            "--yes"))
+        !isConfirmed("Remove " +
+                         (isAll ? "all nodes that are down (" + down.join(", ") + ")" : name) +
+                         " from the cluster permanently? A removed node can never come back with "
+                         "its old data.",
+                     "--yes"))
         return ExitCode::Usage;
-    client::Request wanted = client::forgetRequest(id, isForced);
+    client::Request request = client::forgetRequest(id, isForced);
     if (isAll) { // On the other side of a cut, the healthy members are those that are down.
-        wanted.nodes = {cluster.node};
-        wanted.member = status->nodeId;
+        request.nodes = {cluster.node};
+        request.member = status->nodeId;
         // The question may have been open for a long time.
         client::Request recheck = client::statusRequest();
-        recheck.member = wanted.member;
-        const Exchange again = session.askOnly(cluster.node, recheck);
+        recheck.member = request.member;
+        const Response again = session.askOnly(cluster.node, recheck);
         if (!isDone(again))
             return fail(again);
         if (const auto now = client::readCluster(again); !now || downMembersOf(*now) != down)
             return fail(ExitCode::Conflict,
                         "the list of nodes that are down has changed; nothing was removed");
     }
-    const Exchange exchange = session.ask(wanted);
-    if (!isDone(exchange))
-        return fail(exchange);
-    return print("forgot " + safe(name) + ": " + safe(client::readDetail(exchange)) + '\n');
+    const Response response = session.ask(request);
+    if (!isDone(response))
+        return fail(response);
+    return print("forgot " + safe(name) + ": " + safe(client::readDetail(response)) + '\n');
 }
 
 } // namespace
@@ -277,7 +278,7 @@ Command repairCommand()
         .name = "repair",
         .topic = Topic::Operation,
         .summary = "compare a node with all others now, and repair differences",
-        .details = "Nodes do this by themselves all the time. This only starts it at once.",
+        .details = "Nodes do this by themselves all the time. This only starts it immediately.",
         .options = {nodeOption(*node, false)},
         .examples = {{"repair", "compare now"}},
         .synonyms = {"sync", "heal", "fix"},
@@ -291,7 +292,7 @@ Command compactCommand()
         .name = "compact",
         .topic = Topic::Operation,
         .summary = "free disk space on a node now",
-        .details = "Nodes do this by themselves. This only starts it at once.",
+        .details = "Nodes do this by themselves. This only starts it immediately.",
         .options = {nodeOption(*node, false)},
         .examples = {{"compact 127.0.0.1:6661", "rewrite the data file of one node"}},
         .synonyms = {"vacuum", "defrag", "gc"},
@@ -334,7 +335,7 @@ Command leaveCommand()
     return {
         .name = "leave",
         .topic = Topic::Operation,
-        .summary = "take a running node out of the cluster for ever",
+        .summary = "take a running node out of the cluster permanently",
         .details = "Waits until the other nodes have all of its data, which can take long. Stop "
                    "it afterwards;\n"
                    "`dynakvd set-aside` frees its data directory for a new node.",

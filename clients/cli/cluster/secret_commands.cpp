@@ -5,7 +5,7 @@
 #include "clients/cli/output.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/file_system.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/security/access_token.h"
 
 #include <QDateTime>
@@ -109,21 +109,21 @@ std::vector<base::Endpoint> interleave(const std::vector<base::Endpoint> &first,
 ClusterFacts factsOf(Session &session)
 {
     ClusterFacts facts{session.nodes(), QDateTime::currentMSecsSinceEpoch()};
-    const Exchange exchange = session.askCluster();
-    const auto status = client::readCluster(exchange);
-    if (!status || !isDone(exchange)) {
+    const Response response = session.askCluster();
+    const auto status = client::readCluster(response);
+    if (!status || !isDone(response)) {
         printNote("no node could be asked, so the expiry follows the clock of this machine: " +
-                  (isDone(exchange) ? status.error().message : exchange.failure.message));
+                  (isDone(response) ? status.error().message : response.failure.message));
         return facts;
     }
     if (isClockInDoubt(*status))
-        printNote("the expiry follows the clock of this machine: " + exchange.node.toString() +
+        printNote("the expiry follows the clock of this machine: " + response.node.toString() +
                   " has another time, but is not ready or is cut off");
     else
         facts.nowMs = status->timeMs;
-    facts.nodes = interleave(facts.nodes, client::addressesOf(*status, exchange.node));
+    facts.nodes = interleave(facts.nodes, client::addressesOf(*status, response.node));
     for (const base::api::MemberStatus &member : status->members) {
-        const auto address = member.isSelf ? exchange.node : base::parseEndpoint(member.address);
+        const auto address = member.isSelf ? response.node : base::parseEndpoint(member.address);
         if (address && member.redisPort != 0 && (member.isSelf || !facts.redis))
             facts.redis = {address->host, static_cast<quint16>(member.redisPort)};
     }
@@ -182,8 +182,8 @@ ExitCode runToken(Session &session, TokenOptions options)
 
 ExitCode listRevoked(Session &session)
 {
-    const Exchange exchange = session.ask(client::revokedTokensRequest());
-    return withResult(exchange, client::readRevokedTokens, [](const auto &tokens) {
+    const Response response = session.ask(client::revokedTokensRequest());
+    return withResult(response, client::readRevokedTokens, [](const auto &tokens) {
         QByteArray text;
         for (const auto &[id, untilSeconds] : tokens)
             text += safe(id) + "  would be valid until " +
@@ -198,7 +198,7 @@ QByteArrayList revokeAt(Session &session, client::Request revocation, QByteArray
 {
     if (missing.isEmpty())
         return missing;
-    const Exchange found = session.askCluster();
+    const Response found = session.askCluster();
     const auto status = client::readCluster(found);
     if (!status)
         return missing;
@@ -209,7 +209,7 @@ QByteArrayList revokeAt(Session &session, client::Request revocation, QByteArray
         revocation.member = member.id;
         revocation.nodes = {*address};
         revocation.isOneRound = true;
-        const auto result = client::answerOf(session.ask(revocation), client::readRevocation);
+        const auto result = client::resultOf(session.ask(revocation), client::readRevocation);
         if (!result.ok() || !result.value->detail.isEmpty())
             continue;
         missing.removeIf(
@@ -241,12 +241,12 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
     } else if (name.size() != 16 || QByteArray::fromHex(name).toHex() != name) {
         return fail(ExitCode::Usage, name + " is neither a file nor the id of a token");
     }
-    const Exchange exchange = session.ask(revocation);
-    if (!isDone(exchange))
-        return fail(exchange);
-    const auto result = client::readRevocation(exchange);
+    const Response response = session.ask(revocation);
+    if (!isDone(response))
+        return fail(response);
+    const auto result = client::readRevocation(response);
     if (!result)
-        return failToRead(exchange, result.error());
+        return failToRead(response, result.error());
     if (!result->notReached.isEmpty())
         printNote("revoked on " + countText(result->members, "node") + " so far; trying to reach " +
                   result->notReached.join(' ') + " from this machine");
@@ -257,7 +257,7 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
         printNote("nodes keep no list of tokens, so they cannot tell whether this id is right");
     if (!result->isOnDisk)
         printNote("warning: these nodes run with --durability memory, so they accept the token "
-                  "again after they have all restarted; change the secret to end it for ever");
+                  "again after they have all restarted; change the secret to end it permanently");
     if (!missing.isEmpty())
         printNote("not reached: " + missing.join(' ') +
                   "; these nodes accept the token until they reach a node that refuses it");
@@ -335,8 +335,9 @@ Command revokeCommand()
     return {.name = "revoke",
             .topic = Topic::Security,
             .summary = "end a token before it expires",
-            .details = "All connected nodes refuse the token at once. Without TOKEN, the command "
-                       "lists revoked tokens.",
+            .details =
+                "All connected nodes refuse the token immediately. Without TOKEN, the command "
+                "lists revoked tokens.",
             .options = {{.name = "token",
                          .form = Option::Word,
                          .store = into(*name, console::asBytes),

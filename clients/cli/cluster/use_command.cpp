@@ -5,7 +5,7 @@
 #include "clients/cli/output.h"
 #include "clients/cli/target.h"
 #include "shared/base/file_system.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <QFileInfo>
 
@@ -59,19 +59,19 @@ ExitCode runUse(const Session &present, const UseOptions &options)
         return fail(ExitCode::Usage,
                     "later commands cannot read the access file from a pipe; name a file");
     Session session(access);
-    const Exchange exchange = session.askCluster();
-    const auto status = client::readCluster(exchange);
-    if (!isDone(exchange) || !status) {
+    const Response response = session.askCluster();
+    const auto status = client::readCluster(response);
+    if (!isDone(response) || !status) {
         const ExitCode code =
-            isDone(exchange) ? failToRead(exchange, status.error()) : fail(exchange);
+            isDone(response) ? failToRead(response, status.error()) : fail(response);
         return fail(code, present.access().areNodesNamed
                               ? "nothing was saved"
                               : "nothing was saved; commands still ask " + toText(present.nodes()));
     }
     if (status->state == "left")
-        return failAsLeft(exchange.node);
+        return failAsLeft(response.node);
     std::vector<Endpoint> nodes = named;
-    addMembers(nodes, *status, exchange.node);
+    addMembers(nodes, *status, response.node);
     if (const auto saved = saveTarget(path, {nodes, status->clusterId, access.file}); !saved)
         return fail(ExitCode::Io, saved.error().message);
     return print("From now on, commands ask " + clusterText(nodes, access) + ".\n");

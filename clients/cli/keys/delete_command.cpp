@@ -4,7 +4,7 @@
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
 #include "clients/cli/session.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/console/stop_signals.h"
 
 #include <memory>
@@ -26,16 +26,16 @@ struct DeleteOptions
 ExitCode deleteKeys(Session &session, const DeleteOptions &options)
 {
     for (const QByteArray &key : options.keys) {
-        client::Request wanted{.method = Method::Delete, .target = client::keyTarget(key)};
-        applyTo(wanted, options.write);
-        const Exchange exchange = session.ask(wanted);
-        if (!isDone(exchange))
-            return fail(exchange);
-        const auto receipt = client::readReceipt(exchange);
+        client::Request request{.method = Method::Delete, .target = client::keyTarget(key)};
+        applyTo(request, options.write);
+        const Response response = session.ask(request);
+        if (!isDone(response))
+            return fail(response);
+        const auto receipt = client::readReceipt(response);
         if (!receipt)
-            return failToRead(exchange, receipt.error());
+            return failToRead(response, receipt.error());
         if (options.isJson)
-            print(exchange.body + '\n');
+            print(response.body + '\n');
         else if (receipt->existed)
             print("deleted " + safe(key) + '\n');
         else
@@ -44,43 +44,43 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
     return ExitCode::Done;
 }
 
-/// Sends the deletion by prefix \a wanted, and waits for its end.
-ExitCode finishDeletion(Session &session, const client::Request &wanted, bool isJson)
+/// Sends the deletion by prefix \a request, and waits for its end.
+ExitCode finishDeletion(Session &session, const client::Request &request, bool isJson)
 {
     const auto report = [isJson](qint64 deleted) {
         return print(isJson ? QByteArray("{\"deleted\":" + QByteArray::number(deleted) + "}\n")
                             : QByteArray("deleted " + countText(deleted, "key") + '\n'));
     };
-    const auto [exchange, job] = session.runToEnd(wanted, "deleted");
-    if (!job && exchange.failure.outcomeUnknown)
+    const auto [response, job] = session.runToEnd(request, "deleted");
+    if (!job && response.failure.outcomeUnknown)
         return fail(ExitCode::OutcomeUnknown,
-                    exchange.node.toString() +
-                        " may have deleted only some of the keys: " + exchange.failure.message);
+                    response.node.toString() +
+                        " may have deleted only some of the keys: " + response.failure.message);
     if (!job)
-        return withResult(exchange, client::readDeletedCount, report);
+        return withResult(response, client::readDeletedCount, report);
     if (job->state == client::Job::State::Done)
         return report(job->records);
     if (job->state == client::Job::State::Failed) {
-        printNote(exchange.node.toString() + ": " + job->detail);
+        printNote(response.node.toString() + ": " + job->detail);
         return fail(ExitCode::OutcomeUnknown, "it has deleted at least " +
                                                   countText(job->records, "key") +
                                                   "; run the command again for the others");
     }
-    printNote(exchange.failure.message);
+    printNote(response.failure.message);
     return fail(ExitCode::OutcomeUnknown,
                 session.isStopped() ? "to end the job, restart the node" : "run the command again");
 }
 
 ExitCode deleteGroup(Session &session, const DeleteOptions &options)
 {
-    const Exchange status = session.askCluster();
+    const Response status = session.askCluster();
     if (status.status == 0)
         return fail(status);
-    const Exchange counted = session.ask(client::countRequest(options.prefix));
+    const Response counted = session.ask(client::countRequest(options.prefix));
     if (!isDone(counted))
         return fail(counted);
     if (counted.isStale)
-        warnOfStaleAnswer();
+        warnOfStaleResponse();
     const auto count = client::readKeyCount(counted);
     if (!count)
         return failToRead(counted, count.error());
@@ -92,15 +92,15 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     if (!options.isConfirmed &&
         !isConfirmed((options.isAll ? "Delete ALL " : "Delete ") + keys + which + "?", "--yes"))
         return ExitCode::Usage;
-    client::Request wanted = client::deletePrefixRequest(options.prefix);
-    applyTo(wanted, options.write);
+    client::Request request = client::deletePrefixRequest(options.prefix);
+    applyTo(request, options.write);
     // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
     const console::StopSignals stop;
     QObject::connect(&stop, &console::StopSignals::stopRequested, &stop, [&] {
         printNote("stopping the deletion; after another Ctrl-C, the node may go on with it");
         session.stop();
     });
-    return finishDeletion(session, wanted, options.isJson);
+    return finishDeletion(session, request, options.isJson);
 }
 
 ExitCode runDelete(Session &session, const DeleteOptions &options)

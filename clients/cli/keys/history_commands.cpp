@@ -4,7 +4,7 @@
 #include "clients/cli/keys/key_history.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
 
@@ -52,14 +52,14 @@ QByteArray authorOf(const HistoryEntry &entry)
 
 ExitCode showRules(Session &session, bool isJson)
 {
-    const Exchange exchange = session.ask(client::historyRulesRequest());
-    if (!isDone(exchange))
-        return fail(exchange);
-    const auto rules = client::readHistoryRules(exchange);
+    const Response response = session.ask(client::historyRulesRequest());
+    if (!isDone(response))
+        return fail(response);
+    const auto rules = client::readHistoryRules(response);
     if (!rules)
-        return failToRead(exchange, rules.error());
+        return failToRead(response, rules.error());
     if (isJson)
-        return print(exchange.body + '\n');
+        return print(response.body + '\n');
     if (rules->empty())
         return print("History is off. To turn it on, run: dynakv history --keep 10 PREFIX\n");
     std::vector<Row> rows{{"PREFIX", "KEEPS"}};
@@ -71,9 +71,9 @@ ExitCode showRules(Session &session, bool isJson)
 
 ExitCode setRule(Session &session, const QByteArray &prefix, qint64 keep)
 {
-    const Exchange exchange = session.ask(client::keepRequest(prefix, keep));
-    if (!isDone(exchange))
-        return fail(exchange);
+    const Response response = session.ask(client::keepRequest(prefix, keep));
+    if (!isDone(response))
+        return fail(response);
     if (keep == 0)
         return print("History is off for " + keysOfPrefix(prefix) +
                      ". To remove their stored versions, run: " +
@@ -88,18 +88,18 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
 {
     const QByteArray keys = query.isPrefix ? keysOfPrefix(query.name) : safe(query.name);
     if (!options.isConfirmed &&
-        !isConfirmed("Erase all earlier versions of " + keys + " for ever?", "--yes"))
+        !isConfirmed("Erase all earlier versions of " + keys + " permanently?", "--yes"))
         return ExitCode::Usage;
     qint64 erased = 0;
     do {
-        const Exchange exchange = session.ask(client::eraseRequest(query));
-        if (!isDone(exchange) && erased > 0)
+        const Response response = session.ask(client::eraseRequest(query));
+        if (!isDone(response) && erased > 0)
             printNote("erased only " + countText(erased, "version") + "; repeat the command");
-        if (!isDone(exchange))
-            return fail(exchange);
-        const auto page = client::readErasedPage(exchange);
+        if (!isDone(response))
+            return fail(response);
+        const auto page = client::readErasedPage(response);
         if (!page)
-            return failToRead(exchange, page.error());
+            return failToRead(response, page.error());
         erased += page->erased;
         query.after = page->next;
     } while (!query.after.isEmpty());
@@ -247,7 +247,7 @@ ExitCode runRevert(Session &session, RevertOptions options)
     applyTo(put, options.write);
     if (!current)
         put.ifNoneMatch = "*";
-    const Exchange written = session.ask(put);
+    const Response written = session.ask(put);
     if (written.status == 412)
         return fail(ExitCode::Conflict, key + " was changed meanwhile; nothing was reverted");
     if (!isDone(written))

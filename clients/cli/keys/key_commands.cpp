@@ -8,7 +8,7 @@
 #include "shared/base/api/problem.h"
 #include "shared/base/file_system.h"
 #include "shared/base/limits.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <QProcess>
 #include <QTemporaryFile>
@@ -57,22 +57,22 @@ ExitCode getEarlier(Session &session, const GetOptions &options)
 ExitCode runGet(Session &session, const GetOptions &options)
 {
     client::Request read = client::getRequest(options.key, options.replicas);
-    read.isPoor = client::isStaleAnswer;
-    const Exchange exchange = session.ask(read);
-    if (exchange.isStale)
-        warnOfStaleAnswer();
-    if (exchange.status == 404 && options.at)
+    read.isPoor = client::isStaleResponse;
+    const Response response = session.ask(read);
+    if (response.isStale)
+        warnOfStaleResponse();
+    if (response.status == 404 && options.at)
         return getEarlier(session, options);
-    if (!isDone(exchange))
-        return fail(exchange);
-    const auto value = client::readValue(exchange);
+    if (!isDone(response))
+        return fail(response);
+    const auto value = client::readValue(response);
     if (!value)
-        return failToRead(exchange, value.error());
+        return failToRead(response, value.error());
     // A value that has not changed since needs no history.
     if (const auto &at = options.at; at && (at->version.isEmpty() ? value->updatedAtMs > at->unixMs
                                                                   : value->version != at->version))
         return getEarlier(session, options);
-    return writeOut(options.isJson ? exchange.body + '\n' : plainBytes(*value), options);
+    return writeOut(options.isJson ? response.body + '\n' : plainBytes(*value), options);
 }
 
 struct PutOptions
@@ -133,23 +133,23 @@ ExitCode runPut(Session &session, const PutOptions &options)
     applyTo(put, options.write);
     if (options.isNew)
         put.ifNoneMatch = "*";
-    const Exchange exchange = session.ask(put);
-    if (options.isNew && exchange.status == 412 && !exchange.failure.outcomeUnknown)
+    const Response response = session.ask(put);
+    if (options.isNew && response.status == 412 && !response.failure.outcomeUnknown)
         return fail(ExitCode::Conflict, options.key + " exists already; nothing was changed");
-    if (exchange.status == 413 && value->bytes.startsWith('"') && value->contentType.isEmpty())
+    if (response.status == 413 && value->bytes.startsWith('"') && value->contentType.isEmpty())
         printNote("as JSON, this text has " + countText(value->bytes.size(), "byte") +
                   "; --type text/plain stores it unchanged");
-    if (!isDone(exchange))
-        return fail(exchange);
+    if (!isDone(response))
+        return fail(response);
     // With --write-replicas, the user has chosen the number.
-    if (options.write.replicas.isEmpty() && client::isMinority(exchange.durability))
-        printNote("warning: no majority of the copies has the write yet (" + exchange.durability +
+    if (options.write.replicas.isEmpty() && client::isMinority(response.durability))
+        printNote("warning: no majority of the copies has the write yet (" + response.durability +
                   "), so the loss of a node can lose it; see `dynakv status`");
     if (options.isJson)
-        return print(exchange.body + '\n');
-    const auto receipt = client::readReceipt(exchange);
+        return print(response.body + '\n');
+    const auto receipt = client::readReceipt(response);
     if (!receipt)
-        return failToRead(exchange, receipt.error());
+        return failToRead(response, receipt.error());
     return print("stored " + safe(options.key) + " as " + safe(kindOf(*value)) + ", version " +
                  safe(receipt->version) + '\n');
 }
@@ -195,7 +195,7 @@ base::Result<QByteArray> edited(QTemporaryFile &file, const QByteArray &text)
 ExitCode runEdit(Session &session, const QByteArray &key)
 {
     // An edit of an old value could not be stored.
-    const Exchange read = session.ask(client::getRequest(key, "quorum"));
+    const Response read = session.ask(client::getRequest(key, "quorum"));
     const bool isNew = read.status == 404;
     if (!isDone(read) && !isNew)
         return fail(read);
@@ -231,7 +231,7 @@ ExitCode runEdit(Session &session, const QByteArray &key)
         put.ifNoneMatch = "*";
     else
         put.ifMatch = '"' + old->version + '"';
-    const Exchange written = session.ask(put);
+    const Response written = session.ask(put);
     if (!isDone(written)) {
         keepText();
         return fail(written);

@@ -4,7 +4,7 @@
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/text/line_diff.h"
 
 #include <QDateTime>
@@ -50,33 +50,33 @@ OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery q
     client::HistoryPage all;
     bool isStale = false;
     do {
-        const Exchange exchange = session.ask(client::historyRequest(query));
-        if (!isDone(exchange))
-            return fail(exchange);
-        const auto page = client::readHistoryPage(exchange);
+        const Response response = session.ask(client::historyRequest(query));
+        if (!isDone(response))
+            return fail(response);
+        const auto page = client::readHistoryPage(response);
         if (!page)
-            return failToRead(exchange, page.error());
-        isStale |= exchange.isStale;
+            return failToRead(response, page.error());
+        isStale |= response.isStale;
         all.keep = page->keep;
         all.entries.insert(all.entries.end(), page->entries.begin(), page->entries.end());
         query.after = page->next;
     } while (!query.after.isEmpty());
     if (isStale)
-        warnOfStaleAnswer();
+        warnOfStaleResponse();
     return all;
 }
 
 OrExit<std::optional<client::Value>> readCurrent(Session &session, const QByteArray &key,
                                                  bool isSettled)
 {
-    const Exchange exchange = session.ask(client::getRequest(key, isSettled ? "quorum" : ""));
-    if (exchange.status == 404)
+    const Response response = session.ask(client::getRequest(key, isSettled ? "quorum" : ""));
+    if (response.status == 404)
         return std::nullopt;
-    if (!isDone(exchange))
-        return fail(exchange);
-    const auto value = client::readValue(exchange);
+    if (!isDone(response))
+        return fail(response);
+    const auto value = client::readValue(response);
     if (!value)
-        return failToRead(exchange, value.error());
+        return failToRead(response, value.error());
     return std::optional(*value);
 }
 

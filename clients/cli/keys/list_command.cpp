@@ -5,7 +5,7 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "shared/base/limits.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <algorithm>
 #include <memory>
@@ -53,9 +53,9 @@ struct Page
 };
 
 /// Returns the exact JSON texts in the arrays `keys` and `prefixes`.
-Result<Page> jsonPage(const Exchange &exchange)
+Result<Page> jsonPage(const Response &response)
 {
-    const auto members = text::parseJsonObject(exchange.body, 3);
+    const auto members = text::parseJsonObject(response.body, 3);
     if (!members)
         return members.error();
     Page page{{}, text::stringMember(*members, "next")};
@@ -67,11 +67,11 @@ Result<Page> jsonPage(const Exchange &exchange)
     return page;
 }
 
-Result<Page> textPage(const Exchange &exchange, const ListOptions &options)
+Result<Page> textPage(const Response &response, const ListOptions &options)
 {
     Page result;
     if (options.hasValues) {
-        const auto page = client::readValuePage(exchange);
+        const auto page = client::readValuePage(response);
         if (!page)
             return page.error();
         for (const client::ListedValue &listed : page->keys)
@@ -80,7 +80,7 @@ Result<Page> textPage(const Exchange &exchange, const ListOptions &options)
         result.next = page->next;
         return result;
     }
-    const auto page = client::readPage(exchange);
+    const auto page = client::readPage(response);
     if (!page)
         return page.error();
     for (const base::api::KeyEntry &entry : page->keys)
@@ -116,15 +116,15 @@ ExitCode runList(Session &session, const ListOptions &options)
                                  .search = options.search,
                                  .isReverse = options.isReverse,
                                  .hasValues = options.hasValues});
-        request.isPoor = hasWarned ? nullptr : client::isStaleAnswer;
-        const Exchange exchange = session.ask(request);
-        if (!isDone(exchange))
-            return fail(exchange);
-        if (exchange.isStale && !std::exchange(hasWarned, true))
-            warnOfStaleAnswer();
-        auto page = options.isJson ? jsonPage(exchange) : textPage(exchange, options);
+        request.isPoor = hasWarned ? nullptr : client::isStaleResponse;
+        const Response response = session.ask(request);
+        if (!isDone(response))
+            return fail(response);
+        if (response.isStale && !std::exchange(hasWarned, true))
+            warnOfStaleResponse();
+        auto page = options.isJson ? jsonPage(response) : textPage(response, options);
         if (!page)
-            return failToRead(exchange, page.error());
+            return failToRead(response, page.error());
         // Keys and groups come as two lists, each in order.
         std::ranges::stable_sort(page->lines, [&](const Line &a, const Line &b) {
             return options.isReverse ? b.name < a.name : a.name < b.name;

@@ -44,15 +44,15 @@ ExitCode runUpdate(Session &session, client::Request update, const UpdateOptions
     if (options.ttlSeconds > 0)
         addParameter(update.target, "ttl", QByteArray::number(options.ttlSeconds));
     applyTo(update, options.write);
-    const Exchange exchange = session.ask(update);
-    if (!isDone(exchange))
-        return fail(exchange);
+    const Response response = session.ask(update);
+    if (!isDone(response))
+        return fail(response);
     if (options.isJson)
-        return print(exchange.body + '\n');
-    const auto members = text::parseJsonObject(exchange.body);
+        return print(response.body + '\n');
+    const auto members = text::parseJsonObject(response.body);
     const text::JsonMember *const value = members ? findMember(*members, "value") : nullptr;
     if (value == nullptr)
-        return failToRead(exchange, {base::ErrorCode::Invalid, "its answer has no value"});
+        return failToRead(response, {base::ErrorCode::Invalid, "its answer has no value"});
     return print(value->text.toByteArray() + '\n');
 }
 

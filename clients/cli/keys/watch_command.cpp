@@ -5,7 +5,7 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "shared/base/api/timestamp.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/client/watch.h"
 
 #include <QDateTime>
@@ -47,9 +47,9 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
         timeText(changedMs && event.name != "expire" ? *changedMs
                                                      : QDateTime::currentMSecsSinceEpoch()) +
         "  " + event.name.leftJustified(6) + "  " + keyText(bytesMember(members, "key"));
-    Exchange exchange;
-    exchange.body = event.data;
-    if (const auto value = client::readValue(exchange); value && options.hasValues)
+    Response response;
+    response.body = event.data;
+    if (const auto value = client::readValue(response); value && options.hasValues)
         line += '\t' + oneLine(plainBytes(*value));
     return line + '\n';
 }
@@ -104,7 +104,7 @@ void ChangePrinter::take(const Event &event)
 
 void ChangePrinter::check()
 {
-    const auto then = [this](const client::Answer<base::api::ClusterStatus> &answer) {
+    const auto then = [this](const client::Result<base::api::ClusterStatus> &answer) {
         const QByteArray node = answer.node.toString();
         if (!answer.ok())
             warn("changes may come late: " + answer.failure.message);
@@ -127,7 +127,7 @@ void ChangePrinter::warn(const QByteArray &text)
 
 ExitCode runWatch(Session &session, const WatchOptions &options)
 {
-    const Exchange found = session.askCluster();
+    const Response found = session.askCluster();
     const auto status = client::readCluster(found);
     if (!isDone(found) || !status)
         return isDone(found) ? failToRead(found, status.error()) : fail(found);

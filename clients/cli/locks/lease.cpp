@@ -3,7 +3,7 @@
 
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/client/event_reader.h"
 
 #include <QRandomGenerator>
@@ -26,9 +26,9 @@ constexpr int kLockMembersMs = 60'000;
 /// Time for the cluster to answer a client that does not wait for the lock.
 constexpr qint64 kNoWaitPatienceMs = 15'000;
 
-bool isMismatch(const Exchange &exchange)
+bool isMismatch(const Response &response)
 {
-    return (exchange.status == 404 || exchange.status == 412) && !exchange.requestId.isEmpty();
+    return (response.status == 404 || response.status == 412) && !response.requestId.isEmpty();
 }
 
 /// Returns whether the lock \a key may be free after \a event.
@@ -62,7 +62,7 @@ Lease::Lease(const Access &access, LeaseOptions options)
 void Lease::acquire()
 {
     m_members.start(kLockMembersMs);
-    m_client->cluster(this, [this](const client::Answer<base::api::ClusterStatus> &answer) {
+    m_client->cluster(this, [this](const client::Result<base::api::ClusterStatus> &answer) {
         if (answer.ok() && answer.value->state == "left") {
             Q_EMIT failed(failAsLeft(answer.node));
             return;
@@ -75,7 +75,7 @@ void Lease::acquire()
 void Lease::release()
 {
     m_state = State::Releasing;
-    // A request that is under way may still take the lock, so its answer comes first.
+    // A request that is under way may still take the lock, so its response comes first.
     if (m_next.isActive())
         m_next.start(0);
 }
@@ -92,75 +92,75 @@ QByteArray Lease::renewalProblem() const
 
 void Lease::sendNext()
 {
-    client::Request wanted{.method = Method::Get, .target = client::keyTarget(m_options.key)};
+    client::Request request{.method = Method::Get, .target = client::keyTarget(m_options.key)};
     if (!m_version.isEmpty()) {
-        wanted.ifMatch = '"' + m_version + '"';
-        wanted.isRepeatable = true;
+        request.ifMatch = '"' + m_version + '"';
+        request.isRepeatable = true;
         if (m_state == State::Releasing) {
-            wanted.method = Method::Delete;
-            return send(wanted, &Lease::onDeleted);
+            request.method = Method::Delete;
+            return send(request, &Lease::onDeleted);
         }
-        wanted.method = Method::Patch;
-        addParameter(wanted.target, "ttl", QByteArray::number(m_options.ttlSeconds));
-        send(wanted, &Lease::onRenewed);
+        request.method = Method::Patch;
+        addParameter(request.target, "ttl", QByteArray::number(m_options.ttlSeconds));
+        send(request, &Lease::onRenewed);
     } else if (m_state == State::Releasing) {
         Q_EMIT released();
     } else if (std::exchange(m_seemsFree, false)) {
-        wanted = client::putRequest(m_options.key,
-                                    {.bytes = m_value, .ttlSeconds = m_options.ttlSeconds});
-        wanted.ifNoneMatch = "*";
-        send(wanted, &Lease::onCreated);
+        request = client::putRequest(m_options.key,
+                                     {.bytes = m_value, .ttlSeconds = m_options.ttlSeconds});
+        request.ifNoneMatch = "*";
+        send(request, &Lease::onCreated);
     } else {
-        send(wanted, &Lease::onRead);
+        send(request, &Lease::onRead);
     }
 }
 
-void Lease::send(client::Request wanted, Handler handler)
+void Lease::send(client::Request request, Handler handler)
 {
-    addParameter(wanted.target, wanted.isWrite() ? "w" : "r", "quorum");
+    addParameter(request.target, request.isWrite() ? "w" : "r", "quorum");
     if (m_state != State::Releasing)
-        wanted.isAbandoned = [this] { return m_state == State::Releasing; };
+        request.isAbandoned = [this] { return m_state == State::Releasing; };
     m_sentMs = m_options.clockMs();
-    m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
-        m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
-        m_mayBeStored |= handler == &Lease::onCreated && exchange.failure.outcomeUnknown;
-        if (!isDone(exchange) && !isMismatch(exchange) && handler != &Lease::onDeleted)
-            return onFailure(exchange);
-        if (exchange.status != 404) // Otherwise the write that follows decides.
+    m_client->ask(std::move(request), this, [this, handler](const Response &response) {
+        m_hasReachedNode = m_hasReachedNode || !response.requestId.isEmpty();
+        m_mayBeStored |= handler == &Lease::onCreated && response.failure.outcomeUnknown;
+        if (!isDone(response) && !isMismatch(response) && handler != &Lease::onDeleted)
+            return onFailure(response);
+        if (response.status != 404) // Otherwise the write that follows decides.
             m_failures = 0;
-        (this->*handler)(exchange);
+        (this->*handler)(response);
     });
 }
 
-void Lease::onCreated(const Exchange &exchange)
+void Lease::onCreated(const Response &response)
 {
-    if (!isDone(exchange)) {
+    if (!isDone(response)) {
         m_spreadMs = std::min(m_spreadMs * 2, kLockSpreadMsMax);
         return m_mayBeStored ? m_next.start(0) : waitForRelease(); // A read shows who has it.
     }
-    const auto receipt = client::readReceipt(exchange);
+    const auto receipt = client::readReceipt(response);
     if (!receipt) {
-        Q_EMIT failed(failToRead(exchange, receipt.error()));
+        Q_EMIT failed(failToRead(response, receipt.error()));
         return;
     }
     m_version = receipt->version;
     confirm();
 }
 
-void Lease::onRead(const Exchange &exchange)
+void Lease::onRead(const Response &response)
 {
-    if (!isDone(exchange))
+    if (!isDone(response))
         m_seemsFree = true;
-    else if (const auto value = client::readValue(exchange); value && value->bytes == m_value)
+    else if (const auto value = client::readValue(response); value && value->bytes == m_value)
         m_version = value->version; // Its age is unknown, so a renewal must confirm it.
     else
         return waitForRelease();
     m_next.start(0);
 }
 
-void Lease::onRenewed(const Exchange &exchange)
+void Lease::onRenewed(const Response &response)
 {
-    if (isDone(exchange))
+    if (isDone(response))
         return confirm();
     m_version.clear();
     if (m_state == State::Holding)
@@ -169,26 +169,26 @@ void Lease::onRenewed(const Exchange &exchange)
         m_next.start(0);
 }
 
-void Lease::onDeleted(const Exchange &exchange)
+void Lease::onDeleted(const Response &response)
 {
-    if (!isDone(exchange) && !isMismatch(exchange))
+    if (!isDone(response) && !isMismatch(response))
         printNote("cannot release the lock, so it stays until it expires: " +
-                  exchange.failure.message);
+                  response.failure.message);
     Q_EMIT released();
 }
 
-void Lease::onFailure(const Exchange &exchange)
+void Lease::onFailure(const Response &response)
 {
     ++m_failures;
-    m_problem = exchange.failure.message;
+    m_problem = response.failure.message;
     if (m_state == State::Waiting) {
-        const bool mayPass = m_hasReachedNode && (exchange.status == 0 || exchange.status >= 500);
+        const bool mayPass = m_hasReachedNode && (response.status == 0 || response.status >= 500);
         const qint64 limitMs =
             m_options.waitSeconds == 0 ? kNoWaitPatienceMs : m_options.waitSeconds * 1000;
         if (!mayPass || (limitMs > 0 && m_options.clockMs() - m_startMs >= limitMs)) {
             if (m_mayBeStored || !m_version.isEmpty())
                 printNote("an attempt may have taken the lock; it then stays until it expires");
-            Q_EMIT failed(fail(exchange));
+            Q_EMIT failed(fail(response));
             return;
         }
         if (m_failures == 1 && !console::isBlocked(stderr))
@@ -242,9 +242,9 @@ void Lease::watch()
 {
     m_watchedNode = m_client->nodeInUse();
     const quint64 number = ++m_watchNumber;
-    client::Request wanted = client::watchRequest(m_options.key);
-    wanted.sink = [this, number, reader = client::EventReader(),
-                   isFirst = true](const QByteArray &piece) mutable {
+    client::Request request = client::watchRequest(m_options.key);
+    request.sink = [this, number, reader = client::EventReader(),
+                    isFirst = true](const QByteArray &piece) mutable {
         const auto events = reader.read(piece);
         if (!events || number != m_watchNumber || m_state != State::Waiting)
             return false;
@@ -259,7 +259,7 @@ void Lease::watch()
             scheduleAttempt();
         return true;
     };
-    m_client->ask(std::move(wanted), this, [this, number](const Exchange &) {
+    m_client->ask(std::move(request), this, [this, number](const Response &) {
         if (number == m_watchNumber)
             m_watchedNode = {};
     });

@@ -54,15 +54,15 @@ Q_SIGNALS:
 
 private:
     enum class State : quint8 { Waiting, Holding, Releasing };
-    using Handler = void (Lease::*)(const Exchange &);
+    using Handler = void (Lease::*)(const Response &);
 
     void sendNext();
-    void send(client::Request wanted, Handler handler);
-    void onCreated(const Exchange &exchange);
-    void onRead(const Exchange &exchange);
-    void onRenewed(const Exchange &exchange);
-    void onDeleted(const Exchange &exchange);
-    void onFailure(const Exchange &exchange);
+    void send(client::Request request, Handler handler);
+    void onCreated(const Response &response);
+    void onRead(const Response &response);
+    void onRenewed(const Response &response);
+    void onDeleted(const Response &response);
+    void onFailure(const Response &response);
     void confirm();
     void waitForRelease();
     void scheduleAttempt();

@@ -6,7 +6,7 @@
 #include "clients/cli/locks/process_group.h"
 #include "clients/cli/output.h"
 #include "clients/cli/without_glib.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/console/stop_signals.h"
 
 #include <QEventLoop>
@@ -169,16 +169,16 @@ base::Result<qint64> parseLockTtl(const QByteArray &text)
 
 ExitCode runLeader(Session &session, const QByteArray &key, bool isJson)
 {
-    const Exchange exchange = session.ask(client::getRequest(key, "quorum"));
-    if (exchange.failure.problem.code == "not_found")
+    const Response response = session.ask(client::getRequest(key, "quorum"));
+    if (response.failure.problem.code == "not_found")
         return fail(ExitCode::NotFound, "the lock " + key + " is free");
-    if (!isDone(exchange))
-        return fail(exchange);
+    if (!isDone(response))
+        return fail(response);
     const QJsonValue holder =
-        client::objectOf(exchange).value(QLatin1String("value"))[QLatin1String("holder")];
+        client::objectOf(response).value(QLatin1String("value"))[QLatin1String("holder")];
     if (!holder.isString())
         return fail(ExitCode::Conflict, key + " is not a lock: its value names no holder");
-    return print((isJson ? exchange.body : oneLine(holder.toString().toUtf8())) + '\n');
+    return print((isJson ? response.body : oneLine(holder.toString().toUtf8())) + '\n');
 }
 
 } // namespace
@@ -224,7 +224,7 @@ Command lockCommand()
                     {.name = "no-wait",
                      .form = Option::Switch,
                      .store = into(options->waitSeconds, console::always(0)),
-                     .help = "give up at once if the lock is taken"},
+                     .help = "give up immediately if the lock is taken"},
                     option("holder", "NAME", into(options->holder, parseUtf8),
                            "what `dynakv leader` prints (default: the name of this machine)")},
         .examples = {{"lock locks/db -- ./migrate.sh", "run it on one machine at a time"},

@@ -83,7 +83,7 @@ ExitCode runExport(Session &session, const TransferOptions &options)
 {
     if (options.file.endsWith(u'/'))
         return fail(ExitCode::Usage, "name a file, not a directory");
-    const Exchange found = session.askCluster();
+    const Response found = session.askCluster();
     return isDone(found) ? ExportCommand(session, options).run() : fail(found);
 }
 

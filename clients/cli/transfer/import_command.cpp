@@ -7,7 +7,7 @@
 #include "clients/cli/transfer/import_writer.h"
 #include "clients/cli/transfer/transfer_command.h"
 #include "shared/base/api/hidden_keys.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 #include "shared/client/exporter.h"
 #include "shared/console/terminal.h"
 #include "shared/transfer/import_source.h"
@@ -25,9 +25,9 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr qint64 kSaveMs = 1000;
-/// Records to read at once: two batches, so that the writer can send more than one request at a
-/// time.
-constexpr int kRecordsAtOnce = 2000;
+/// Records to read at the same time: two batches, so that the writer can send more than one request
+/// at a time.
+constexpr int kRecordsPerRead = 2000;
 constexpr qint64 kRefusalsLogged = 20;
 
 /// Reads \a bytesMax bytes, or fewer if the input ends or is slow. Unavailable if a signal asks the
@@ -81,7 +81,7 @@ private:
     bool check();
     bool mayRestore();
     bool restoreSettings(const base::api::ClusterStatus &status);
-    bool succeeded(const Exchange &exchange);
+    bool succeeded(const Response &response);
     void begin(const base::api::ClusterStatus &status);
     /// Returns the progress to start from. Conflict if the saved progress is of another import.
     base::Result<ImportProgress> startingPoint(const QByteArray &clusterId);
@@ -136,7 +136,7 @@ void Importer::start()
 {
     if (!isStream() && !check())
         return;
-    const Exchange found = m_session.askCluster(true);
+    const Response found = m_session.askCluster(true);
     if (!succeeded(found))
         return;
     const auto status = client::readCluster(found);
@@ -150,12 +150,12 @@ void Importer::start()
         begin(*status);
 }
 
-/// Returns whether \a exchange is a success. If not, ends the command.
-bool Importer::succeeded(const Exchange &exchange)
+/// Returns whether \a response is a success. If not, ends the command.
+bool Importer::succeeded(const Response &response)
 {
-    if (!isDone(exchange))
-        end(fail(exchange), {});
-    return isDone(exchange);
+    if (!isDone(response))
+        end(fail(response), {});
+    return isDone(response);
 }
 
 /// Refuses a restore among existing keys, unless the user has said what happens to them.
@@ -166,8 +166,8 @@ bool Importer::mayRestore()
     if (options().isModeNamed || options().resumes)
         return true;
     client::Request request = client::listRequest({.prefix = options().prefix, .limit = 1});
-    request.isPoor = client::isStaleAnswer;
-    const Exchange listed = m_session.ask(request);
+    request.isPoor = client::isStaleResponse;
+    const Response listed = m_session.ask(request);
     if (!succeeded(listed))
         return false;
     if (const auto page = client::readPage(listed); page && page->keys.empty())
@@ -338,7 +338,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
     const auto nodeTime = [bootMs] { return bootMs + sinceBootMs(); };
     m_writer =
         std::make_unique<ImportWriter>(m_session.client(), options().mode, m_progress, nodeTime);
-    // Save now, so that --resume works even if the import stops at once.
+    // Save now, so that --resume works even if the import stops immediately.
     saveProgress();
     connect(m_writer.get(), &ImportWriter::progressed, this, &Importer::pump);
     connect(m_writer.get(), &ImportWriter::recordRefused, this,
@@ -361,8 +361,8 @@ void Importer::begin(const base::api::ClusterStatus &status)
 
 void Importer::readSome()
 {
-    for (int i = 0; i < kRecordsAtOnce && !m_isRead && m_writer->hasRoom(); ++i) {
-        // Reading standard input can block the event loop, so wait for all answers first.
+    for (int i = 0; i < kRecordsPerRead && !m_isRead && m_writer->hasSpace(); ++i) {
+        // Reading standard input can block the event loop, so wait for all responses first.
         if (isStream() && m_source->mayBlock() && !m_writer->isIdle())
             return;
         const bool isBeforeDamage =

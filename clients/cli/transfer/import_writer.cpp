@@ -3,7 +3,7 @@
 
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/limits.h"
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include <utility>
 
@@ -13,7 +13,7 @@ namespace {
 /// Enough requests to keep the node busy: one is being synced, one waits, and two are in transit.
 constexpr int kInFlightMax = 4;
 constexpr qint64 kBytesInFlightMax = qint64{32} << 20;
-/// The number of records that a node writes at once.
+/// The number of records that a node writes at the same time.
 constexpr std::size_t kBatchLines = 1000;
 constexpr qsizetype kBatchBytesMax = qsizetype{1} << 20;
 /// Batches grow until one takes this long. Larger ones could time out on a slow line.
@@ -28,7 +28,7 @@ constexpr int kPreconditionFailed = 412;
 constexpr int kTooLarge = 413;
 constexpr int kUnsupportedType = 415;
 
-QByteArray refusalText(const transfer::ExportRecord &record, const client::LineAnswer &answer)
+QByteArray refusalText(const transfer::ExportRecord &record, const client::LineResult &answer)
 {
     // Escapes can make a text much larger than it was in etcd or Consul.
     if (answer.status != kTooLarge || !record.value.startsWith('"') ||
@@ -55,7 +55,7 @@ ImportWriter::ImportWriter(client::RestClient &client, ImportMode mode, const Im
     connect(&m_collectTimer, &QTimer::timeout, this, &ImportWriter::sendCollected);
 }
 
-bool ImportWriter::hasRoom() const
+bool ImportWriter::hasSpace() const
 {
     // While batches are small, the line may be slow. Large values must then not share it.
     const qint64 bytesMax =
@@ -124,7 +124,7 @@ void ImportWriter::sendAlone(qint64 number, const client::Value &value)
 {
     ++m_inFlight;
     const auto done = [this, number,
-                       bytes = value.bytes.size()](const client::Answer<client::Receipt> &answer) {
+                       bytes = value.bytes.size()](const client::Result<client::Receipt> &answer) {
         --m_inFlight;
         if (answer.ok())
             growBatches(bytes, answer.latencyMs);
@@ -154,7 +154,7 @@ void ImportWriter::sendCollected()
     const qsizetype bytes = m_collected.size();
     m_client.batch(std::exchange(m_collected, {}), this,
                    [this, bytes, numbers = std::exchange(m_collectedNumbers, {})](
-                       const client::Answer<std::vector<client::LineAnswer>> &answer) {
+                       const client::Result<std::vector<client::LineResult>> &answer) {
                        --m_inFlight;
                        if (answer.ok())
                            growBatches(bytes, answer.latencyMs);
@@ -171,7 +171,7 @@ void ImportWriter::growBatches(qsizetype bytes, int tookMs)
 }
 
 void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
-                                 const client::Answer<std::vector<client::LineAnswer>> &answer)
+                                 const client::Result<std::vector<client::LineResult>> &answer)
 {
     m_isOutcomeUnknown |= answer.failure.outcomeUnknown;
     if (!answer.ok())
@@ -180,7 +180,7 @@ void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
         onAnswer(numbers[i], (*answer.value)[i]);
 }
 
-void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer)
+void ImportWriter::onAnswer(qint64 number, const client::LineResult &answer)
 {
     m_isOutcomeUnknown |= answer.outcomeUnknown;
     if (answer.outcomeUnknown)

@@ -32,7 +32,7 @@ public:
     ImportWriter(client::RestClient &client, ImportMode mode, const ImportProgress &begin,
                  std::function<qint64()> wallMs);
 
-    [[nodiscard]] bool hasRoom() const;
+    [[nodiscard]] bool hasSpace() const;
     /// Adds the next record, which is in \a line of the file.
     void add(transfer::ExportRecord record, qint64 line);
     /// Counts the next record as done, without writing it.
@@ -55,7 +55,7 @@ public:
     [[nodiscard]] qint64 onMinority() const { return m_onMinority; }
 
 Q_SIGNALS:
-    /// Emitted after each answer: hasRoom() and isIdle() may have changed.
+    /// Emitted after each response: hasRoom() and isIdle() may have changed.
     void progressed();
     void recordRefused(qint64 line, const QByteArray &key, const QByteArray &why);
     /// The cluster cannot take records now. They are sent again after a pause.
@@ -78,8 +78,8 @@ private:
     void sendCollected();
     void growBatches(qsizetype bytes, int tookMs);
     void onBatchAnswer(const std::vector<qint64> &numbers,
-                       const client::Answer<std::vector<client::LineAnswer>> &answer);
-    void onAnswer(qint64 number, const client::LineAnswer &answer);
+                       const client::Result<std::vector<client::LineResult>> &answer);
+    void onAnswer(qint64 number, const client::LineResult &answer);
     void tryAgain(qint64 number, const QByteArray &why);
     void sendAgain();
     void close(qint64 number, Result result);

@@ -16,9 +16,9 @@ struct SyncCounts
 {
     qint64 completed = 0;
     qint64 failed = 0;
-    qint64 outOfRoom = 0; ///< Ended, but this node had no room for every record that it lacked.
-    qint64 fetched = 0;   ///< Records.
-    qint64 pushed = 0;    ///< Records.
+    qint64 outOfSpace = 0; ///< Ended, but this node had no space for every record that it lacked.
+    qint64 fetched = 0;    ///< Records.
+    qint64 pushed = 0;     ///< Records.
     bool operator==(const SyncCounts &) const = default;
 };
 
@@ -26,7 +26,7 @@ struct SyncCounts
 struct HintCounts
 {
     qint64 replayed = 0; ///< The member has stored the record.
-    qint64 dropped = 0;  ///< There was no room for the hint. Anti-entropy repairs the key.
+    qint64 dropped = 0;  ///< There was no space for the hint. Anti-entropy repairs the key.
     bool operator==(const HintCounts &) const = default;
 };
 

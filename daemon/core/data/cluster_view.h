@@ -80,7 +80,7 @@ static_assert(kProblemKinds <= 25);
 /// Another one: the sender uses more memory than its limit.
 inline constexpr quint32 kUsesReserve = 1U << 27;
 /// Another one. See Links::needsRoom().
-inline constexpr quint32 kNeedsRoom = 1U << 26;
+inline constexpr quint32 kNeedsSpace = 1U << 26;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
 
@@ -112,11 +112,11 @@ struct MemberView
     std::optional<qint64> clockOffsetMs = {}; ///< Its clock minus this node's, about.
     std::optional<qint64> pushLagMs = {};     ///< Age of the oldest push that it has not confirmed.
     std::optional<qint64> pushesPending = {}; ///< Number of such pushes.
-    /// How many of the 256 were equal at the last comparison.
+    /// How many of the 256 were equal at the last anti-entropy session.
     std::optional<qint64> partitionsEqual = {};
-    qint64 comparedMs = 0;        ///< Time of that comparison, Unix ms.
+    qint64 comparedMs = 0;        ///< Time of that anti-entropy session, Unix ms.
     qint64 hintsPending = 0;      ///< Keys of this node's writes that it has missed.
-    bool areHintsDropped = false; ///< There was no room for some more.
+    bool areHintsDropped = false; ///< There was no space for some more.
     bool holdsPurgeBack = false;  ///< Deleted keys cannot be purged, because it is away or slow.
     std::vector<Problem> problems = {};
     int places = kPartitionCount; ///< Partitions for which it is a voter.
@@ -155,13 +155,13 @@ bool isRevoked(const std::vector<RevokedToken> &tokens, quint64 id);
 struct PlacementView
 {
     /// The memory of one copy of all data, in bytes. Members without a link are left out.
-    struct Room
+    struct Capacity
     {
         qint64 usedBytes = 0;
         qint64 maxBytes = 0; ///< Above this size, the first member refuses values.
         /// Whether the other members could take over the copies of the largest one.
         bool survivesLoss = true;
-        bool operator==(const Room &) const = default;
+        bool operator==(const Capacity &) const = default;
     };
 
     /// The number that the operator wants. A smaller cluster has one copy on each member.
@@ -171,8 +171,8 @@ struct PlacementView
     PartitionSet readable = ~PartitionSet(); ///< This node can have a lease for these.
     int moving = 0;                          ///< Number of partitions.
     int full = 0;                            ///< Partitions with a voter whose memory is full.
-    int copiesUp = 1;              ///< This node reaches at least so many voters of each partition.
-    std::optional<Room> room = {}; ///< Nothing if a member has no memory limit.
+    int copiesUp = 1; ///< This node reaches at least so many voters of each partition.
+    std::optional<Capacity> capacity = {}; ///< Nothing if a member has no memory limit.
     /// Whether this node has every key, and gets every write. Lists and watches are simpler then.
     [[nodiscard]] bool hasAllKeys() const { return readable.all(); }
     bool operator==(const PlacementView &) const = default;

@@ -74,7 +74,7 @@ struct SaveState
     PersistedState state = {};
 };
 
-/// Answers Asked<Request>.
+/// Answers Requested<Request>.
 template <typename Request>
 struct Answered
 {

@@ -24,9 +24,9 @@ struct DiskUse
     QByteArray whyFull = {};         ///< Why clients' values are refused. Empty: they are not.
     QByteArray broken = {};          ///< Why nothing can be written. Empty: it can.
     QByteArray whyNotCompacted = {}; ///< Why the last compaction failed. Empty: it did not.
-    qint64 roomBytes = -1;           ///< Free space for values, in bytes. -1: not known.
+    qint64 freeBytes = -1;           ///< Free space for values, in bytes. -1: not known.
     bool refusesCopies = false;      ///< Not even a small value of another member fits.
-    qint64 heldBytes = -1; ///< RecordSource::byteCount() at the time of roomBytes. -1: not known.
+    qint64 heldBytes = -1; ///< RecordSource::byteCount() at the time of freeBytes. -1: not known.
 };
 
 /// The load of the REST API, and what needs attention there.
@@ -97,12 +97,12 @@ struct Received
 struct LinkOverflowed
 {
     LinkId link = 0;
-    bool isOver = false; ///< The queue has room again, and drops nothing until the next event.
+    bool isOver = false; ///< The queue has space again, and drops nothing until the next event.
 };
 
 /// A request. A client gets Answered<Request> with the same number.
 template <typename Request>
-struct Asked
+struct Requested
 {
     RequestId request = 0;
     Request what = {};
@@ -110,9 +110,9 @@ struct Asked
 
 /// Single writes that have arrived at the same time. Each has its own outcome, as if it had come
 /// alone, but they may share a commit and a push.
-struct AskedTogether
+struct RequestedTogether
 {
-    std::vector<Asked<WriteRequest>> writes = {};
+    std::vector<Requested<WriteRequest>> writes = {};
 };
 
 /// An Append has ended. On success the table holds each record, or a newer one of the same key.
@@ -153,10 +153,10 @@ struct Stopping
 {
 };
 
-/// The event that brings a request. Single writes always arrive as AskedTogether.
+/// The event that brings a request. Single writes always arrive as RequestedTogether.
 template <typename Request>
-using RequestEvent =
-    std::conditional_t<std::is_same_v<Request, WriteRequest>, AskedTogether, Asked<Request>>;
+using RequestEvent = std::conditional_t<std::is_same_v<Request, WriteRequest>, RequestedTogether,
+                                        Requested<Request>>;
 
 using Event = ForEachRequest<RequestEvent, Tick, LinkOpened, LinkClosed, DialFailed, Received,
                              LinkOverflowed, Committed, StateSaved, Resumed, Computed, Stopping>;

@@ -20,11 +20,11 @@ namespace dynakv::core {
 /// | the member       | Readiness  | MemberState | Standing | plan | acks | reads | writes |
 /// |------------------|------------|-------------|----------|------|------|-------|--------|
 /// | asks to join     | Joining    | Joining     | New      |      |      |       |        |
-/// | gets its places  | Joining    | Joining     | Sound    | yes  | yes  |       |        |
-/// | serves           | Ready      | Alive       | Sound    | yes  | yes  | yes   | yes    |
-/// | has restarted    | CatchingUp | Joining     | Sound    | yes  | yes  |       |        |
+/// | gets its places  | Joining    | Joining     | Intact    | yes  | yes  |       |        |
+/// | serves           | Ready      | Alive       | Intact    | yes  | yes  | yes   | yes    |
+/// | has restarted    | CatchingUp | Joining     | Intact    | yes  | yes  |       |        |
 /// | may lack records | CatchingUp | Joining     | Lacking  | yes  |      |       |        |
-/// | has handed over  | Leaving    | Leaving     | Sound    | yes  | yes  |       |        |
+/// | has handed over  | Leaving    | Leaving     | Intact    | yes  | yes  |       |        |
 ///
 /// - *plan*: it confirms layouts and can get places, see isReplica(). Only the layout says who
 /// votes.
@@ -40,7 +40,7 @@ namespace dynakv::core {
 /// A member is New until PersistedState::caughtUpOnce is set, and Lacking while
 /// PersistedState::mayLack is set.
 enum class Standing : quint8 {
-    Sound = 0,   ///< It holds every write that it has acknowledged. It counts.
+    Intact = 0,  ///< It holds every write that it has acknowledged. It counts.
     Lacking = 1, ///< It may have lost some. It keeps its places, but its answers do not count.
     New = 2,     ///< It has not been compared yet, or waits to replace a member. It has no places.
 };
@@ -58,7 +58,7 @@ struct MemberRecord
     base::Endpoint cluster = {};
     QByteArray programVersion = {};
     quint64 run = 0; ///< The process that wrote this record, see Hello::bootId. 0: not known.
-    Standing standing = Standing::Sound;
+    Standing standing = Standing::Intact;
     /// The name in the node's own list of join addresses that leads to it alone. Empty: none.
     /// A new machine with this name replaces a lost one, see Replacement.
     base::Endpoint name = {};
@@ -73,7 +73,7 @@ inline bool isReplica(const MemberRecord &member)
 /// Returns whether a write that \a member has acknowledged counts.
 inline bool isCounted(const MemberRecord &member)
 {
-    return member.standing == Standing::Sound;
+    return member.standing == Standing::Intact;
 }
 /// Returns whether \a member serves, or did so a moment ago.
 inline bool isUp(const MemberRecord &member)
@@ -146,11 +146,11 @@ struct PersistedState
     [[nodiscard]] bool hasMetOthers() const { return members.size() + forgotten.size() > 1; }
     /// Whether the node takes part in nothing any more.
     [[nodiscard]] bool isOut() const { return isForgotten || isRefused; }
-    /// Whether this node has Standing::Sound.
-    [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }
+    /// Whether this node has Standing::Intact.
+    [[nodiscard]] bool isIntact() const { return caughtUpOnce && !mayLack; }
     /// A record up to this clock whose key is unknown here counts as purged, and is refused. A node
     /// that is new or may lack records still needs the old records of the others.
-    [[nodiscard]] quint64 refusedUpTo() const { return isSound() ? watermark : 0; }
+    [[nodiscard]] quint64 refusedUpTo() const { return isIntact() ? watermark : 0; }
     bool operator==(const PersistedState &) const = default;
 };
 

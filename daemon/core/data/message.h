@@ -116,7 +116,7 @@ struct Heartbeat
     quint32 problems = 0;  ///< What is wrong with the sender, see ProblemKind.
     quint64 confirmed = 0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
     bool isGivingAway = false;     ///< It wants to leave, and takes no places.
-    qint64 diskRoomBytes = -1;     ///< See DiskUse::roomBytes.
+    qint64 diskFreeBytes = -1;     ///< See DiskUse::freeBytes.
     bool isClockConfirmed = false; ///< See ClockVote.
     bool isClockSteady = false;    ///< See Purger::isClockSteady().
     /// The id of the last ForwardedGroup that it has taken on this link. With kIsStopping, it takes
@@ -164,8 +164,8 @@ struct Push
 {
     quint64 id = 0;
     std::vector<Record> records = {};
-    /// From a comparison. The sender holds everything, so these keys were not deleted: values that
-    /// the receiver has purged are stored again.
+    /// From an anti-entropy session. The sender holds everything, so these keys were not deleted:
+    /// values that the receiver has purged are stored again.
     bool restores = false;
     bool operator==(const Push &) const = default;
 };
@@ -236,7 +236,7 @@ struct FetchRequest
 {
     quint64 id = 0;
     std::vector<QByteArray> keys = {};
-    bool onlyTombstones = false; ///< The sender has no room for values.
+    bool onlyTombstones = false; ///< The sender has no space for values.
     bool operator==(const FetchRequest &) const = default;
 };
 struct FetchReply
@@ -369,7 +369,7 @@ struct ListRequest
     /// How long a receiver without a lease may compare with a majority, before it refuses.
     /// Negative: it lists what it has.
     qint64 waitMs = -1;
-    /// A page with values ends at this size, but has room for one value.
+    /// A page with values ends at this size, but has space for one value.
     qsizetype pageBytesMax = base::limits::kValuePageBytesMax;
     bool operator==(const ListRequest &) const = default;
 };
@@ -473,8 +473,8 @@ inline constexpr qsizetype kFrameBytesMax = qsizetype{20} << 20;
 inline constexpr qsizetype kPushBytesTarget = qsizetype{256}
                                               << 10; ///< A push ends above this size.
 inline constexpr int kPushRecordsMax = 1024;
-/// Records in one message of a comparison or a replay. Small, so that other work does not wait
-/// long.
+/// Records in one message of an anti-entropy session or a replay. Small, so that other work does
+/// not wait long.
 inline constexpr int kPieceRecords = 128;
 inline constexpr int kStampsMax = 4096;
 /// Records that one turn may visit in a partition. That takes far less than a millisecond.

@@ -24,7 +24,7 @@ struct Record
     QByteArray value = {};       ///< Empty for a tombstone.
     quint32 aheadS = 0;          ///< See setUpdatedAt().
     /// Whether this node stored the record without accepting it, see Acceptor. Each node has its
-    /// own mark, so hashes and comparisons ignore it.
+    /// own mark, so hashes and anti-entropy sessions ignore it.
     bool isCopy = false;
 
     [[nodiscard]] bool isLive(qint64 wallMs) const

@@ -33,15 +33,16 @@ public:
         return std::min(bytesOf(writes) + std::max(weight, kRequestWeight), kWeightMax / 2);
     }
 
-    /// Counts \a weight for \a client, see WriteRequest::client. Returns false if there is no room.
+    /// Counts \a weight for \a client, see WriteRequest::client. Returns false if there is no
+    /// space.
     [[nodiscard]] bool admit(quint64 client, qsizetype weight)
     {
         const auto at = m_clients.try_emplace(client).first;
         const qsizetype own = at->second + weight;
         const qsizetype halves = own <= kLittleWeight ? 4 : own <= kModerateWeight ? 3 : 2;
-        const bool hasRoom = m_weight < halves * (kWeightMax / 2);
-        add(at, hasRoom ? weight : 0);
-        return hasRoom;
+        const bool hasSpace = m_weight < halves * (kWeightMax / 2);
+        add(at, hasSpace ? weight : 0);
+        return hasSpace;
     }
     void release(quint64 client, qsizetype weight) { add(m_clients.find(client), -weight); }
     [[nodiscard]] bool isEmpty() const { return m_clients.empty(); }

@@ -336,14 +336,14 @@ struct WaitForWrites
     int timeoutMs = 2000;
 };
 
-/// An operator's command to one node. Answered at once, except for Leave and Revoke.
+/// An operator's command to one node. Answered immediately, except for Leave and Revoke.
 struct OperatorRequest
 {
     using Outcome = struct OperatorOutcome;
     enum class Kind : quint8 {
-        Forget,  ///< Removes `member`, which is down, for ever. 0: all members that are down.
+        Forget,  ///< Removes `member`, which is down, permanently. 0: all members that are down.
         Repair,  ///< Compares the records with those of every linked member now.
-        Leave,   ///< This node hands over its data and leaves for ever.
+        Leave,   ///< This node hands over its data and leaves permanently.
         Revoke,  ///< All members refuse `token` from now on, see Revocations.
         Copies,  ///< The cluster keeps `copies` copies of each key from now on.
         History, ///< The keys of a prefix keep as many versions as `history` says.
@@ -369,10 +369,11 @@ struct OperatorOutcome
     bool isOnDisk = true; ///< Revoke: one of the members that refuse the token has a data file.
     /// Forget: when this node last heard the member, Unix ms. Nothing if not since its own start.
     std::optional<qint64> contactMs = {};
-    /// Forget: when the last complete comparison with the member began. Other members hold all the
-    /// records that it had then.
+    /// Forget: when the last complete anti-entropy session with the member began. Other members
+    /// hold all the records that it had then.
     std::optional<qint64> comparedMs = {};
-    int partitionsEqual = 0; ///< Equal partitions at the begin of that comparison, of 256.
+    int partitionsEqual =
+        0; ///< Equal partitions at the begin of that anti-entropy session, of 256.
     bool operator==(const OperatorOutcome &) const = default;
 };
 

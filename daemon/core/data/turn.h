@@ -15,7 +15,7 @@ struct Turn
     Effects &out;
     qint64 clockCorrectionMs = 0; ///< See ClockVote.
 
-    /// Returns the time by which values expire, so that they do so on all members at once.
+    /// Returns the time by which values expire, so that they do so on all members at the same time.
     [[nodiscard]] qint64 wallMs() const { return now.wallMs + clockCorrectionMs; }
 
     /// Answers a client.

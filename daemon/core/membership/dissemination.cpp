@@ -11,7 +11,7 @@ void Dissemination::spread(const Turn &turn)
     const std::set<NodeId> changed = std::exchange(m_changed, {});
     if (!m_source)
         return send(changed, m_node.links.established(), turn);
-    // Many nodes that return at once would each cause a message of their own.
+    // Many nodes that return at the same time would each cause a message of their own.
     if (m_forwardedMs && turn.now.monoMs - *m_forwardedMs < kTickMs)
         m_kept.insert(changed.begin(), changed.end());
     else

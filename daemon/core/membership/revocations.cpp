@@ -36,7 +36,7 @@ bool Revocations::add(const RevokedToken &token, qint64 wallMs)
     return true;
 }
 
-void Revocations::revoke(const Asked<OperatorRequest> &client, const Turn &turn)
+void Revocations::revoke(const Requested<OperatorRequest> &client, const Turn &turn)
 {
     const RevokedToken &token = client.what.token;
     const bool isNew = add(token, turn.now.wallMs);

@@ -25,7 +25,7 @@ public:
     }
 
     /// Revokes a token for an operator.
-    void revoke(const Asked<OperatorRequest> &client, const Turn &turn);
+    void revoke(const Requested<OperatorRequest> &client, const Turn &turn);
     /// Tells a new peer everything.
     void introduce(LinkId link, const Turn &turn);
     /// Returns whether \a told has something new.

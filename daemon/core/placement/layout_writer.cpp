@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/placement/layout_writer.h"
 
-#include "daemon/core/placement/room.h"
+#include "daemon/core/placement/capacity.h"
 
 #include <algorithm>
 #include <utility>
@@ -46,7 +46,7 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
     for (const auto &[id, offer] : offered)
         input = hashBytes(toHex16(id) + toHex16(static_cast<quint64>(offer.share)) + offer.zone,
                           input + static_cast<quint64>(offer.placesMax + (offer.placesKept << 16) +
-                                                       (offer.needsRoom ? 1 << 15 : 0)));
+                                                       (offer.needsSpace ? 1 << 15 : 0)));
     if (std::exchange(m_planned, input) == input)
         return;
 
@@ -115,7 +115,7 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
 {
     constexpr qint64 kRestMsMin = 15'000;
     constexpr qint64 kRestMsMax = 600'000;
-    const Room room(m_node);
+    const Capacity capacity(m_node);
     std::erase_if(m_fullLearners,
                   [nowMs](const auto &each) { return each.second.untilMs + kRestMsMax <= nowMs; });
     for (auto &[id, offer] : offers) {
@@ -123,7 +123,7 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
         if (link == nullptr && id != m_node.state.node)
             continue;
         const quint32 problems = link ? link->last.problems : m_node.problems;
-        offer.needsRoom = (problems & kNeedsRoom) != 0;
+        offer.needsSpace = (problems & kNeedsSpace) != 0;
         const bool hasFullDisk = (problems & bitOf(ProblemKind::DiskFull)) != 0;
         const bool hasFullMemory =
             (link ? link->last.memoryUsedPermille : m_node.ownMemory.usedPermille()) >=
@@ -138,8 +138,8 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
         }
         const bool takesNone =
             hasFullDisk || isResting() || (link ? link->last.isGivingAway : m_node.isGivingAway);
-        offer.placesMax = takesNone ? 0 : room.placesMax(id);
-        offer.placesKept = hasFullDisk ? room.placesMax(id) : kAmplePlaces;
+        offer.placesMax = takesNone ? 0 : capacity.placesMax(id);
+        offer.placesKept = hasFullDisk ? capacity.placesMax(id) : kAmplePlaces;
     }
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/placement/mover.h"
 
-#include "daemon/core/placement/room.h"
+#include "daemon/core/placement/capacity.h"
 
 #include <algorithm>
 #include <limits>
@@ -157,7 +157,7 @@ bool Mover::allowsDecliners(quint8 partition) const
     return going <= (isReplaced ? 1 : 0);
 }
 
-void Mover::compared(const AntiEntropy::Comparison &ended, const Turn &turn)
+void Mover::compared(const AntiEntropy::SyncResult &ended, const Turn &turn)
 {
     const SyncSession &session = ended.session;
     if (!m_partners.contains(ended.peer) || ended.beganId < m_drainedId ||
@@ -169,7 +169,7 @@ void Mover::compared(const AntiEntropy::Comparison &ended, const Turn &turn)
         m_decliners.erase(ended.peer);
     } else {
         m_decliners.insert(ended.peer);
-        m_sync.plan(ended.peer, turn.now.monoMs + AntiEntropy::kPeriodMs); // Room takes time.
+        m_sync.plan(ended.peer, turn.now.monoMs + AntiEntropy::kPeriodMs); // Space takes time.
     }
 }
 
@@ -212,11 +212,11 @@ bool Mover::hasConfirmed(const MemberRecord &member) const
 bool Mover::awaitsPlaces() const
 {
     const Placement &placement = m_node.placement;
-    const int wanted = std::min(placement.copies(), m_node.members.replicaCount());
+    const int target = std::min(placement.copies(), m_node.members.replicaCount());
     const auto isThin = [&](const auto &each) {
         return std::ranges::count_if(placement.votersOf(each.first), [&](NodeId id) {
                    return id != m_node.state.node && !m_node.members.hasLeft(id);
-               }) < wanted;
+               }) < target;
     };
     const auto isDown = [](const auto &each) {
         return isReplica(each.second) && each.second.state == MemberState::Down;
@@ -258,7 +258,7 @@ OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
     if (m_node.retired() != 0)
         return {OperatorOutcome::Status::Conflict,
                 "a member is retired; start it or forget it first"};
-    if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
+    if (copies > m_node.placement.copies() && !Capacity(m_node).fits(copies)) {
         return {OperatorOutcome::Status::Conflict,
                 "the members have too little memory or disk for so many copies; add "
                 "machines, or raise --max-memory"};
@@ -311,7 +311,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     for (const auto &[group, partitions] : placement.groups())
         shown.copiesUp = std::min(shown.copiesUp, m_requests.reachableVoters(group, nowMs));
     if (!m_node.state.isOut())
-        shown.room = Room(m_node).summary(shown.copies);
+        shown.capacity = Capacity(m_node).summary(shown.copies);
 }
 
 } // namespace dynakv::core

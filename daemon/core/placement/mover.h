@@ -39,7 +39,7 @@ public:
     /// Uses \a layout from now on, if it is newer. Returns true then.
     bool adopt(const Layout &layout, const Turn &turn);
     void tick(const Turn &turn);
-    void compared(const AntiEntropy::Comparison &ended, const Turn &turn);
+    void compared(const AntiEntropy::SyncResult &ended, const Turn &turn);
     /// Returns false if \a event does not answer the drop of a partition.
     bool committed(const Committed &event, const Turn &turn);
     OperatorOutcome setCopies(int copies, const Turn &turn);
@@ -47,12 +47,12 @@ public:
     OperatorOutcome setHistory(HistoryRule rule, const Turn &turn);
     /// Returns the value of Heartbeat::confirmed.
     [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
-    /// Whether a confirmation waits for comparisons.
+    /// Whether a confirmation waits for anti-entropy sessions.
     [[nodiscard]] bool isComparing() const { return m_partners.size() > m_decliners.size(); }
     /// Whether a confirmation waits until \a peer has the records of this node.
     [[nodiscard]] bool isGivingTo(NodeId peer) const { return m_partners.contains(peer); }
-    /// Returns the id from which on a comparison with \a peer counts, if one is needed.
-    [[nodiscard]] std::optional<quint64> neededComparison(NodeId peer) const
+    /// Returns the id from which on an anti-entropy session with \a peer counts, if one is needed.
+    [[nodiscard]] std::optional<quint64> neededSync(NodeId peer) const
     {
         return isGivingTo(peer) ? m_drainedId : std::nullopt;
     }
@@ -87,7 +87,7 @@ private:
     quint64 m_epochId = 0;              ///< NodeContext::ids when the epoch began.
     std::optional<quint64> m_drainedId; ///< The same when all older writes had ended.
     std::set<NodeId> m_partners;        ///< Voters that were not compared since then.
-    std::set<NodeId> m_decliners;       ///< Those of them that had no room for some records.
+    std::set<NodeId> m_decliners;       ///< Those of them that had no space for some records.
     PartitionSet m_given = {};          ///< The partitions that this node had then.
     bool m_isConfirmed = false;
     std::set<Ticket> m_drops = {}; ///< Under way.

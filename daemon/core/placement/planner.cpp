@@ -37,8 +37,8 @@ private:
         {
             return share == 0 ? 0 : (places + more) / due;
         }
-        /// For a zone or a full disk it may take more than its share, but it keeps room to grow.
-        [[nodiscard]] bool hasSpareRoom() const { return places < placesMax * 3 / 4; }
+        /// For a zone or a full disk it may take more than its share, but it keeps space to grow.
+        [[nodiscard]] bool hasSpareSpace() const { return places < placesMax * 3 / 4; }
     };
 
     [[nodiscard]] std::vector<Member *> votersOf(const Group &group);
@@ -110,7 +110,7 @@ Planner::Member *Planner::bestNewcomer(const Group &group, const Member *replace
     for (auto &[id, member] : m_members) {
         if (member.share == 0 || member.places >= member.placesMax || group.isVoter(id))
             continue;
-        const int mates = member.hasSpareRoom() ? zoneMates(member, voters, replaced) : m_copies;
+        const int mates = member.hasSpareSpace() ? zoneMates(member, voters, replaced) : m_copies;
         const std::tuple rank(-mates, -member.fullness(1), lotOf(member));
         if (best == nullptr || rank > bestRank) {
             best = &member;
@@ -149,11 +149,11 @@ bool Planner::shrink(Group &group)
         return false;
     // Voters that lack writes must not become a majority. So one of them goes, or the group waits.
     const auto surplus =
-        std::ranges::count_if(voters, &Member::needsRoom) - (std::ssize(voters) - 1) / 2;
+        std::ranges::count_if(voters, &Member::needsSpace) - (std::ssize(voters) - 1) / 2;
     if (surplus > 1)
         return false;
     Member *const worst = *std::ranges::max_element(voters, {}, [&](const Member *each) {
-        return std::tuple(surplus > 0 && each->needsRoom, each->share == 0,
+        return std::tuple(surplus > 0 && each->needsSpace, each->share == 0,
                           zoneMates(*each, voters), each->fullness(0), lotOf(*each));
     });
     const bool isSpare = std::ssize(voters) > m_copies || (worst->share == 0 && m_isHandedOver);
@@ -179,9 +179,9 @@ bool Planner::exchange(Group &group, Balance balance)
         const bool isBalancing =
             gain > kNoise && isAllowed &&
             (zones >= 0 || (voter->placesMax > 0 && voter->places > voter->placesMax));
-        const bool isSpreading = zones > 0 && newcomer->hasSpareRoom();
+        const bool isSpreading = zones > 0 && newcomer->hasSpareSpace();
         const bool mustGo =
-            voter->share == 0 || (voter->places > voter->placesKept && newcomer->hasSpareRoom());
+            voter->share == 0 || (voter->places > voter->placesKept && newcomer->hasSpareSpace());
         const std::tuple rank(mustGo, zones, gain, lotOf(*voter));
         if ((mustGo || isSpreading || isBalancing) && (!bestRank || rank > *bestRank)) {
             bestRank = rank;

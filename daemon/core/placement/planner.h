@@ -8,7 +8,8 @@
 #include <functional>
 #include <map>
 
-/// Pure functions that compute the next layout. A member that is not in `members` is gone for ever.
+/// Pure functions that compute the next layout. A member that is not in `members` is gone
+/// permanently.
 namespace dynakv::core {
 
 inline constexpr int kAmplePlaces = 2 * kPartitionCount;
@@ -20,9 +21,9 @@ struct Offer
     QByteArray zone = {}; ///< Empty: a zone of its own.
     /// The number of partitions that fit into its memory and on its disk.
     int placesMax = kAmplePlaces;
-    /// Places beyond this number go to members with spare room, whatever the shares are.
+    /// Places beyond this number go to members with spare space, whatever the shares are.
     int placesKept = kAmplePlaces;
-    bool needsRoom = false; ///< It lacks writes that it could not store.
+    bool needsSpace = false; ///< It lacks writes that it could not store.
 };
 using Offers = std::map<NodeId, Offer>;
 
@@ -30,13 +31,13 @@ using Offers = std::map<NodeId, Offer>;
 /// removed. Members that are gone are removed too.
 void advanceMoves(Groups &groups, const Offers &members);
 
-/// Ends the moves to learners without any room. Gives a learner to each group with fewer than
+/// Ends the moves to learners without any space. Gives a learner to each group with fewer than
 /// \a copies voters. Changes no voter.
 void planLostCopies(Groups &groups, const Offers &members, int copies);
 
 /// Begins the moves that lead to \a copies voters in each group, spread evenly over the zones, with
 /// places in proportion to the shares. With equal shares and no zones, they differ by at most one.
-/// No member gets more than fits, and room comes before zones. Changes no voter.
+/// No member gets more than fits, and space comes before zones. Changes no voter.
 void planMoves(Groups &groups, const Offers &members, int copies);
 
 } // namespace dynakv::core

@@ -37,7 +37,7 @@ void AntiEntropy::begin(const Link &link, SyncSession::Terms terms, const Turn &
 {
     terms.peer = link.theirs->node;
     m_running =
-        std::make_unique<Comparison>(Comparison{link.theirs->node,
+        std::make_unique<SyncResult>(SyncResult{link.theirs->node,
                                                 turn.now.monoMs,
                                                 m_node.ids,
                                                 {m_node, m_links, link.id, terms, m_appends}});
@@ -56,7 +56,7 @@ bool AntiEntropy::committed(const Committed &event, const Turn &turn)
     return m_running && m_running->session.committed(event, turn);
 }
 
-std::unique_ptr<AntiEntropy::Comparison> AntiEntropy::takeEnded()
+std::unique_ptr<AntiEntropy::SyncResult> AntiEntropy::takeEnded()
 {
     using State = SyncSession::State;
     if (!m_running || m_running->session.state() == State::Running)
@@ -65,7 +65,7 @@ std::unique_ptr<AntiEntropy::Comparison> AntiEntropy::takeEnded()
     m_counts.fetched += ended.totals().fetched;
     m_counts.pushed += ended.totals().pushed;
     m_counts.completed += ended.state() == State::Complete ? 1 : 0;
-    m_counts.outOfRoom += ended.state() == State::Full ? 1 : 0;
+    m_counts.outOfSpace += ended.state() == State::Full ? 1 : 0;
     m_counts.failed += ended.state() == State::Failed ? 1 : 0;
     return std::move(m_running);
 }

@@ -7,15 +7,15 @@
 
 namespace dynakv::core {
 
-/// Plans the comparisons of this node's table with those of the other members. One runs at a time;
-/// the others wait in the order in which they are due.
+/// Plans the anti-entropy sessions of this node's table with those of the other members. One runs
+/// at a time; the others wait in the order in which they are due.
 class AntiEntropy : Part
 {
 public:
-    static constexpr qint64 kPeriodMs = 10'000; ///< Between two routine comparisons.
+    static constexpr qint64 kPeriodMs = 10'000; ///< Between two routine anti-entropy sessions.
     static constexpr qint64 kSoonMs = 500;
 
-    struct Comparison
+    struct SyncResult
     {
         NodeId peer = 0;
         qint64 beganMs = 0;
@@ -31,7 +31,7 @@ public:
     }
 
     void start(qint64 nowMs) { m_periodicMs = nowMs + kPeriodMs; }
-    /// Plans a comparison with \a peer, \a dueMs at the latest.
+    /// Plans an anti-entropy session with \a peer, \a dueMs at the latest.
     void plan(NodeId peer, qint64 dueMs);
     void cancel(NodeId peer) { m_dueMs.erase(peer); }
     [[nodiscard]] bool isPlanned(NodeId peer) const { return m_dueMs.contains(peer); }
@@ -46,16 +46,16 @@ public:
     {
         return m_running && m_running->peer == peer;
     }
-    /// Returns the comparison that runs, or null. With \a link, only one on that link.
+    /// Returns the anti-entropy session that runs, or null. With \a link, only one on that link.
     [[nodiscard]] SyncSession *running(std::optional<LinkId> link = {}) const;
-    /// Returns false if \a event is not for the comparison that runs.
+    /// Returns false if \a event is not for the anti-entropy session that runs.
     bool committed(const Committed &event, const Turn &turn);
-    /// Ends the comparison without a result.
+    /// Ends the anti-entropy session without a result.
     void abandon() { m_running.reset(); }
-    /// Ends the comparison without a result, and plans it again.
+    /// Ends the anti-entropy session without a result, and plans it again.
     void restart(qint64 nowMs);
-    /// Returns the comparison once it has ended, else null.
-    std::unique_ptr<Comparison> takeEnded();
+    /// Returns the anti-entropy session once it has ended, else null.
+    std::unique_ptr<SyncResult> takeEnded();
 
     /// Whether fetched records are on their way to the disk.
     [[nodiscard]] bool isStoring() const { return !m_appends.empty(); }
@@ -66,8 +66,8 @@ private:
     Random &m_random;
     std::map<NodeId, qint64> m_dueMs = {};
     qint64 m_periodicMs = 0;
-    std::unique_ptr<Comparison> m_running = {};
-    std::set<Ticket> m_appends = {}; ///< Also of comparisons that have ended.
+    std::unique_ptr<SyncResult> m_running = {};
+    std::set<Ticket> m_appends = {}; ///< Also of anti-entropy sessions that have ended.
     SyncCounts m_counts = {};
 };
 

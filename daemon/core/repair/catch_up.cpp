@@ -135,7 +135,7 @@ bool CatchUp::mustPostpone(NodeId peer) const
         return id != m_node.state.node && isReplica(member) && !m_compared.contains(id) &&
                heardStanding(id) != Standing::Lacking;
     };
-    return m_node.state.mayLack && heardStanding(peer) != Standing::Sound &&
+    return m_node.state.mayLack && heardStanding(peer) != Standing::Intact &&
            std::ranges::any_of(m_node.members.all(), comesFirst);
 }
 

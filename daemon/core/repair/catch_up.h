@@ -24,9 +24,10 @@ public:
 
     using Part::Part;
 
-    /// A comparison with \a peer is complete. \a isPeerCaughtUp: the peer held everything then.
+    /// An anti-entropy session with \a peer is complete. \a isPeerCaughtUp: the peer held
+    /// everything then.
     void compared(NodeId peer, bool isPeerCaughtUp);
-    /// Earlier comparisons no longer count.
+    /// Earlier anti-entropy sessions no longer count.
     void startOver();
     /// The process of \a member does not run: its host says so, it was down before this node's
     /// start, or another node has its address.
@@ -52,8 +53,8 @@ public:
     /// power cut that damaged every disk, all members would otherwise wait for each other.
     [[nodiscard]] bool hasComparedWithAll() const;
     /// Whether this node has to wait before it compares with \a peer, because both are being
-    /// repaired. Either may hold records that the purge has missed. Only a comparison with a sound
-    /// member removes those, so the sound members come first.
+    /// repaired. Either may hold records that the purge has missed. Only an anti-entropy session
+    /// with an intact member removes those, so the intact members come first.
     [[nodiscard]] bool mustPostpone(NodeId peer) const;
     /// Whether \a peer may compare with this node, which would give it such records otherwise.
     [[nodiscard]] bool mayAnswer(NodeId peer) const;

@@ -81,7 +81,7 @@ void PurgeWatermark::compared(NodeId peer, quint64 members, quint64 mine, quint6
     quint64 least = mine;
     for (const NodeId member : m_members) {
         if (least <= m_holdsUpTo)
-            return; // Nothing new. With a thousand members most comparisons end here.
+            return; // Nothing new. With a thousand members most anti-entropy sessions end here.
         if (member == m_self)
             continue;
         const auto at = m_comparedUpTo.find(member);

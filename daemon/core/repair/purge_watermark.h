@@ -16,7 +16,8 @@ namespace dynakv::core {
 /// steps:
 /// 1. Each node *promises* a clock: its table has all versions up to there that it has made, and it
 ///    will make no others.
-/// 2. After a complete comparison, two members hold the same records up to the smaller of their two
+/// 2. After a complete anti-entropy session, two members hold the same records up to the smaller of
+/// their two
 ///    promises. A member that has compared itself with all others *holds everything* up to the
 ///    smallest of all promises.
 /// 3. When every member holds everything up to a clock, members that are down included, that clock
@@ -41,11 +42,11 @@ public:
     void follow(const MemberTable &table, quint64 layout, NodeId retired = 0);
     /// Sets the members that have to hold everything, this node included.
     void setMembers(const std::set<NodeId> &members, quint64 layout = 0);
-    /// Forgets every comparison, since this node is new or may lack records.
+    /// Forgets every anti-entropy session, since this node is new or may lack records.
     void reset();
 
-    /// A comparison with \a peer is complete, and this node has left no record out. \a mine and
-    /// \a theirs are the promises, \a members is membersHash() from when it began.
+    /// An anti-entropy session with \a peer is complete, and this node has left no record out. \a
+    /// mine and \a theirs are the promises, \a members is membersHash() from when it began.
     void compared(NodeId peer, quint64 members, quint64 mine, quint64 theirs);
     /// Takes this node's own promise. A node without other members needs nothing else.
     void promised(quint64 mine);
@@ -55,7 +56,8 @@ public:
     /// Returns up to where this node holds everything.
     [[nodiscard]] quint64 holdsUpTo() const { return m_holdsUpTo; }
     [[nodiscard]] quint64 membersHash() const { return m_membersHash; }
-    /// Returns the one of \a peers whose comparison is the oldest. \a peers must not be empty.
+    /// Returns the one of \a peers whose anti-entropy session is the oldest. \a peers must not be
+    /// empty.
     [[nodiscard]] NodeId longestAgo(const std::vector<NodeId> &peers) const;
 
     /// Returns the part of holdsUpTo() that is stored. Only that may be told to others, since a

@@ -57,7 +57,7 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
         m_purging.compared(peer, session.terms().membersHash, session.terms().promise,
                            session.theirs().promise);
     }
-    if (!m_node.state.isSound()) {
+    if (!m_node.state.isIntact()) {
         // No watermark that was agreed on without this node is above this clock. The promise alone
         // is not enough: that of a member that has just joined is still below all others.
         const quint64 upTo = std::max(session.theirs().promise, session.theirs().heldUpTo);
@@ -95,7 +95,7 @@ SyncSession::Terms Purger::syncTerms(Time now)
     terms.expiredMs = expiredUpToMs(now);
     terms.membersHash = m_purging.membersHash();
     terms.isRepairing = m_node.state.mayLack && m_node.state.caughtUpOnce;
-    terms.needsPromise = !m_node.state.isSound();
+    terms.needsPromise = !m_node.state.isIntact();
     return terms;
 }
 
@@ -106,7 +106,7 @@ void Purger::tick(const Turn &turn)
         m_steps.pop_front();
     m_isVouchedFor = m_isVouchedFor || hasSteadyPeer();
     followMembers();
-    // A node that catches up may need this room to become ready.
+    // A node that catches up may need this space to become ready.
     if (m_node.readiness != Readiness::Leaving && m_node.readiness != Readiness::Left)
         deleteExpired(turn);
     if (m_node.state.wasRetired)

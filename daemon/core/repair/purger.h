@@ -31,7 +31,7 @@ public:
     /// Raises the stored clock floor. Promises must stay below it.
     void raiseFloor(Time now);
     void tick(const Turn &turn);
-    /// Forgets every comparison, since this node may lack records.
+    /// Forgets every anti-entropy session, since this node may lack records.
     void reset() { m_purging.reset(); }
     /// The step does not count for purging until the purge delay is over, because it may be wrong.
     void clockJumpedAhead(qint64 stepMs, qint64 nowMs) { m_steps.emplace_back(nowMs, stepMs); }
@@ -46,7 +46,7 @@ public:
 
     /// Takes what \a peer says in its heartbeats.
     void heard(NodeId peer, const Holdings &told) { m_purging.heard(peer, told); }
-    /// Takes a complete comparison.
+    /// Takes a complete anti-entropy session.
     void compared(NodeId peer, const SyncSession &session, Time now);
     [[nodiscard]] Holdings holdings();
     [[nodiscard]] quint64 promise(Time now);

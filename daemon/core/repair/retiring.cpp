@@ -27,7 +27,7 @@ Retiring::News Retiring::heard(NodeId peer, const Retirement &told, quint64 wate
         PersistedState &state = m_saver.edit();
         state.retirement = ended;
         state.mayLack = state.wasRetired = true;
-        // The deleted keys from before the retirement would leave no room for the repair.
+        // The deleted keys from before the retirement would leave no space for the repair.
         state.watermark = std::max(state.watermark, watermark);
         return News::SelfRetired;
     }

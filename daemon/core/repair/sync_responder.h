@@ -12,12 +12,12 @@ namespace dynakv::core {
 /// Answers the peers that compare their records with this node's: the other end of a SyncSession.
 ///
 /// Each answer takes up to a millisecond. They are given in order, one for each Resume, so that the
-/// driver decides how much time the peers get. Only a request for a single record is answered at
-/// once: it is little work, and a client may be waiting.
+/// driver decides how much time the peers get. Only a request for a single record is answered
+/// immediately: it is little work, and a client may be waiting.
 class SyncResponder : Part
 {
 public:
-    /// More requests on one link are dropped. A SyncSession has at most kPartitionsAtOnce at a
+    /// More requests on one link are dropped. A SyncSession has at most kOpenPartitionsMax at a
     /// time, and fails if an answer does not come.
     static constexpr int kWaitingMaxPerLink = 64;
 
@@ -28,7 +28,7 @@ public:
     void receive(LinkId link, Request request, const Turn &turn);
     /// Answers the next request. Returns false if \a event is not for this class.
     bool resumed(const Resumed &event, const Turn &turn);
-    /// The link is lost, or its peer begins another comparison.
+    /// The link is lost, or its peer begins another anti-entropy session.
     void dropRequests(LinkId link);
 
 private:

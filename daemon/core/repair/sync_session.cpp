@@ -42,7 +42,7 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
 
 void SyncSession::openNext(const Turn &turn)
 {
-    while (m_open.size() < kPartitionsAtOnce && !m_waiting.empty()) {
+    while (m_open.size() < kOpenPartitionsMax && !m_waiting.empty()) {
         const quint8 number = m_waiting.front();
         m_waiting.pop_front();
         turn.send(m_link, LeavesRequest{await(m_open[number] = {number}, Step::Leaves), number});
@@ -98,7 +98,7 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
     }
 }
 
-/// A full node that has refused records fetches only the keys that it has. Those can make room.
+/// A full node that has refused records fetches only the keys that it has. Those can make space.
 bool SyncSession::takesNewKeys() const
 {
     return !m_isDiskFull &&
@@ -155,9 +155,9 @@ void SyncSession::compareSlice(quint8 number, Partition &partition)
     const QByteArray &end = partition.end;
     const std::vector<KeyStamp> &theirs = partition.theirs;
     std::size_t &their = partition.their;
-    const bool hasRoom = takesNewKeys();
+    const bool hasSpace = takesNewKeys();
     const auto wantUnknown = [&](const KeyStamp &unknown) {
-        if (hasRoom && unknown.stamp.version.clock > m_node.refusedUpTo(number))
+        if (hasSpace && unknown.stamp.version.clock > m_node.refusedUpTo(number))
             partition.wanted.push_back(unknown.key);
     };
     const StampSlice mine =
@@ -228,7 +228,7 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
             return fail(); // It was purged here since, so the peer's record is needed.
         if (!record || (isUnknownThere && isPurgedThere(*record)))
             continue; // Deleted here too, and purged soon.
-        // A retired member can have as many such keys as the others have room for. So its
+        // A retired member can have as many such keys as the others have space for. So its
         // tombstones stay below the watermark, where it purges them and no peer takes them.
         const bool isOld = record->version.clock <= m_theirWatermark;
         const bool isPurged = isOld && isUnknownThere && m_node.state.wasRetired;
@@ -355,7 +355,7 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
     const bool isFull = event.result == Committed::Result::NoSpace;
     const bool isLearner = m_node.placement.ownRole(at->first) == Role::Learner;
     if (isFull && at->second.isFetched && !isLearner) {
-        // Go on: deletes still fit and make room, and the peer may lack records of this node.
+        // Go on: deletes still fit and make space, and the peer may lack records of this node.
         ++m_totals.refused;
         m_isDiskFull = true;
     } else if (event.result != Committed::Result::Done) {

@@ -11,7 +11,7 @@
 
 namespace dynakv::core {
 
-/// One comparison with one peer, led by this node (anti-entropy).
+/// One anti-entropy session with one peer, led by this node (anti-entropy).
 ///
 /// It compares the roots of the 256 partitions, then the leaves of those that differ, then the
 /// stamps in the leaves that differ. It fetches the records that are newer there, and pushes those
@@ -21,7 +21,7 @@ namespace dynakv::core {
 /// Only partitions are compared for which the peer is a voter. If this node has no
 /// role for one, it only gives. A new layout ends the session.
 ///
-/// Memory is limited on both sides: at most kPartitionsAtOnce partitions are compared at a time,
+/// Memory is limited on both sides: at most kOpenPartitionsMax partitions are compared at a time,
 /// and each has one message under way. No call looks at more than kVisitsMax records.
 class SyncSession : Part
 {
@@ -33,15 +33,15 @@ public:
     /// After this time it postpones the records that it has not given yet. So a slow peer does not
     /// hold it up.
     static constexpr qint64 kGivingMsMax = 3000;
-    static constexpr int kPartitionsAtOnce = 32;
+    static constexpr int kOpenPartitionsMax = 32;
 
     enum class State : quint8 {
         Running,
         Complete,
-        Full, ///< Ended, but this node lacks records: it has no room for them.
+        Full, ///< Ended, but this node lacks records: it has no space for them.
         Failed,
     };
-    /// What this node's state means for the comparison.
+    /// What this node's state means for the anti-entropy session.
     struct Terms
     {
         quint64 promise = 0;     ///< See PurgeWatermark.
@@ -91,12 +91,12 @@ public:
     void linkWasBusy() { m_progress.busyMs += kTickMs; }
 
     [[nodiscard]] State state() const { return m_state; }
-    /// Whether it has ended after all partitions, with or without room for the records.
+    /// Whether it has ended after all partitions, with or without space for the records.
     [[nodiscard]] bool hasVisitedAll() const
     {
         return m_state == State::Complete || (m_state == State::Full && m_open.empty());
     }
-    /// Whether it has left records for the next comparison, see kGivingMsMax.
+    /// Whether it has left records for the next anti-entropy session, see kGivingMsMax.
     [[nodiscard]] bool hasPostponed() const { return m_terms.onlyFetches && m_totals.declined > 0; }
     [[nodiscard]] LinkId link() const { return m_link; }
     [[nodiscard]] const Terms &terms() const { return m_terms; }

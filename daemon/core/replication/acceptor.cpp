@@ -50,7 +50,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     constexpr qsizetype kSmallBytes = qsizetype{64} << 10;
     const qsizetype bytesMax =
         kSlowBytes + (waitingBytesOf(newer) < kSmallBytes ? kSlowBytes / 3 : 0);
-    // The second limit holds at once, because a fast network delivers much in kSlowMs.
+    // The second limit holds immediately, because a fast network delivers much in kSlowMs.
     const bool isDiskBehind =
         link != kOwnLink && m_receivedBytes > bytesMax &&
         (diskWaitMs(turn.now.monoMs) >= kSlowMs || m_receivedBytes > 2 * kSlowBytes);

@@ -38,8 +38,8 @@ public:
     {
     }
 
-    /// Stores the pushed records that are newer than the table. If there are none, acknowledges at
-    /// once. Records without room are left out, and the push is refused.
+    /// Stores the pushed records that are newer than the table. If there are none, acknowledges
+    /// immediately. Records without space are left out, and the push is refused.
     void receive(LinkId link, const Push &push, const Turn &turn);
     CopyReply replyTo(const CopyRequest &request, const Turn &turn);
     /// Moves this node's clock past \a clock and past all records. Returns where it is then.

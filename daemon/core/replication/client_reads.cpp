@@ -10,9 +10,9 @@
 /// Reads that this node's own table must not answer: other members are asked.
 namespace dynakv::core {
 
-void ClientRequests::handle(const Asked<ReadRequest> &asked, const Turn &turn)
+void ClientRequests::handle(const Requested<ReadRequest> &event, const Turn &turn)
 {
-    read({asked.what, answerTo<ReadRequest>(asked.request)}, turn);
+    read({event.what, answerTo<ReadRequest>(event.request)}, turn);
 }
 
 /// A strong read whose record could not be settled, or has expired, goes on at the home of its key.
@@ -30,7 +30,7 @@ void ClientRequests::read(Job<ReadRequest> job, const Turn &turn)
 }
 
 /// A ReadGroup that is under way.
-struct ClientRequests::Reads : Asked<ReadGroup>
+struct ClientRequests::Reads : Requested<ReadGroup>
 {
     qint64 deadlineMs = 0;
     ReadGroup::Outcome outcomes = {};
@@ -39,7 +39,7 @@ struct ClientRequests::Reads : Asked<ReadGroup>
     qsizetype bytes = 0;
 };
 
-void ClientRequests::handle(Asked<ReadGroup> &group, const Turn &turn)
+void ClientRequests::handle(Requested<ReadGroup> &group, const Turn &turn)
 {
     auto outcomes = core::refusalOf(group.what, "there was no time left for this key");
     const qint64 deadlineMs = turn.now.monoMs + group.what.timeoutMs;
@@ -90,7 +90,7 @@ void ClientRequests::askForClocks(ClockRound &round, quint8 partition, const Tur
 {
     std::vector<LinkId> links;
     for (const Link *const link : linksOf(partition)) {
-        if (isCaughtUp(*link) || isSound(link->theirs->node))
+        if (isCaughtUp(*link) || isIntact(link->theirs->node))
             links.push_back(link->id);
     }
     m_acceptor.observeClock(0, turn.now);
@@ -140,7 +140,7 @@ void ClientRequests::settleAtHome(Job<ReadRequest>::Answer answer, Found found, 
     route(groupOf(std::move(probe), then), Origin::Client, turn);
 }
 
-void ClientRequests::listFromMajority(const Asked<ListingRequest> &listing, const Turn &turn)
+void ClientRequests::listFromMajority(const Requested<ListingRequest> &listing, const Turn &turn)
 {
     std::vector<LinkId> links;
     if (m_node.readiness == Readiness::Ready)
@@ -158,7 +158,7 @@ void ClientRequests::listFromMajority(const Asked<ListingRequest> &listing, cons
     m_majority.list(listing, links, turn);
 }
 
-void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)
+void ClientRequests::handle(const Requested<ListingRequest> &listing, const Turn &turn)
 {
     if (listing.what.query.hasDead)
         return listFromMajority(listing, turn);

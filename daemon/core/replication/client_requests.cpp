@@ -32,7 +32,7 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
     const Cases table{
         [&](const Push &push) { m_acceptor.receive(link.id, push, turn); },
         [&](const PushAck &ack) {
-            m_replicator.acknowledged(link.id, ack, isSound(link.theirs->node), turn);
+            m_replicator.acknowledged(link.id, ack, isIntact(link.theirs->node), turn);
             m_reader.answered(link.id, ack, turn);
         },
         [&](const ForwardedWrite &sent) {
@@ -150,9 +150,9 @@ void ClientRequests::layoutChanged(const Turn &turn)
         for (Job<WriteGroup> &group : round.takeAll(nowMs))
             route(std::move(group), Origin::Peer, turn);
     }
-    for (const Asked<ListingRequest> &listing : m_listings.takeAll(nowMs))
+    for (const Requested<ListingRequest> &listing : m_listings.takeAll(nowMs))
         handle(listing, turn);
-    for (const Asked<ListingRequest> &listing : m_majority.takeAll(nowMs))
+    for (const Requested<ListingRequest> &listing : m_majority.takeAll(nowMs))
         handle(listing, turn);
 }
 

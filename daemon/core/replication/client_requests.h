@@ -32,19 +32,19 @@ public:
                    Promises &promises, DiskSpace &disk, const ClusterMemory &clusterMemory,
                    HintedHandoff &handoff, Leases &leases);
 
-    void handle(std::span<Asked<WriteRequest>> writes, const Turn &turn);
-    void handle(Asked<WriteGroup> &group, const Turn &turn);
-    void handle(const Asked<ReadRequest> &asked, const Turn &turn);
-    void handle(Asked<ReadGroup> &group, const Turn &turn);
-    void handle(const Asked<ListingRequest> &listing, const Turn &turn);
-    void handle(const Asked<WaitForWrites> &asked, const Turn &turn)
+    void handle(std::span<Requested<WriteRequest>> writes, const Turn &turn);
+    void handle(Requested<WriteGroup> &group, const Turn &turn);
+    void handle(const Requested<ReadRequest> &event, const Turn &turn);
+    void handle(Requested<ReadGroup> &group, const Turn &turn);
+    void handle(const Requested<ListingRequest> &listing, const Turn &turn);
+    void handle(const Requested<WaitForWrites> &event, const Turn &turn)
     {
         m_waits.wait(m_node.placement.partitionsOf(m_node.state.node, Role::Reader),
-                     asked.what.timeoutMs, answerTo<WaitForWrites>(asked.request), turn);
+                     event.what.timeoutMs, answerTo<WaitForWrites>(event.request), turn);
     }
-    void handle(const Asked<ReplicaQuestion> &asked, const Turn &turn)
+    void handle(const Requested<ReplicaQuestion> &event, const Turn &turn)
     {
-        m_inquiry.ask(asked, turn);
+        m_inquiry.ask(event, turn);
     }
     /// Stores \a records as if a member had pushed them.
     void storeHere(std::vector<Record> records, const Turn &turn)
@@ -176,9 +176,9 @@ private:
 
     [[nodiscard]] std::vector<Recipient> recipients(quint8 partition) const;
     [[nodiscard]] std::vector<NodeId> absentMembers(quint8 partition) const;
-    [[nodiscard]] bool isSound(NodeId id) const;
+    [[nodiscard]] bool isIntact(NodeId id) const;
     [[nodiscard]] bool isCaughtUp(const Link &link) const;
-    void listFromMajority(const Asked<ListingRequest> &listing, const Turn &turn);
+    void listFromMajority(const Requested<ListingRequest> &listing, const Turn &turn);
 
     HybridClock &m_clock;
     Promises &m_promises;

@@ -57,7 +57,7 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
 
 } // namespace
 
-void ClientRequests::handle(std::span<Asked<WriteRequest>> writes, const Turn &turn)
+void ClientRequests::handle(std::span<Requested<WriteRequest>> writes, const Turn &turn)
 {
     for (auto &[request, what] : writes)
         route(groupOf(std::move(what), answerTo<WriteRequest>(request)), Origin::Client, turn);
@@ -72,7 +72,7 @@ void ClientRequests::writeArrived(const Turn &turn)
     }
 }
 
-void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
+void ClientRequests::handle(Requested<WriteGroup> &group, const Turn &turn)
 {
     route({std::move(group.what), answerTo<WriteGroup>(group.request)}, Origin::Batch, turn);
 }

@@ -97,7 +97,7 @@ std::vector<NodeId> ClientRequests::absentMembers(quint8 partition) const
 }
 
 /// Returns whether a write that \a id holds counts.
-bool ClientRequests::isSound(NodeId id) const
+bool ClientRequests::isIntact(NodeId id) const
 {
     const MemberRecord *const member = m_node.members.find(id);
     return member != nullptr && isCounted(*member);
@@ -106,7 +106,7 @@ bool ClientRequests::isSound(NodeId id) const
 int ClientRequests::reachableMembers(qint64 nowMs) const
 {
     const auto isReachable = [this, nowMs](const auto &each) {
-        return isSound(each.first) && m_node.detector.isOnTime(each.first, nowMs);
+        return isIntact(each.first) && m_node.detector.isOnTime(each.first, nowMs);
     };
     return 1 + static_cast<int>(std::ranges::count_if(m_node.links.byPeer(), isReachable));
 }
@@ -115,7 +115,7 @@ int ClientRequests::reachableVoters(quint8 partition, qint64 nowMs) const
 {
     const auto isReachable = [this, nowMs](NodeId id) {
         return id == m_node.state.node ||
-               (m_node.links.isLinked(id) && isSound(id) && m_node.detector.isOnTime(id, nowMs));
+               (m_node.links.isLinked(id) && isIntact(id) && m_node.detector.isOnTime(id, nowMs));
     };
     return static_cast<int>(
         std::ranges::count_if(m_node.placement.votersOf(partition), isReachable));
@@ -125,7 +125,7 @@ int ClientRequests::votersWithout(quint32 problems, quint8 partition, qint64 now
 {
     const auto refuses = [&](const auto &each) {
         return (each.second->last.problems & problems) != 0 &&
-               m_node.placement.isVoter(partition, each.first) && isSound(each.first) &&
+               m_node.placement.isVoter(partition, each.first) && isIntact(each.first) &&
                m_node.detector.isOnTime(each.first, nowMs);
     };
     return reachableVoters(partition, nowMs) -
@@ -227,7 +227,7 @@ std::optional<WriteOutcome> ClientRequests::refusalForSpace(const WriteRequest &
     const quint8 group = m_node.placement.groupOf(write.key);
     const int replicas = m_node.placement.replicasOf(group);
     const int required = requiredFor(write, isConditional, replicas);
-    // Deletes make room on a full disk, and renewals keep locks. Both are worth a try.
+    // Deletes make space on a full disk, and renewals keep locks. Both are worth a try.
     const quint32 obstacle = keepsValue || write.kind == RecordKind::Tombstone
                                  ? bitOf(ProblemKind::FileBroken)
                                  : kRefusesCopies;

@@ -60,9 +60,9 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
     record.contentType = write.contentType;
     record.value = write.value;
     const bool hasHistory = keepOf(m_node.placement.layout().history, write.key) > 0;
-    if (m_node.ownMemory.hasRoomFor(record, hasHistory ? write.value.size() : 0))
+    if (m_node.ownMemory.hasSpaceFor(record, hasHistory ? write.value.size() : 0))
         return std::nullopt;
-    return "the memory of this node has no room for a value of " +
+    return "the memory of this node has no space for a value of " +
            QByteArray::number(write.value.size()) +
            " bytes: " + explainMemory(m_node.records.memoryUse()) + "; nothing was changed";
 }
@@ -76,7 +76,7 @@ bool ClusterMemory::hasNews()
 bool ClusterMemory::tick(const Turn &turn)
 {
     if (m_peersPermille > OwnMemory::kEasedPermille) {
-        m_peersPermille = 0; // The fullest peer may have more room now, or be gone.
+        m_peersPermille = 0; // The fullest peer may have more space now, or be gone.
         for (const auto &[id, link] : m_node.links.all())
             m_peersPermille = std::max(m_peersPermille, link.last.memoryUsedPermille);
     }

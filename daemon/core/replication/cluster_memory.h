@@ -11,18 +11,18 @@ QByteArray explainMemory(const MemoryUse &use,
                          const QByteArray &forValues = "delete keys, or raise --max-memory");
 
 /// Refuses clients' values as soon as the memory of one member is full, if they belong to its
-/// partitions. Each value needs room at every voter. OwnMemory is the part of this node.
+/// partitions. Each value needs space at every voter. OwnMemory is the part of this node.
 class ClusterMemory : Part
 {
 public:
     using Part::Part;
 
-    /// Returns why there is no room for \a write, or nothing. Deleting an existing key is always
+    /// Returns why there is no space for \a write, or nothing. Deleting an existing key is always
     /// possible, since that frees memory.
     [[nodiscard]] std::optional<QByteArray> refusalOf(const WriteRequest &write) const;
     /// A peer uses \a permille of its limit.
     void heard(quint32 permille) { m_peersPermille = std::max(m_peersPermille, permille); }
-    /// Whether the peers have to know at once how much this node uses: at each per cent more.
+    /// Whether the peers have to know immediately how much this node uses: at each per cent more.
     [[nodiscard]] bool hasNews();
     /// Logs when a member becomes full, and when none is full any more. Returns true then. To be
     /// called at each tick.

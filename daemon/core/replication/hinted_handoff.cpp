@@ -92,11 +92,11 @@ void HintedHandoff::pushed(NodeId peer, quint64 number, std::vector<QByteArray> 
     Member &member = edit(peer);
     OnLink &link = member.link;
     Sent push{number, nowMs, std::move(keys)};
-    const bool hasRoom =
+    const bool hasSpace =
         link.pushes.size() < kPushesMax && link.pushedKeys + push.keys.size() <= kPushedKeysMax;
-    if (link.isLossy || !hasRoom)
+    if (link.isLossy || !hasSpace)
         hint(member, push);
-    if (hasRoom) {
+    if (hasSpace) {
         link.pushedKeys += push.keys.size();
         link.pushes.push_back(std::move(push));
     }
@@ -195,7 +195,7 @@ std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
         if (link.batch.number != 0 && nowMs > link.repeatMs)
             link.batch = {}; // The batch or its answer was dropped.
         proceed(member, turn);
-        if (link.id != 0 && member.awaitsComparison() && member.hints.empty() &&
+        if (link.id != 0 && member.awaitsSync() && member.hints.empty() &&
             nowMs >= link.compareMs) {
             link.compareMs = nowMs + kPauseMs;
             toCompare.push_back(id);
@@ -204,7 +204,7 @@ std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
             member.lacksSinceMs = 0;
         else if (member.lacksSinceMs == 0)
             member.lacksSinceMs = nowMs;
-        m_isIdle &= !member.lacks() && !member.awaitsComparison() && link.batch.number == 0;
+        m_isIdle &= !member.lacks() && !member.awaitsSync() && link.batch.number == 0;
     }
     return toCompare;
 }

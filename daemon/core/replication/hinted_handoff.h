@@ -28,20 +28,20 @@ public:
     static constexpr qint64 kBytesMax = qint64{16} << 20;      ///< The limit for one member.
     static constexpr qint64 kTotalBytesMax = qint64{64} << 20; ///< The limit for all members.
     static constexpr qint64 kOverheadBytes = 128; ///< Memory of a hint without its key, about.
-    /// Limits of the pushes to one member that are followed. Further ones leave hints at once.
+    /// Limits of the pushes to one member that are followed. Further ones leave hints immediately.
     static constexpr std::size_t kPushesMax = 4096;
     static constexpr std::size_t kPushedKeysMax = 65'536;
 
     static constexpr qint64 kAckMsMax = 10'000; ///< A batch is repeated if no answer comes in time.
-    static constexpr qint64 kPauseMs = 10'000;  ///< Pause after the member had no room.
+    static constexpr qint64 kPauseMs = 10'000;  ///< Pause after the member had no space.
     static constexpr qint64 kStallMs = 500;     ///< Pause after the link's send queue was full.
-    static constexpr qint64 kReplayFirstMsMax = 5000; ///< Longest wait of a comparison.
+    static constexpr qint64 kReplayFirstMsMax = 5000; ///< Longest wait of an anti-entropy session.
 
     /// The writes of this node that a member has not confirmed.
     struct Backlog
     {
         qint64 hints = 0;
-        bool areHintsDropped = false; ///< Some hints found no room.
+        bool areHintsDropped = false; ///< Some hints found no space.
         qint64 pushes = 0;
         qint64 ageMs = 0; ///< See lagMs().
     };
@@ -66,19 +66,20 @@ public:
         if (const auto member = m_members.extract(peer))
             m_bytes -= member.mapped().bytes;
     }
-    /// A comparison with \a peer has repaired what it missed before \a beganMs, when the counter
-    /// was at \a beganId. \a isWhole: the peer has stored all of it.
+    /// An anti-entropy session with \a peer has repaired what it missed before \a beganMs, when the
+    /// counter was at \a beganId. \a isWhole: the peer has stored all of it.
     void compared(NodeId peer, qint64 beganMs, quint64 beganId, bool isWhole);
     /// Continues the replays. Hints for nodes that are no longer members are dropped.
-    /// Returns the members that need a comparison now, because not all their hints found room, or
-    /// because they have refused a push and now store records again.
+    /// Returns the members that need an anti-entropy session now, because not all their hints found
+    /// space, or because they have refused a push and now store records again.
     std::vector<NodeId> tick(const Turn &turn);
     /// Sends the next batch. Returns false if \a event is not for a replay.
     bool resumed(const Resumed &event, const Turn &turn);
 
     /// Whether \a peer lacks writes of this node that are not on their way.
     [[nodiscard]] bool hasHints(NodeId peer) const { return at(peer).lacks(); }
-    /// Whether a comparison with \a peer should wait, since it would soon find less to repair.
+    /// Whether an anti-entropy session with \a peer should wait, since it would soon find less to
+    /// repair.
     [[nodiscard]] bool isReplaying(NodeId peer, qint64 nowMs) const;
     /// Returns the age of the oldest push, or for how long there have been hints.
     [[nodiscard]] qint64 lagMs(NodeId peer, qint64 nowMs) const;
@@ -93,7 +94,7 @@ private:
         qint64 atMs = 0;
         std::vector<QByteArray> keys = {};
         bool isStored = false;
-        bool isRefused = false; ///< It stays pending until the next comparison.
+        bool isRefused = false; ///< It stays pending until the next anti-entropy session.
     };
     /// State that ends with the link.
     struct OnLink
@@ -104,7 +105,7 @@ private:
         bool isLossy = false; ///< The send queue may drop pushes.
         qint64 replaySinceMs = 0;
         qint64 pausedUntilMs = 0;
-        qint64 compareMs = 0; ///< When the next comparison may be asked for.
+        qint64 compareMs = 0; ///< When the next anti-entropy session may be asked for.
         Ticket resume = 0;    ///< The ticket of the Resume that makes the next batch, or 0.
         Sent batch = {};      ///< Its number is 0 if none is under way.
         qint64 repeatMs = 0;  ///< When the batch counts as lost.
@@ -117,12 +118,12 @@ private:
     {
         Hints hints = {};
         qint64 bytes = 0;
-        quint64 dropped = 0;     ///< Number of the last hint that found no room, 0: none.
+        quint64 dropped = 0;     ///< Number of the last hint that found no space, 0: none.
         qint64 lacksSinceMs = 0; ///< The time since which lacks() is true, or 0.
         OnLink link = {};
 
         [[nodiscard]] bool lacks() const { return !hints.empty() || dropped != 0; }
-        [[nodiscard]] bool awaitsComparison() const
+        [[nodiscard]] bool awaitsSync() const
         {
             return dropped != 0 || (!link.pushes.empty() && link.pushes.front().isRefused);
         }

@@ -19,7 +19,7 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
 {
     using Kind = HistoryEntry::Kind;
     const Record &last = revisions.back().record;
-    // An entry needs room, and a full cluster must still delete.
+    // An entry needs space, and a full cluster must still delete.
     if (last.key.size() > base::limits::kHistoryKeyBytesMax ||
         (last.kind == RecordKind::Tombstone && isAnyVoterFull(slotOf(last.key).partition)))
         return;

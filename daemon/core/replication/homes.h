@@ -27,7 +27,7 @@ struct Route
 };
 
 /// Chooses the *home* of each partition, the voter that judges its updates, and the route there.
-/// Two homes at once are safe, but outbid each other. See docs/decisions/0042-homes.md.
+/// Two homes at the same time are safe, but outbid each other. See docs/decisions/0042-homes.md.
 ///
 /// 1. **Report.** Each member reports the peers whose link is missing, or has been silent for
 ///    700 ms. A connection is broken while one of its ends says so.

@@ -19,7 +19,7 @@ bool isAmong(const std::vector<NodeId> &ids, NodeId id)
 
 void Leases::follow(const Turn &turn)
 {
-    const bool serves = m_node.readiness == Readiness::Ready && m_node.state.isSound();
+    const bool serves = m_node.readiness == Readiness::Ready && m_node.state.isIntact();
     const quint64 followed = m_node.placement.hash();
     if (serves == m_serves && m_node.isStopping == m_isStopping && followed == m_followed)
         return;
@@ -41,7 +41,7 @@ void Leases::follow(const Turn &turn)
     const std::set<NodeId> before = std::exchange(m_partners, std::move(partners));
     const bool hasNewVoters = std::exchange(m_votersHash, votersHash) != votersHash;
     for (auto &[id, peer] : m_peers) {
-        if (hasNewVoters || !m_node.state.isSound()) {
+        if (hasNewVoters || !m_node.state.isIntact()) {
             peer.neededId = m_node.ids;
             peer.comparedId.reset();
         }
@@ -50,7 +50,7 @@ void Leases::follow(const Turn &turn)
             turn.send(peer.link, LeaseRequest{turn.now.monoMs});
         }
     }
-    m_news.neededComparisons = true;
+    m_news.neededSyncs = true;
     updateLease();
 }
 
@@ -105,12 +105,12 @@ void Leases::tick(const Tick &tick, const std::function<bool(NodeId)> &lacksWrit
 void Leases::receive(const Link &link, const LeaseStatus &status, const Turn &turn)
 {
     Peer &peer = m_peers.at(link.theirs->node);
-    const bool needsComparison = !peer.status || isExcludedBy(peer);
+    const bool needsSync = !peer.status || isExcludedBy(peer);
     const LeaseStatus before = std::exchange(peer.status, status).value_or(LeaseStatus());
     peer.silentTicks = 0;
-    if (needsComparison) {
+    if (needsSync) {
         peer.neededId = m_node.ids;
-        m_news.neededComparisons |= !isExcludedBy(peer);
+        m_news.neededSyncs |= !isExcludedBy(peer);
     }
     if (status.grantedMs > 0 && status.grantedMs <= turn.now.monoMs)
         peer.grantUntilMs = status.grantedMs + kLeaseMs - kMarginMs;
@@ -132,7 +132,7 @@ bool Leases::hasCompared(NodeId peer, quint64 id) const
     return at != m_peers.end() && at->second.comparedId >= id;
 }
 
-std::optional<quint64> Leases::neededComparison(NodeId id) const
+std::optional<quint64> Leases::neededSync(NodeId id) const
 {
     const Peer &peer = m_peers.at(id);
     const bool isNeeded = m_partners.contains(id) && peer.status && !isExcludedBy(peer) &&
@@ -185,7 +185,7 @@ qint64 Leases::leaseEndOf(quint8 partition) const
 /// A voter that may have lost records cannot give a reader the writes that did not wait for it.
 bool Leases::mayGrant() const
 {
-    return m_node.state.isSound();
+    return m_node.state.isIntact();
 }
 
 void Leases::receive(const Link &link, const LeaseRequest &request, const Turn &turn)
@@ -220,7 +220,7 @@ void Leases::callLate(std::span<const NodeId> members, const Turn &turn)
         review(turn);
 }
 
-/// Computes the sets of this node, and tells the peers at once if they have changed.
+/// Computes the sets of this node, and tells the peers immediately if they have changed.
 void Leases::review(const Turn &turn)
 {
     LeaseStatus status;

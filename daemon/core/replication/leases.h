@@ -21,7 +21,7 @@ namespace dynakv::core {
 ///    compared its table with G.
 /// 5. **Late.** A coordinator calls R late if R lacks a write that a majority has stored.
 /// 6. and 7. say what a node does without a lease, see QuorumReader and ClientRequests::write().
-/// 8. **Stop.** A node that stops ends its lease, and its peers exclude it at once.
+/// 8. **Stop.** A node that stops ends its lease, and its peers exclude it immediately.
 ///
 /// The majority that counted a write and the majority that granted a lease share a voter G. Either
 /// the write has waited for R, or G had excluded R, and R has compared with G since.
@@ -49,13 +49,13 @@ public:
     /// @name As a reader
     /// @{
     void receive(const Link &link, const LeaseStatus &status, const Turn &turn);
-    /// Takes a complete comparison with \a peer, which was caught up. It began when
+    /// Takes a complete anti-entropy session with \a peer, which was caught up. It began when
     /// NodeContext::ids was \a beganId.
     void compared(NodeId peer, quint64 beganId);
-    /// Whether such a comparison has begun at \a id or later.
+    /// Whether such an anti-entropy session has begun at \a id or later.
     [[nodiscard]] bool hasCompared(NodeId peer, quint64 id) const;
-    /// Returns the id from which on a comparison with \a peer is needed, if one is.
-    [[nodiscard]] std::optional<quint64> neededComparison(NodeId peer) const;
+    /// Returns the id from which on an anti-entropy session with \a peer is needed, if one is.
+    [[nodiscard]] std::optional<quint64> neededSync(NodeId peer) const;
     [[nodiscard]] const ReadLease &lease() const { return m_lease; }
     /// Returns for how long this node has lacked a lease although it reaches a majority.
     [[nodiscard]] qint64 lackingMs(qint64 nowMs) const
@@ -89,7 +89,7 @@ public:
     {
         bool lease = false;
         bool exclusions = false;
-        bool neededComparisons = false;
+        bool neededSyncs = false;
     };
     News takeNews() { return std::exchange(m_news, {}); }
 
@@ -103,8 +103,9 @@ private:
         int silentTicks = 0;
         std::optional<LeaseStatus> status = {}; ///< The last one.
         qint64 grantUntilMs = 0;                ///< Its grant for this node.
-        quint64 neededId = 0;                   ///< A comparison counts if it began here or later.
-        /// When the last complete comparison began. If there was none, it is less than any id.
+        quint64 neededId = 0; ///< An anti-entropy session counts if it began here or later.
+        /// When the last complete anti-entropy session began. If there was none, it is less than
+        /// any id.
         std::optional<quint64> comparedId = {};
     };
 
@@ -120,7 +121,7 @@ private:
     qint64 m_ticks = 0;
     quint64 m_followed = 0;   ///< Placement::hash().
     quint64 m_votersHash = 0; ///< Hash of the voters of this node's partitions.
-    bool m_serves = false;    ///< This node is ready and sound.
+    bool m_serves = false;    ///< This node is ready and intact.
     bool m_isStopping = false;
     std::set<NodeId> m_partners = {};
     std::map<NodeId, Peer> m_peers = {};

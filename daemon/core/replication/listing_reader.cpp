@@ -11,7 +11,7 @@ constexpr const char *kOverloaded = "overloaded: too much is being listed";
 
 } // namespace
 
-void ListingReader::list(const Asked<ListingRequest> &listing, std::deque<LinkId> links,
+void ListingReader::list(const Requested<ListingRequest> &listing, std::deque<LinkId> links,
                          const Turn &turn)
 {
     m_listings.push_back({listing, std::move(links), turn.now.monoMs + listing.what.timeoutMs});
@@ -35,7 +35,7 @@ void ListingReader::beginWaiting(const Turn &turn)
             finish(at, kOverloaded, turn);
         else if (!std::exchange(at->hasBegun, true))
             ask(at, at->what.query.partitions, fault, turn);
-        if (m_listings.size() == count) { // It may have ended at once.
+        if (m_listings.size() == count) { // It may have ended immediately.
             ++running;
             weight += own;
         }
@@ -65,9 +65,9 @@ void ListingReader::serve(LinkId link, ListRequest request, const Turn &turn)
                  std::move(then), turn);
 }
 
-std::vector<Asked<ListingRequest>> ListingReader::takeAll(qint64 nowMs)
+std::vector<Requested<ListingRequest>> ListingReader::takeAll(qint64 nowMs)
 {
-    std::vector<Asked<ListingRequest>> listings;
+    std::vector<Requested<ListingRequest>> listings;
     for (const Open &open : std::exchange(m_listings, {}))
         listings.emplace_back(open).what.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
     return listings;

@@ -47,8 +47,8 @@ ListedPage newestOf(const ListQuery &query, std::vector<ListedPage> pages, qint6
 
 } // namespace
 
-void MajorityLister::list(const Asked<ListingRequest> &listing, const std::vector<LinkId> &links,
-                          const Turn &turn)
+void MajorityLister::list(const Requested<ListingRequest> &listing,
+                          const std::vector<LinkId> &links, const Turn &turn)
 {
     if (m_listings.size() == kListingsMax)
         return turn.answer<ListingRequest>(listing.request,
@@ -154,9 +154,9 @@ void MajorityLister::expire(const Turn &turn)
     });
 }
 
-std::vector<Asked<ListingRequest>> MajorityLister::takeAll(qint64 nowMs)
+std::vector<Requested<ListingRequest>> MajorityLister::takeAll(qint64 nowMs)
 {
-    std::vector<Asked<ListingRequest>> listings;
+    std::vector<Requested<ListingRequest>> listings;
     for (const Open &open : std::exchange(m_listings, {}))
         listings.emplace_back(open).what.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
     return listings;

@@ -62,10 +62,10 @@ void QuorumReader::begin(ReadJob read, const std::vector<LinkId> &links, bool is
 void QuorumReader::begin(PromiseJob job, const std::vector<LinkId> &links, bool isReady,
                          const Turn &turn)
 {
-    const PromiseRequest &asked = job.what;
-    ReadRequest read{asked.key, {ReadConcern::Kind::Quorum}, {}, asked.timeoutMs};
+    const PromiseRequest &request = job.what;
+    ReadRequest read{request.key, {ReadConcern::Kind::Quorum}, {}, request.timeoutMs};
     const auto at = open({std::move(read), std::move(job.answer)}, turn.now.monoMs);
-    const Prepare prepare{at->first, asked.key, asked.ballot, asked.isForUpdate};
+    const Prepare prepare{at->first, request.key, request.ballot, request.isForUpdate};
     Open &open = at->second;
     open.promise = std::move(job.what);
     if (isReady) {

@@ -15,7 +15,7 @@ ReplicaCopy copyOf(const std::optional<Record> &record)
             updatedAtMsOf(*record)};
 }
 
-void ReplicaInquiry::ask(const Asked<ReplicaQuestion> &question, const Turn &turn)
+void ReplicaInquiry::ask(const Requested<ReplicaQuestion> &question, const Turn &turn)
 {
     const quint64 number = ++m_node.ids;
     Open open{question.request, turn.now.monoMs + question.what.timeoutMs, {}, {}};

@@ -11,14 +11,14 @@ namespace dynakv::core {
 ReplicaCopy copyOf(const std::optional<Record> &record);
 
 /// Asks every member that has a key for its copy, and collects the answers until all have come or
-/// the time is up. A member without a link is reported as such at once. The driver limits the
+/// the time is up. A member without a link is reported as such immediately. The driver limits the
 /// number of questions.
 class ReplicaInquiry : Part
 {
 public:
     using Part::Part;
 
-    void ask(const Asked<ReplicaQuestion> &question, const Turn &turn);
+    void ask(const Requested<ReplicaQuestion> &question, const Turn &turn);
     void answered(LinkId link, const CopyReply &reply, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
     /// Answers the questions that await no member, or whose time is up.

@@ -146,10 +146,10 @@ void Replicator::updateReplicas(Pending &pending) const
                                pending.isStrong ? majorityOf(shared.replicas) : 1);
 }
 
-void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn)
+void Replicator::stamp(Pending &pending, WriteRequest &&request, bool isAlone, const Turn &turn)
 {
     const Time now = turn.now;
-    const auto asOfClock = asked.deletionClock();
+    const auto asOfClock = request.deletionClock();
     WriteOutcome &outcome = pending.outcomes.emplace_back();
     const auto refuse = [&](WriteOutcome::Status status, const char *detail) {
         outcome = pending.shared;
@@ -157,13 +157,13 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
         outcome.detail = detail;
     };
     // If the new version is above every record in the table, the key need not be looked up.
-    const bool isAboveAll = !isAlone && asked.kind == RecordKind::Value && !asOfClock &&
+    const bool isAboveAll = !isAlone && request.kind == RecordKind::Value && !asOfClock &&
                             m_node.records.newestClock() <= m_clock.at(now);
-    const KeyState newest = isAboveAll ? m_acceptor.stateOnTheWay(asked.key)
-                                       : m_acceptor.stateOf(asked.key, turn.wallMs());
+    const KeyState newest = isAboveAll ? m_acceptor.stateOnTheWay(request.key)
+                                       : m_acceptor.stateOf(request.key, turn.wallMs());
     // A newer value stays, but not an old one that was only renewed or taken over.
     if (asOfClock && newest.version.clock >= *asOfClock &&
-        m_acceptor.newestTagOf(asked.key).clock >= *asOfClock)
+        m_acceptor.newestTagOf(request.key).clock >= *asOfClock)
         return;
     if (asOfClock && *asOfClock <= m_purgePromise)
         return refuse(WriteOutcome::Status::NotReady,
@@ -173,7 +173,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
             WriteOutcome::Status::ClockOff,
             "this key was written by a clock at the end of time; nothing newer can be written");
 
-    const Author author = std::move(asked.author);
+    const Author author = std::move(request.author);
     if (asOfClock)
         m_asOfUntilMs[*asOfClock] = now.monoMs + kAsOfMs;
     outcome.existed = newest.isLive;
@@ -181,7 +181,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
                                  : m_clock.next(now, newest.version.clock),
                        m_node.config.bootId};
     Record &record =
-        pending.records.emplace_back(recordOf(std::move(asked), outcome.version, turn));
+        pending.records.emplace_back(recordOf(std::move(request), outcome.version, turn));
     if (asOfClock && outcome.version.clock > *asOfClock)
         record.setTagAndOrigin(record.version, {*asOfClock, 0}); // Later writes must stay.
     // Only an old clock can be below a promise of this node.
@@ -285,7 +285,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
     return pushes;
 }
 
-void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, const Turn &turn)
+void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isIntact, const Turn &turn)
 {
     const auto it = m_awaited.find(ack.id);
     if (it == m_awaited.end() || it->second.link != link)
@@ -305,11 +305,11 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
     }
     if (ack.isStored && --share.pushes > 0)
         return;
-    if (ack.isStored && isSound) {
+    if (ack.isStored && isIntact) {
         pending.holders.append(share.member);
         pending.shared.durability = std::min(pending.shared.durability, share.durability);
     } else if (ack.isStored) {
-        pending.unsound.append(share.member);
+        pending.damaged.append(share.member);
     }
     pending.shares.erase(at);
     proceed(write, turn);
@@ -319,7 +319,7 @@ Replicator::Members Replicator::lackingVoters(const Pending &pending) const
 {
     Members lacking;
     for (const NodeId voter : m_node.placement.votersOf(pending.partition)) {
-        if (!pending.holders.contains(voter) && !pending.unsound.contains(voter))
+        if (!pending.holders.contains(voter) && !pending.damaged.contains(voter))
             lacking.append(voter);
     }
     return lacking;

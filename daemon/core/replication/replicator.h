@@ -93,8 +93,8 @@ public:
     /// Returns the records of a write, or group, whose Append is under way, or null.
     [[nodiscard]] const std::vector<Record> *coordinatedAs(Ticket ticket) const;
 
-    /// A member answers a push. \a isSound: whether it counts, see Standing.
-    void acknowledged(LinkId link, const PushAck &ack, bool isSound, const Turn &turn);
+    /// A member answers a push. \a isIntact: whether it counts, see Standing.
+    void acknowledged(LinkId link, const PushAck &ack, bool isIntact, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
     /// Answers the writes that have waited for an exclusion.
     void exclusionsChanged(const Turn &turn);
@@ -163,8 +163,8 @@ private:
         std::vector<WriteOutcome> outcomes = {};
         WriteOutcome shared = {}; ///< The other fields, which are the same for all writes.
         quint8 partition = 0;     ///< The partition of the first write.
-        Members holders = {};     ///< The sound members that have stored it.
-        Members unsound = {};     ///< The other members that have.
+        Members holders = {};     ///< The intact members that have stored it.
+        Members damaged = {};     ///< The other members that have.
         std::map<LinkId, Share> shares = {};
         std::pair<quint64, quint64> pushIds = {}; ///< Above the first, up to the second.
         /// The members that do not accept a record, by its index in `records`.
@@ -183,7 +183,7 @@ private:
 
     [[nodiscard]] Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
                                 const Turn &turn) const;
-    void stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn);
+    void stamp(Pending &pending, WriteRequest &&request, bool isAlone, const Turn &turn);
     void append(Pending pending, const Turn &turn);
     [[nodiscard]] bool mayJoin(const Pending &group, const Pending &next,
                                const Record &record) const;

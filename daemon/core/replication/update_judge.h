@@ -20,20 +20,21 @@ namespace dynakv::core {
 ///
 /// It asks a majority for the newest record, and for the promise of a ballot. UpdateRound applies
 /// the updates to that record. Then:
-/// - If the record is settled, the updates before the first change are answered at once.
+/// - If the record is settled, the updates before the first change are answered immediately.
 /// - For the others, the last state is written under the ballot. Their answers wait for that. If
 ///   nothing has changed, this *takes over* the record.
 ///
 /// A change enters at most one proposal, because a later round can adopt one that has failed.
 ///
-/// Usually one member, the home of the key, does this. Two at once are safe, but outbid each other.
+/// Usually one member, the home of the key, does this. Two at the same time are safe, but outbid
+/// each other.
 ///
 /// It begins only as many rounds as it can finish, see update_lanes.cpp and
 /// docs/decisions/0044-overload.md. The driver and the Forwarder limit the updates that wait.
 class UpdateJudge : Part
 {
 public:
-    /// Returns why this node cannot coordinate \a write now. \a keepsValue: it needs no more room.
+    /// Returns why this node cannot coordinate \a write now. \a keepsValue: it needs no more space.
     using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &write,
                                                               bool keepsValue, const Turn &)>;
 
@@ -47,7 +48,7 @@ public:
     }
 
     void add(Job<WriteRequest> update, const Turn &turn);
-    /// Begins the rounds that have room now. Returns the questions that have to be asked.
+    /// Begins the rounds that have space now. Returns the questions that have to be asked.
     std::vector<Question> takeQuestions(const Turn &turn);
     void computed(const Computed &computed, const Turn &turn);
     /// Answers the updates whose time is up, and ends the backoff of keys.

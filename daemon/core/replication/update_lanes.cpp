@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-/// Decides when the updates of a key get their round. Each Effort has a *lane* with room for a
+/// Decides when the updates of a key get their round. Each Effort has a *lane* with space for a
 /// limited *weight* of rounds. The other keys wait in its line, where the clients take turns.
 namespace dynakv::core {
 namespace {
@@ -12,7 +12,7 @@ namespace {
 constexpr qsizetype kLaneWeightMax = qsizetype{4} << 20;
 constexpr qsizetype kUpdateWeight = 1024;
 /// The least weight of a round, by its effort. It limits the rounds that wait for each thread. More
-/// rounds at once would be no faster, and a new client would wait for all of them.
+/// rounds at the same time would be no faster, and a new client would wait for all of them.
 constexpr std::array<qsizetype, kEfforts> kRoundWeights{kLaneWeightMax / 1024, kLaneWeightMax / 128,
                                                         kLaneWeightMax / 4};
 

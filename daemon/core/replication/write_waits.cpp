@@ -49,11 +49,11 @@ std::optional<bool> WriteWaits::resultOf(Wait &wait, qint64 nowMs) const
     }
     if (wait.partitions.none())
         return true;
-    return nowMs < wait.deadlineMs && !m_node.links.needsRoom() ? std::nullopt
-                                                                : std::optional(false);
+    return nowMs < wait.deadlineMs && !m_node.links.needsSpace() ? std::nullopt
+                                                                 : std::optional(false);
 }
 
-std::optional<quint64> WriteWaits::neededComparison(NodeId peer) const
+std::optional<quint64> WriteWaits::neededSync(NodeId peer) const
 {
     for (auto wait = m_waits.rbegin(); wait != m_waits.rend(); ++wait) {
         if ((wait->partitions & m_node.placement.partitionsOf(peer, Role::Incoming)).any())

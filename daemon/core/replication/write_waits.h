@@ -9,12 +9,12 @@
 namespace dynakv::core {
 
 /// Lets a request wait until this node's table has each write that a majority had acknowledged
-/// when the request came. That is so under a lease, or after a comparison with a majority of the
-/// voters. Lists need this: they cannot ask a majority for each key.
+/// when the request came. That is so under a lease, or after an anti-entropy session with a
+/// majority of the voters. Lists need this: they cannot ask a majority for each key.
 class WriteWaits : Part
 {
 public:
-    static constexpr std::size_t kWaitsMax = 256; ///< Further waits fail at once.
+    static constexpr std::size_t kWaitsMax = 256; ///< Further waits fail immediately.
     using Done = std::function<void(bool hasWrites, const Turn &)>;
 
     WriteWaits(const NodeContext &node, const Leases &leases)
@@ -27,9 +27,9 @@ public:
     void wait(const PartitionSet &partitions, qint64 timeoutMs, Done done, const Turn &turn);
     /// Ends the waits whose result is known. To be called at the end of each turn.
     void proceed(const Turn &turn);
-    /// Like Leases::neededComparison().
-    [[nodiscard]] std::optional<quint64> neededComparison(NodeId peer) const;
-    /// Returns whether a wait has begun to need comparisons since the last call.
+    /// Like Leases::neededSync().
+    [[nodiscard]] std::optional<quint64> neededSync(NodeId peer) const;
+    /// Returns whether a wait has begun to need anti-entropy sessions since the last call.
     bool takeNews() { return std::exchange(m_hasNews, false); }
 
 private:

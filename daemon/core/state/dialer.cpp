@@ -46,7 +46,7 @@ std::vector<Dial> Dialer::due(qint64 nowMs)
     auto inFlight = std::ranges::count_if(
         m_targets, [](const auto &each) { return each.second.dial != 0 && !each.second.isOpen; });
     // The target that has waited longest comes first. Else a few addresses that never answer could
-    // keep all others waiting for ever.
+    // keep all others waiting forever.
     std::vector<Target *> waiting;
     m_dueMs = std::numeric_limits<qint64>::max();
     for (auto &[key, target] : m_targets) {

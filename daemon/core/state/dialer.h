@@ -19,7 +19,7 @@ public:
     static constexpr qint64 kRetryMsMax = 5000;
     /// The pause for a target that leads to a wrong node.
     static constexpr qint64 kForeignRetryMs = 30'000;
-    static constexpr int kDialsMax = 8; ///< Dials in flight at once.
+    static constexpr int kDialsMax = 8; ///< Dials in flight at the same time.
 
     /// Names a target: a member by its id, or a join address by its index in the list. Check: the
     /// address of a linked member, only to see whether it answers.

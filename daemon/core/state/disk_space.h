@@ -22,7 +22,8 @@ public:
     /// To be called at each tick. \a waitMs: for how long the oldest write has waited for the disk.
     /// Returns whether lags() has changed.
     bool tick(const DiskUse &use, qint64 waitMs, const Turn &turn);
-    /// A write has ended whose wait was passed to tick(). The writes of comparisons are not timed.
+    /// A write has ended whose wait was passed to tick(). The writes of anti-entropy sessions are
+    /// not timed.
     void waitEnded(qint64 nowMs);
     /// Returns true once if a disk that lags has been idle for some time. The caller must then
     /// write to it, because only a quick write ends the lag.
@@ -30,7 +31,7 @@ public:
 
     /// Returns why clients' values are refused. Empty: the disk has space.
     [[nodiscard]] const QByteArray &whyFull() const { return m_whyFull; }
-    /// Whether the disk is full, and has no room for values of another member or has refused some
+    /// Whether the disk is full, and has no space for values of another member or has refused some
     /// within kRefusalMs.
     [[nodiscard]] bool refusesCopies(qint64 nowMs) const
     {
@@ -42,12 +43,12 @@ public:
         return m_use.broken.isEmpty() ? m_fault : m_use.broken;
     }
     [[nodiscard]] quint32 usedPermille() const { return m_use.usedPermille; }
-    /// Returns the room that is left now that the table has \a heldBytes. -1: not known.
-    [[nodiscard]] qint64 roomBytes(qint64 heldBytes) const
+    /// Returns the space that is left now that the table has \a heldBytes. -1: not known.
+    [[nodiscard]] qint64 freeBytes(qint64 heldBytes) const
     {
-        if (m_use.roomBytes < 0 || m_use.heldBytes < 0)
-            return m_use.roomBytes;
-        return qBound<qint64>(0, m_use.roomBytes + m_use.heldBytes - heldBytes, m_use.roomBytes);
+        if (m_use.freeBytes < 0 || m_use.heldBytes < 0)
+            return m_use.freeBytes;
+        return qBound<qint64>(0, m_use.freeBytes + m_use.heldBytes - heldBytes, m_use.freeBytes);
     }
     [[nodiscard]] const QByteArray &whyNotCompacted() const { return m_use.whyNotCompacted; }
     /// Whether a write has waited for a second lately. Other members then judge conditional writes.

@@ -86,7 +86,7 @@ void Links::noteUnstored(LinkId link, quint64 id)
         at->second.unstoredId = id;
 }
 
-bool Links::needsRoom() const
+bool Links::needsSpace() const
 {
     return std::ranges::any_of(m_byPeer, [](auto &each) { return each.second->unstoredId != 0; });
 }

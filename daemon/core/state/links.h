@@ -65,12 +65,12 @@ struct Link
     /// first one.
     int tableMismatches = kTableMismatchesMax - 1;
     int treeMismatches = 0;                ///< Heartbeats in a row with another tree hash.
-    std::optional<qint64> comparedMs = {}; ///< When either node last began a comparison.
+    std::optional<qint64> comparedMs = {}; ///< When either node last began an anti-entropy session.
     std::optional<Rival> rival = {};
     /// NodeContext::ids when this node last failed to store a record of the peer. 0: it has not,
-    /// or a later comparison was complete.
+    /// or a later anti-entropy session was complete.
     quint64 unstoredId = 0;
-    quint64 plannedId = 0; ///< The last comparison that reads or moves have needed.
+    quint64 plannedId = 0; ///< The last anti-entropy session that reads or moves have needed.
 
     /// Whether the round trips have often been too long lately, for ten seconds in all.
     [[nodiscard]] bool isSlow() const { return slowMs >= 10'000; }
@@ -110,7 +110,7 @@ public:
     /// See Link::unstoredId. Ignores a link that is closed.
     void noteUnstored(LinkId link, quint64 id);
     /// Whether this node lacks records of a peer because it could not store them.
-    [[nodiscard]] bool needsRoom() const;
+    [[nodiscard]] bool needsSpace() const;
 
     /// @name Non-members: linked peers that are not in the member table
     /// @{

@@ -34,7 +34,7 @@ public:
 
     [[nodiscard]] const MemberRecord &self() const;
     [[nodiscard]] const MemberRecord *find(NodeId id) const;
-    /// Removes the member \a id for ever, also if it is not known yet. Returns whether that is
+    /// Removes the member \a id permanently, also if it is not known yet. Returns whether that is
     /// news. \a id must not be this node.
     bool forget(NodeId id);
     /// The members that were forgotten or have left. Only their ids are kept.

@@ -19,7 +19,7 @@ struct MemberHistory
 {
     qint64 sinceMs = 0;                   ///< When it came to its state.
     std::optional<qint64> contactMs = {}; ///< The last message on a link that is closed.
-    /// The result of the last complete comparison, if any.
+    /// The result of the last complete anti-entropy session, if any.
     std::optional<int> partitionsEqual = {};
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;

@@ -33,7 +33,7 @@ quint32 OwnMemory::usedPermille() const
     return static_cast<quint32>(std::clamp<qint64>(permille, 0, kShownMax));
 }
 
-bool OwnMemory::hasRoomFor(const Record &record, qint64 extraBytes) const
+bool OwnMemory::hasSpaceFor(const Record &record, qint64 extraBytes) const
 {
     const qint64 after = m_records.memoryBytes() + m_aheadBytes + bytesOf(record) + extraBytes;
     if (m_limitBytes <= 0 || after <= m_limitBytes)

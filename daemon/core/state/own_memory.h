@@ -17,7 +17,7 @@ public:
     /// Below this the node no longer counts as full. The gap keeps it from alternating.
     static constexpr quint32 kEasedPermille = 930;
     static constexpr quint32 kLimitPermille = 1000; ///< Above this, the reserve is in use.
-    /// Limit for records of other nodes, which were acknowledged there and must find room.
+    /// Limit for records of other nodes, which were acknowledged there and must find space.
     static constexpr quint32 kReservePermille = 1100;
 
     /// \a limitBytes 0: there is no limit.
@@ -32,7 +32,7 @@ public:
     [[nodiscard]] quint32 usedPermille() const;
     /// Returns whether the limit still holds if \a record replaces the current one of its key,
     /// and \a extraBytes are stored too.
-    [[nodiscard]] bool hasRoomFor(const Record &record, qint64 extraBytes = 0) const;
+    [[nodiscard]] bool hasSpaceFor(const Record &record, qint64 extraBytes = 0) const;
     /// Removes the records that would exceed the reserve, and returns how many. A record stays if
     /// it does not need more memory than the one it replaces, like the delete of a value.
     std::size_t dropUnfit(std::vector<Record> &records) const;

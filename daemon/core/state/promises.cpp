@@ -11,7 +11,7 @@ namespace dynakv::core {
 
 bool Promises::allows(QByteArrayView key, const Version &version) const
 {
-    if (!m_saver.state().isSound() || version < m_floor)
+    if (!m_saver.state().isIntact() || version < m_floor)
         return false;
     return version >= m_greatest || version >= promiseOf(key);
 }
@@ -67,7 +67,7 @@ void Promises::keepLimitAhead(quint64 clock, qint64 nowMs)
 
 void Promises::inherit(const Version &ballot)
 {
-    if (m_saver.state().isSound() || ballot <= m_floor || ballot.clock > HybridClock::kFollowedMax)
+    if (m_saver.state().isIntact() || ballot <= m_floor || ballot.clock > HybridClock::kFollowedMax)
         return;
     m_floor = ballot;
     m_greatest = std::max(m_greatest, ballot);

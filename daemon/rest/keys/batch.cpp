@@ -4,7 +4,7 @@
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/handlers.h"
 #include "daemon/rest/http_names.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/request_options.h"
 #include "daemon/table/table.h"
 #include "shared/base/limits.h"
@@ -23,7 +23,7 @@ using Status = core::WriteOutcome::Status;
 /// About what a line needs in memory until it is answered, without its value.
 constexpr qsizetype kLineMemoryBytes = 1024;
 
-/// Above this size, an answer repeats no more keys and explains no more errors. Otherwise 10,000
+/// Above this size, a response repeats no more keys and explains no more errors. Otherwise 10,000
 /// lines could make it many times as large as the request.
 constexpr qsizetype kRepeatBytesMax = base::limits::kBatchBytesMax / 4 * 5;
 
@@ -50,25 +50,26 @@ Failure tooMuch()
 
 constexpr const char *kLinesType = "application/x-ndjson";
 
-std::optional<HttpReply> refusedLines(const HttpRequest &request)
+std::optional<HttpResponse> refusedLines(const HttpRequest &request)
 {
     if (!request.hasBody)
-        return lengthRequiredReply();
+        return lengthRequiredResponse();
     const QByteArray fault = encodingFault(request);
     if (bareType(request.contentType) != kLinesType || !fault.isEmpty()) {
-        HttpReply reply =
-            problemReply(415, "unsupported_type",
-                         !fault.isEmpty() ? fault : "Send lines of JSON as application/x-ndjson.");
-        reply.headers.emplace_back("Accept", kLinesType);
-        return reply;
+        HttpResponse response = problemResponse(
+            415, "unsupported_type",
+            !fault.isEmpty() ? fault : "Send lines of JSON as application/x-ndjson.");
+        response.headers.emplace_back("Accept", kLinesType);
+        return response;
     }
     const qsizetype ends = request.body.count('\n');
     const qsizetype lines = request.body.isEmpty() || request.body.endsWith('\n') ? ends : ends + 1;
     if (lines <= base::limits::kBatchLinesMax)
         return std::nullopt;
-    return problemReply(413, "too_many_lines",
-                        "A batch has at most " + QByteArray::number(base::limits::kBatchLinesMax) +
-                            " lines; nothing was changed.");
+    return problemResponse(413, "too_many_lines",
+                           "A batch has at most " +
+                               QByteArray::number(base::limits::kBatchLinesMax) +
+                               " lines; nothing was changed.");
 }
 
 KeyUse useOf(const BatchLine &line)
@@ -108,19 +109,19 @@ bool addLines(Batch &batch, QByteArrayView body, const security::Rights &rights,
     return isForbidden;
 }
 
-HttpReply linesReply(const QByteArray &lines, bool isStale)
+HttpResponse linesResponse(const QByteArray &lines, bool isStale)
 {
-    HttpReply reply{200, kLinesType, lines, {{"Cache-Control", "no-store"}}};
-    markStale(reply, isStale);
-    return reply;
+    HttpResponse response{200, kLinesType, lines, {{"Cache-Control", "no-store"}}};
+    markStale(response, isStale);
+    return response;
 }
 
-/// Returns the step after the gets: the writes of \a batch, or its answer if it has no writes.
-Answer writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
-                bool isStale, const ApiContext &context)
+/// Returns the step after the gets: the writes of \a batch, or its response if it has no writes.
+HandlerResult writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
+                       bool isStale, const ApiContext &context)
 {
     if (!batch->hasWrites())
-        return linesReply(batch->answer({}, core::Readiness::Ready), isStale);
+        return linesResponse(batch->answer({}, core::Readiness::Ready), isStale);
     return Pending<core::WriteGroup>{
         {batch->takeWrites(options, context.settings.valueBytesMax)},
         [batch, isStale, &coordinator = context.coordinator](const auto &outcomes) {
@@ -129,12 +130,12 @@ Answer writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &o
                 return each.status == core::WriteOutcome::Status::Overloaded;
             };
             if (std::ranges::all_of(outcomes, isOverload))
-                return failureReply(outcomes.front(), core::Readiness::Ready);
-            HttpReply reply =
-                linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness), isStale);
+                return failureResponse(outcomes.front(), core::Readiness::Ready);
+            HttpResponse response = linesResponse(
+                batch->answer(outcomes, coordinator.clusterView()->readiness), isStale);
             if (const auto held = weakest(outcomes))
-                addDurability(reply, *held);
-            return reply;
+                addDurability(response, *held);
+            return response;
         }};
 }
 
@@ -239,7 +240,7 @@ std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &opti
         write.condition = row.line.condition;
         if (row.line.op == BatchLine::Op::Add)
             updates::makeAddition(write, row.line.addition);
-        else if (row.line.op == BatchLine::Op::Merge) // Their results share the size of an answer.
+        else if (row.line.op == BatchLine::Op::Merge) // Their results share the size of a response.
             updates::makeMerge(write, valueBytesMax, base::limits::kBatchBytesMax / merges);
         // All lines of a key are handled in one place, which keeps their order.
         const auto at = updated.find(row.line.key);
@@ -254,7 +255,7 @@ QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
 {
     constexpr qsizetype kUsualLineBytes = 128;
     JsonWriter json(std::ssize(m_rows) * kUsualLineBytes);
-    bool isFull = false; // Skip the gets of a full answer. Encoding their values takes seconds.
+    bool isFull = false; // Skip the gets of a full response. Encoding their values takes seconds.
     for (const Row &row : m_rows) {
         const qsizetype before = json.size();
         if (!isFull || !row.isGet())
@@ -334,8 +335,8 @@ void Batch::writeRead(JsonWriter &json, const Row &row,
     writeValue(json, seen);
 }
 
-static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConcern &concern,
-                       const core::WriteRequest &options, const ApiContext &context)
+static HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConcern &concern,
+                              const core::WriteRequest &options, const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
     const qint64 monoMs = context.coordinator.monoMs();
@@ -350,8 +351,8 @@ static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
     const bool readsElsewhere = std::ranges::any_of(reads.keys, asksOthers) ||
                                 std::ranges::any_of(reads.atLeast, isTooOldHere);
     if ((readsElsewhere || batch->hasWrites()) && !batch->reserveIn(context.memory))
-        return unavailableReply("overload",
-                                "Too many large requests are under way; nothing was changed.");
+        return unavailableResponse("overload",
+                                   "Too many large requests are under way; nothing was changed.");
     if (readsElsewhere) {
         const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
             auto next = outcomes.begin();
@@ -374,11 +375,11 @@ static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
     return writesOf(batch, options, false, context);
 }
 
-Answer postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     const auto concern = readConcernOf(query, context);
     if (!concern)
-        return problemReply(400, "bad_parameter", concern.error().message);
+        return problemResponse(400, "bad_parameter", concern.error().message);
     if (auto refused = refusedLines(request))
         return *std::move(refused);
     core::WriteRequest options;
@@ -390,7 +391,7 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
 
     const auto batch = std::make_shared<Batch>(request.rights->id);
     const bool hasForbiddenLines = addLines(*batch, request.body, *request.rights, context);
-    Answer answer = runBatch(batch, *concern, options, context);
+    HandlerResult answer = runBatch(batch, *concern, options, context);
     answer.hasForbiddenLines = hasForbiddenLines;
     return answer;
 }

@@ -15,9 +15,9 @@
 
 namespace dynakv::rest {
 
-/// The lines of one batch, from the request to the answer. First the gets are read. Then all writes
-/// go to the coordinator as one group. If an earlier line writes the key of a get, the get shows
-/// the result of that write instead.
+/// The lines of one batch, from the request to the response. First the gets are read. Then all
+/// writes go to the coordinator as one group. If an earlier line writes the key of a get, the get
+/// shows the result of that write instead.
 class Batch
 {
 public:
@@ -30,7 +30,7 @@ public:
     void add(BatchLine line);
     /// Returns the keys of the gets, in the order of their lines, and their least versions.
     [[nodiscard]] core::ReadGroup reads() const;
-    /// Calls \a read for the same keys, in the same order, until the answer is full. \a wallMs
+    /// Calls \a read for the same keys, in the same order, until the response is full. \a wallMs
     /// decides what has expired.
     void readAll(const std::function<core::ReadOutcome(const QByteArray &key)> &read,
                  qint64 wallMs);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/batch_line.h"
 
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/request_options.h"
 #include "shared/base/limits.h"
 #include "shared/text/field_text.h"
@@ -51,7 +51,7 @@ public:
 
     BatchLine read(QByteArrayView text)
     {
-        // The key first, so that the answer can name it if something else is wrong.
+        // The key first, so that the response can name it if something else is wrong.
         if (takeMembers(text) && takeKey() && takeOp() && takeConditions() && takeAtLeast())
             takeRest();
         return std::move(m_line);

@@ -2,7 +2,7 @@
 #include "daemon/rest/handlers.h"
 
 #include "daemon/rest/handler_checks.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/keys/list_page.h"
 #include "daemon/rest/request_options.h"
 #include "shared/base/api/data_safety.h"
@@ -109,13 +109,13 @@ struct Erasure
     core::Listing listing = {};
 
     /// Reads the current values of the keys, whose entries stay.
-    [[nodiscard]] Answer readKeys(const ApiContext &context) const;
-    [[nodiscard]] Answer erase(const std::vector<QByteArray> &keys,
-                               const core::ReadGroup::Outcome &found,
-                               const ApiContext &context) const;
+    [[nodiscard]] HandlerResult readKeys(const ApiContext &context) const;
+    [[nodiscard]] HandlerResult erase(const std::vector<QByteArray> &keys,
+                                      const core::ReadGroup::Outcome &found,
+                                      const ApiContext &context) const;
 };
 
-Answer Erasure::readKeys(const ApiContext &context) const
+HandlerResult Erasure::readKeys(const ApiContext &context) const
 {
     core::ReadGroup reads{.timeoutMs = options.timeoutMs};
     for (const core::ListedKey &row : listing.keys) {
@@ -132,8 +132,8 @@ Answer Erasure::readKeys(const ApiContext &context) const
         }};
 }
 
-Answer Erasure::erase(const std::vector<QByteArray> &keys, const core::ReadGroup::Outcome &found,
-                      const ApiContext &context) const
+HandlerResult Erasure::erase(const std::vector<QByteArray> &keys,
+                             const core::ReadGroup::Outcome &found, const ApiContext &context) const
 {
     std::map<QByteArray, core::Version> current;
     for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -146,8 +146,8 @@ Answer Erasure::erase(const std::vector<QByteArray> &keys, const core::ReadGroup
         current[keys[i]] = stays ? tagOf(*record) : core::Version{};
     }
     if (current.empty() && !keys.empty())
-        return unavailableReply("too_few_replicas",
-                                "The current value cannot be read; nothing was changed.");
+        return unavailableResponse("too_few_replicas",
+                                   "The current value cannot be read; nothing was changed.");
     Pending<core::WriteGroup> group;
     QByteArray last;
     bool hasMore = listing.hasMore;
@@ -167,64 +167,65 @@ Answer Erasure::erase(const std::vector<QByteArray> &keys, const core::ReadGroup
             range.writeNext(json, last);
     });
     if (group.request.writes.empty())
-        return jsonReply(body);
-    group.toReply = [body, &context](const core::WriteGroup::Outcome &outcomes) {
+        return jsonResponse(body);
+    group.toResponse = [body, &context](const core::WriteGroup::Outcome &outcomes) {
         const auto isDone = [](const auto &each) {
             return each.status == core::WriteOutcome::Status::Done;
         };
         const auto failed = std::ranges::find_if_not(outcomes, isDone);
         if (failed == outcomes.end())
-            return jsonReply(body);
+            return jsonResponse(body);
         if (std::ranges::any_of(outcomes, isDone))
-            return http::unknownOutcomeReply("too_few_replicas",
-                                             "Only some entries were erased. Repeat the request.");
-        return failureReply(*failed, context.coordinator.clusterView()->readiness);
+            return http::unknownOutcomeResponse(
+                "too_few_replicas", "Only some entries were erased. Repeat the request.");
+        return failureResponse(*failed, context.coordinator.clusterView()->readiness);
     };
     return group;
 }
 
 } // namespace
 
-Answer getHistory(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult getHistory(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     auto range = historyRangeOf(query);
     if (!range)
-        return problemReply(400, "bad_parameter", range.error().message);
+        return problemResponse(400, "bad_parameter", range.error().message);
     if (!request.rights->mayRead(range->name))
-        return problemReply(403, "forbidden", allowedKeysText(*request.rights, false));
+        return problemResponse(403, "forbidden", allowedKeysText(*request.rights, false));
     const auto hasValues = query.flag("values");
     const auto limit =
         query.number("limit", base::limits::kPageKeysDefault, 1, base::limits::kPageKeysMax);
     if (!hasValues || !limit)
-        return problemReply(400, "bad_parameter",
-                            (hasValues ? limit.error() : hasValues.error()).message);
+        return problemResponse(400, "bad_parameter",
+                               (hasValues ? limit.error() : hasValues.error()).message);
     range->list.limit = static_cast<int>(*limit);
-    const auto toReply = [range = *range, hasValues = *hasValues,
-                          &context](const core::ListingOutcome &outcome) {
+    const auto toResponse = [range = *range, hasValues = *hasValues,
+                             &context](const core::ListingOutcome &outcome) {
         const auto view = context.coordinator.clusterView();
         if (!outcome.page)
-            return notListedReply(outcome, *view);
-        HttpReply reply = jsonReply([&](JsonWriter &json) {
+            return notListedResponse(outcome, *view);
+        HttpResponse response = jsonResponse([&](JsonWriter &json) {
             json.integer("keep", core::keepOf(view->history, range.name));
             writeHistoryPage(json, range, *outcome.page, hasValues);
         });
-        markStale(reply, outcome.isStale);
-        return reply;
+        markStale(response, outcome.isStale);
+        return response;
     };
     return Pending<core::ListingRequest>{
-        {range->list, *hasValues, base::limits::kRequestTimeoutMsDefault}, toReply};
+        {range->list, *hasValues, base::limits::kRequestTimeoutMsDefault}, toResponse};
 }
 
-Answer deleteHistory(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult deleteHistory(const HttpRequest &request, const Query &query,
+                            const ApiContext &context)
 {
     if (auto refused = refusedBody(request))
         return *std::move(refused);
     if (!query.has("key") && !query.has("prefix"))
-        return problemReply(400, "bad_parameter",
-                            "Name a 'key' or a 'prefix'; nothing was changed.");
+        return problemResponse(400, "bad_parameter",
+                               "Name a 'key' or a 'prefix'; nothing was changed.");
     auto range = historyRangeOf(query);
     if (!range)
-        return problemReply(400, "bad_parameter", range.error().message);
+        return problemResponse(400, "bad_parameter", range.error().message);
     core::WriteRequest options{.kind = core::RecordKind::Tombstone};
     if (auto refused = readWriteOptions(request, query, context, options))
         return *std::move(refused);
@@ -233,17 +234,17 @@ Answer deleteHistory(const HttpRequest &request, const Query &query, const ApiCo
     const QByteArray missing =
         base::api::whyCopiesAreMissing(statusOf(*context.coordinator.clusterView(), context));
     if (!missing.isEmpty())
-        return unavailableReply("too_few_replicas",
-                                "Erasing needs all copies, so nothing was changed. " + missing);
+        return unavailableResponse("too_few_replicas",
+                                   "Erasing needs all copies, so nothing was changed. " + missing);
     options.concern = {core::WriteConcern::Kind::All};
     range->list.limit = base::limits::kPageKeysMax;
     const auto then = [range = *range, options,
-                       &context](const core::ListingOutcome &outcome) -> Answer {
+                       &context](const core::ListingOutcome &outcome) -> HandlerResult {
         if (!outcome.page)
-            return notListedReply(outcome, *context.coordinator.clusterView());
+            return notListedResponse(outcome, *context.coordinator.clusterView());
         if (outcome.isStale)
-            return unavailableReply("too_few_replicas",
-                                    "No member is sure to know all entries; nothing was changed.");
+            return unavailableResponse(
+                "too_few_replicas", "No member is sure to know all entries; nothing was changed.");
         return Erasure{range, options, outcome.page->listing}.readKeys(context);
     };
     return Pending<core::ListingRequest>{{range->list, false, options.timeoutMs}, then};

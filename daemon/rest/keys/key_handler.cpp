@@ -4,7 +4,7 @@
 #include "daemon/core/data/key_hash.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/request_options.h"
 #include "daemon/table/table.h"
 #include "shared/base/api/key_text.h"
@@ -49,63 +49,64 @@ base::Result<KeyRead> readOptionsFrom(const HttpRequest &request, const Query &q
     return read;
 }
 
-/// Returns the answer for the outcome of a read. \a cluster is this node's current view.
-HttpReply readReply(const HttpRequest &request, KeyViewOptions view,
-                    const core::ReadOutcome &outcome, const core::ClusterView &cluster,
-                    qint64 wallMs)
+/// Returns the response for the outcome of a read. \a cluster is this node's current view.
+HttpResponse readResponse(const HttpRequest &request, KeyViewOptions view,
+                          const core::ReadOutcome &outcome, const core::ClusterView &cluster,
+                          qint64 wallMs)
 {
     const bool isReady = cluster.readiness == core::Readiness::Ready;
     switch (outcome.status) {
     case core::ReadOutcome::Status::Done: {
         const bool isLive =
             outcome.record && outcome.record->isLive(outcome.isSettled ? 0 : wallMs);
-        HttpReply reply = keyReply(request, isLive ? &*outcome.record : nullptr, view, wallMs);
-        markStale(reply, outcome.isStale);
-        return reply;
+        HttpResponse response =
+            keyResponse(request, isLive ? &*outcome.record : nullptr, view, wallMs);
+        markStale(response, outcome.isStale);
+        return response;
     }
     case core::ReadOutcome::Status::TooFewReplicas:
         // If no replica could be asked, the readiness of this node explains more.
         if (outcome.acked == 0 && !isReady)
             break;
-        return unavailableReply(
+        return unavailableResponse(
             "too_few_replicas", "This read needs more members: " + outcome.detail + '.',
             [&](JsonWriter &json) {
                 json.integer("acked", outcome.acked).integer("required", outcome.required);
             });
     case core::ReadOutcome::Status::TooOld:
-        return unavailableReply("version_not_reached",
-                                "No replica that could be asked holds the version of "
-                                "DynaKV-At-Least or a later one.");
+        return unavailableResponse("version_not_reached",
+                                   "No replica that could be asked holds the version of "
+                                   "DynaKV-At-Least or a later one.");
     case core::ReadOutcome::Status::NotReady:
         if (isReady)
-            return unavailableReply("overload", outcome.detail);
+            return unavailableResponse("overload", outcome.detail);
         break;
     }
-    return notReadyReply(cluster);
+    return notReadyResponse(cluster);
 }
 
-/// Reads what all writes have in common, or returns the answer that refuses the request.
-std::optional<HttpReply> readWrite(const HttpRequest &request, const Query &query,
-                                   const ApiContext &context, core::WriteRequest &write)
+/// Reads what all writes have in common, or returns the response that refuses the request.
+std::optional<HttpResponse> readWrite(const HttpRequest &request, const Query &query,
+                                      const ApiContext &context, core::WriteRequest &write)
 {
     if (!request.atLeast.isEmpty())
-        return problemReply(400, "bad_parameter", "DynaKV-At-Least is for reading only.");
+        return problemResponse(400, "bad_parameter", "DynaKV-At-Least is for reading only.");
     auto condition = conditionOf(request);
     if (!condition)
-        return problemReply(400, "bad_condition", condition.error().message);
+        return problemResponse(400, "bad_condition", condition.error().message);
     auto key = keyOf(request, query);
     if (!key)
-        return problemReply(400, "bad_key", key.error().message);
+        return problemResponse(400, "bad_key", key.error().message);
     write.key = *std::move(key);
     write.condition = *std::move(condition);
     return readWriteOptions(request, query, context, write);
 }
 
-std::optional<HttpReply> refusedByHistory(const HttpRequest &request, const QByteArray &key,
-                                          KeyUse use, const ApiContext &context)
+std::optional<HttpResponse> refusedByHistory(const HttpRequest &request, const QByteArray &key,
+                                             KeyUse use, const ApiContext &context)
 {
     const auto fault = historyFaultOf(key, use, *request.rights, context);
-    return fault ? std::optional(problemReply(fault->status, fault->code, fault->detail))
+    return fault ? std::optional(problemResponse(fault->status, fault->code, fault->detail))
                  : std::nullopt;
 }
 
@@ -117,19 +118,19 @@ KeyUse useOf(const core::WriteRequest &write)
                                                                               : KeyUse::Change;
 }
 
-Answer pending(const HttpRequest &request, core::WriteRequest write, const ApiContext &context,
-               decltype(putReply) *toReply)
+HandlerResult pending(const HttpRequest &request, core::WriteRequest write,
+                      const ApiContext &context, decltype(putResponse) *toResponse)
 {
     if (auto refused = refusedByHistory(request, write.key, useOf(write), context))
         return *std::move(refused);
-    auto reply = [key = write.key, &coordinator = context.coordinator, toReply,
-                  isWeak = hasWeakMatch(request)](const core::WriteOutcome &outcome) {
+    auto response = [key = write.key, &coordinator = context.coordinator, toResponse,
+                     isWeak = hasWeakMatch(request)](const core::WriteOutcome &outcome) {
         if (isWeak && outcome.existed &&
             outcome.status == core::WriteOutcome::Status::ConditionFailed)
-            return conditionFailedReply(etagOf(outcome), kWeakMatch);
-        return toReply(key, outcome, coordinator.clusterView()->readiness);
+            return conditionFailedResponse(etagOf(outcome), kWeakMatch);
+        return toResponse(key, outcome, coordinator.clusterView()->readiness);
     };
-    return Pending<core::WriteRequest>{std::move(write), std::move(reply)};
+    return Pending<core::WriteRequest>{std::move(write), std::move(response)};
 }
 
 void writeCopy(JsonWriter &json, const core::ReplicaCopy &copy, qint64 wallMs)
@@ -176,10 +177,10 @@ bool areEqual(const std::vector<core::ReplicaView> &replicas)
     return true;
 }
 
-HttpReply replicasReply(const QByteArray &key, const std::vector<core::ReplicaView> &replicas,
-                        qint64 wallMs)
+HttpResponse replicasResponse(const QByteArray &key, const std::vector<core::ReplicaView> &replicas,
+                              qint64 wallMs)
 {
-    return jsonReply([&](JsonWriter &json) {
+    return jsonResponse([&](JsonWriter &json) {
         json.bytes("key", key).integer("partition", core::slotOf(key).partition);
         json.flag("equal", areEqual(replicas)).beginArray("replicas");
         for (const core::ReplicaView &replica : replicas)
@@ -219,24 +220,24 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query)
     return key;
 }
 
-Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult getKey(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     auto key = keyOf(request, query);
     if (!key)
-        return problemReply(400, "bad_key", key.error().message);
+        return problemResponse(400, "bad_key", key.error().message);
     if (auto refused = refusedByHistory(request, *key, KeyUse::Read, context))
         return *std::move(refused);
     auto read = readOptionsFrom(request, query, context);
     if (!read)
-        return problemReply(400, "bad_parameter", read.error().message);
+        return problemResponse(400, "bad_parameter", read.error().message);
     const auto cluster = context.coordinator.clusterView();
     if (cluster->readsAlone(*key, context.coordinator.monoMs()) &&
         read->request.concern == core::ReadConcern{}) {
         auto record = context.table.find(*key);
         const auto &atLeast = read->request.atLeast;
         if (!atLeast || (record && record->version >= *atLeast))
-            return readReply(request, read->view, {.record = std::move(record)}, *cluster,
-                             context.wallMs());
+            return readResponse(request, read->view, {.record = std::move(record)}, *cluster,
+                                context.wallMs());
     }
     read->request.key = *std::move(key);
     const auto memory = std::make_shared<base::Reservation>(context.memory, request.rights->id);
@@ -245,21 +246,21 @@ Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &
         std::move(read->request),
         [request, memory, view = read->view, wallMs = context.wallMs,
          &coordinator = context.coordinator](const core::ReadOutcome &outcome) {
-            return readReply(request, view, outcome, *coordinator.clusterView(), wallMs());
+            return readResponse(request, view, outcome, *coordinator.clusterView(), wallMs());
         }};
 }
 
-Answer putKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult putKey(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     core::WriteRequest write;
     if (auto refused = readWrite(request, query, context, write))
         return *std::move(refused);
     if (auto refused = readPutBody(request, query, context.settings.valueBytesMax, write))
         return *std::move(refused);
-    return pending(request, std::move(write), context, putReply);
+    return pending(request, std::move(write), context, putResponse);
 }
 
-Answer patchKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult patchKey(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     core::WriteRequest write;
     if (auto refused = readWrite(request, query, context, write))
@@ -270,21 +271,21 @@ Answer patchKey(const HttpRequest &request, const Query &query, const ApiContext
     } else {
         const auto ttlMs = ttlMsFrom(query.value("ttl").value_or(QByteArray()));
         if (!ttlMs)
-            return problemReply(400, "bad_ttl", ttlMs.error().message);
+            return problemResponse(400, "bad_ttl", ttlMs.error().message);
         write.ttlMs = *ttlMs;
         updates::makeRenewal(write);
     }
-    return pending(request, std::move(write), context, putReply);
+    return pending(request, std::move(write), context, putResponse);
 }
 
-Answer postKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult postKey(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     core::WriteRequest write;
     if (auto refused = readWrite(request, query, context, write))
         return *std::move(refused);
     if (!query.has("add"))
-        return problemReply(400, "bad_parameter",
-                            "POST adds to a counter, as in ?add=1. Use PUT to write a value.");
+        return problemResponse(400, "bad_parameter",
+                               "POST adds to a counter, as in ?add=1. Use PUT to write a value.");
     if (auto refused = refusedBody(request))
         return *std::move(refused);
     const auto textOf = [&query](const char *name) {
@@ -293,38 +294,39 @@ Answer postKey(const HttpRequest &request, const Query &query, const ApiContext 
     };
     const auto addition = additionFrom("add", textOf("add"), textOf("min"), textOf("max"));
     if (!addition)
-        return problemReply(400, "bad_parameter", addition.error().message);
+        return problemResponse(400, "bad_parameter", addition.error().message);
     if (auto refused = readTtlParameter(query, write))
         return *std::move(refused);
     updates::makeAddition(write, *addition);
-    return pending(request, std::move(write), context, putReply);
+    return pending(request, std::move(write), context, putResponse);
 }
 
-Answer deleteKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult deleteKey(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     core::WriteRequest write;
     if (auto refused = readWrite(request, query, context, write))
         return *std::move(refused);
     write.kind = core::RecordKind::Tombstone;
-    return pending(request, std::move(write), context, deleteReply);
+    return pending(request, std::move(write), context, deleteResponse);
 }
 
-Answer getKeyReplicas(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult getKeyReplicas(const HttpRequest &request, const Query &query,
+                             const ApiContext &context)
 {
     const auto timeoutMs = timeoutMsOf(query);
     if (!timeoutMs)
-        return problemReply(400, "bad_parameter", timeoutMs.error().message);
+        return problemResponse(400, "bad_parameter", timeoutMs.error().message);
     const auto key = keyOf(request, query);
     if (!key)
-        return problemReply(400, "bad_key", key.error().message);
+        return problemResponse(400, "bad_key", key.error().message);
     if (auto refused = refusedByHistory(request, *key, KeyUse::Read, context))
         return *std::move(refused);
     return Pending<core::ReplicaQuestion>{
         {*key, *timeoutMs},
         [key = *key, wallMs = context.wallMs](const std::vector<core::ReplicaView> &replicas) {
             if (replicas.empty())
-                return unavailableReply("not_ready", "This node cannot ask the others now.");
-            return replicasReply(key, replicas, wallMs());
+                return unavailableResponse("not_ready", "This node cannot ask the others now.");
+            return replicasResponse(key, replicas, wallMs());
         }};
 }
 

@@ -3,7 +3,7 @@
 
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/keys/key_search.h"
 #include "daemon/rest/keys/list_page.h"
 #include "daemon/rest/keys/prefix_deletions.h"
@@ -59,76 +59,77 @@ base::Result<ListRequest> readListRequest(const Query &query)
         return hasHistory.error();
     if (*hasHistory && !*isMajority)
         return {base::ErrorCode::Invalid, "'history' is for backups, and needs 'majority'."};
-    ListRequest asked;
-    asked.list.hasHidden = *hasHistory;
-    asked.hasValues = *hasValues;
-    asked.list.hasDead = *isMajority;
-    asked.list.limit = static_cast<int>(*limit);
-    asked.list.order = *isReversed ? table::Order::Descending : table::Order::Ascending;
+    ListRequest request;
+    request.list.hasHidden = *hasHistory;
+    request.hasValues = *hasValues;
+    request.list.hasDead = *isMajority;
+    request.list.limit = static_cast<int>(*limit);
+    request.list.order = *isReversed ? table::Order::Descending : table::Order::Ascending;
     for (const auto &[name, text] :
-         {std::pair{"prefix", &asked.list.prefix}, std::pair{"from", &asked.list.from},
-          std::pair{"delimiter", &asked.list.delimiter}, std::pair{"search", &asked.search}}) {
+         {std::pair{"prefix", &request.list.prefix}, std::pair{"from", &request.list.from},
+          std::pair{"delimiter", &request.list.delimiter}, std::pair{"search", &request.search}}) {
         *text = query.value(name).value_or(QByteArray());
         if (text->size() > base::limits::kKeyBytesMax)
             return {base::ErrorCode::Invalid,
                     QByteArray("The parameter '") + name +
                         "' is too long: no key has more than 1024 bytes."};
     }
-    if (!asked.search.isEmpty() && !asked.list.delimiter.isEmpty())
+    if (!request.search.isEmpty() && !request.list.delimiter.isEmpty())
         return {base::ErrorCode::Invalid, "'search' and 'delimiter' cannot be used together."};
-    if (*isMajority && (*isReversed || !asked.search.isEmpty() || !asked.list.delimiter.isEmpty()))
+    if (*isMajority &&
+        (*isReversed || !request.search.isEmpty() || !request.list.delimiter.isEmpty()))
         return {base::ErrorCode::Invalid,
                 "'majority' cannot be used with 'search', 'delimiter' or 'reverse'."};
-    return asked;
+    return request;
 }
 
-QByteArray linkToNext(const ListRequest &asked, const QByteArray &next)
+QByteArray linkToNext(const ListRequest &request, const QByteArray &next)
 {
     QByteArray link = "</v1/keys?";
     const auto add = [&link](const char *name, const QByteArray &value) {
         if (!value.isEmpty())
             link += name + ('=' + base::api::toTargetSegment(value)) + '&';
     };
-    add("prefix", asked.list.prefix);
-    add("delimiter", asked.list.delimiter);
-    add("from", asked.list.from);
-    add("search", asked.search);
-    if (asked.list.order == table::Order::Descending)
+    add("prefix", request.list.prefix);
+    add("delimiter", request.list.delimiter);
+    add("from", request.list.from);
+    add("search", request.search);
+    if (request.list.order == table::Order::Descending)
         link += "reverse=true&";
-    if (asked.hasValues)
+    if (request.hasValues)
         link += "values=true&";
-    if (asked.list.hasDead)
+    if (request.list.hasDead)
         link += "majority=true&";
-    if (asked.list.hasHidden)
+    if (request.list.hasHidden)
         link += "history=true&";
-    return link + "limit=" + QByteArray::number(asked.list.limit) + "&after=" + next +
+    return link + "limit=" + QByteArray::number(request.list.limit) + "&after=" + next +
            ">; rel=\"next\"";
 }
 
-HttpReply pageReply(const ListRequest &asked, const table::Listing &listing,
-                    const ReadLive &readLive, const EventId &eventId, qint64 searched = 0)
+HttpResponse pageResponse(const ListRequest &request, const table::Listing &listing,
+                          const ReadLive &readLive, const EventId &eventId, qint64 searched = 0)
 {
-    const ListPage page = makeListPage(listing, asked.list.order, readLive);
+    const ListPage page = makeListPage(listing, request.list.order, readLive);
     JsonWriter json(page.keys.size() + page.prefixes.size() + 200);
     json.beginObject().raw("keys", page.keys).raw("prefixes", page.prefixes);
     QByteArray next;
     if (page.hasMore && !page.lastRow.isEmpty()) {
-        next = PageCursor{page.lastRow}.toText(identityOf(asked.list));
+        next = PageCursor{page.lastRow}.toText(identityOf(request.list));
         json.text("next", next);
     }
-    if (!asked.search.isEmpty())
+    if (!request.search.isEmpty())
         json.integer("searched", searched);
-    if (asked.list.hasDead) {
-        json.integer("partitions_without_majority", asked.withoutMajority);
-        json.integer("partitions_unread", asked.unread);
+    if (request.list.hasDead) {
+        json.integer("partitions_without_majority", request.withoutMajority);
+        json.integer("partitions_unread", request.unread);
     }
     json.integer("total_estimate", listing.totalEstimate);
-    HttpReply reply = jsonReply(json.endObject().take());
-    reply.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
-    markStale(reply, asked.isStale);
+    HttpResponse response = jsonResponse(json.endObject().take());
+    response.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
+    markStale(response, request.isStale);
     if (!next.isEmpty())
-        reply.headers.emplace_back("Link", linkToNext(asked, next));
-    return reply;
+        response.headers.emplace_back("Link", linkToNext(request, next));
+    return response;
 }
 
 /// Returns a function that finds keys in \a values. Keys must be asked for in order.
@@ -143,34 +144,36 @@ ReadLive readFrom(const std::vector<core::Record> &values)
 }
 
 /// Returns the page that other members listed.
-HttpReply listedReply(const ListRequest &asked, core::ListedPage page, const EventId &eventId)
+HttpResponse listedResponse(const ListRequest &request, core::ListedPage page,
+                            const EventId &eventId)
 {
-    KeySearch search(asked.search, asked.list.limit);
-    if (!asked.search.isEmpty()) {
+    KeySearch search(request.search, request.list.limit);
+    if (!request.search.isEmpty()) {
         search.add(page.listing);
         page.listing = search.found();
         std::erase_if(page.values, [&](const auto &each) { return !search.matches(each.key); });
     }
-    return pageReply(asked, page.listing, asked.hasValues ? readFrom(page.values) : ReadLive(),
-                     eventId, search.searched());
+    return pageResponse(request, page.listing,
+                        request.hasValues ? readFrom(page.values) : ReadLive(), eventId,
+                        search.searched());
 }
 
 /// Lists \a list from a majority of each partition.
-Answer listFromMajority(const ListRequest &asked, const table::ListQuery &list,
-                        const EventId &eventId, const ApiContext &context)
+HandlerResult listFromMajority(const ListRequest &request, const table::ListQuery &list,
+                               const EventId &eventId, const ApiContext &context)
 {
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);
-    const auto toReply = [asked, eventId](const core::ListingOutcome &outcome) {
+    const auto toResponse = [request, eventId](const core::ListingOutcome &outcome) {
         if (!outcome.page)
-            return unavailableReply("overload", outcome.detail);
-        ListRequest listed = asked;
+            return unavailableResponse("overload", outcome.detail);
+        ListRequest listed = request;
         listed.isStale = outcome.withoutMajority > 0;
         listed.withoutMajority = outcome.withoutMajority;
         listed.unread = outcome.unread;
-        return listedReply(listed, *outcome.page, eventId);
+        return listedResponse(listed, *outcome.page, eventId);
     };
-    return Pending<core::ListingRequest>{{list, true, base::limits::kMajorityPageMs}, toReply};
+    return Pending<core::ListingRequest>{{list, true, base::limits::kMajorityPageMs}, toResponse};
 }
 
 base::Result<QByteArray> prefixFrom(const Query &query)
@@ -189,27 +192,27 @@ base::Result<QByteArray> prefixFrom(const Query &query)
     return prefix;
 }
 
-HttpReply countReply(const table::Listing &listing, bool isStale)
+HttpResponse countResponse(const table::Listing &listing, bool isStale)
 {
     const auto listed = static_cast<qint64>(listing.keys.size());
-    HttpReply reply = jsonReply([&](JsonWriter &json) {
+    HttpResponse response = jsonResponse([&](JsonWriter &json) {
         json.integer("count",
                      listing.hasMore ? std::max(listed + 1, listing.totalEstimate) : listed);
         if (listing.hasMore || isStale)
             json.flag("estimated", true);
     });
-    markStale(reply, isStale);
-    return reply;
+    markStale(response, isStale);
+    return response;
 }
 
-HttpReply deletedReply(qint64 deleted)
+HttpResponse deletedResponse(qint64 deleted)
 {
-    return jsonReply([deleted](JsonWriter &json) { json.integer("deleted", deleted); });
+    return jsonResponse([deleted](JsonWriter &json) { json.integer("deleted", deleted); });
 }
 
 /// Answers for the first keys, which the request itself has deleted. Leaves the rest to a job.
-HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
-                         PrefixDeletions::Order rest, bool hasMore, const ApiContext &context)
+HttpResponse firstStepResponse(const std::vector<core::WriteOutcome> &outcomes,
+                               PrefixDeletions::Order rest, bool hasMore, const ApiContext &context)
 {
     const auto failed = std::ranges::find_if(
         outcomes, [](const auto &each) { return each.status != core::WriteOutcome::Status::Done; });
@@ -218,16 +221,16 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
         // Keys of different members can have different outcomes.
         const core::Readiness readiness = context.coordinator.clusterView()->readiness;
         if (isUnknown(*failed) || !(held || std::ranges::any_of(outcomes, isUnknown)))
-            return failureReply(*failed, readiness);
+            return failureResponse(*failed, readiness);
         const Failure failure = failureOf(*failed, readiness);
-        return http::unknownOutcomeReply(
+        return http::unknownOutcomeResponse(
             failure.code, "Only some keys were deleted. For the others: " + failure.detail);
     }
     rest.deleted = std::ssize(outcomes); // A node that is behind may not know that they existed.
     if (!hasMore) {
-        HttpReply reply = deletedReply(rest.deleted);
-        addDurability(reply, *held);
-        return reply;
+        HttpResponse response = deletedResponse(rest.deleted);
+        addDurability(response, *held);
+        return response;
     }
     // Several members may have made the versions. Each knows the clocks of its own keys.
     const auto newest = context.coordinator.clusterView()->placement.hasAllKeys()
@@ -235,8 +238,8 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
                             : std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version);
     rest.options.purpose = core::PrefixDeletion{newest->version.clock};
     if (const auto job = context.deletions.begin(rest))
-        return acceptedReply(viewOf(*job), context);
-    return http::unknownOutcomeReply(
+        return acceptedResponse(viewOf(*job), context);
+    return http::unknownOutcomeResponse(
         "overload", "The node runs too many deletion jobs, or cannot start a thread: " +
                         QByteArray::number(rest.deleted) +
                         " keys were deleted, the others were not. Repeat the request.");
@@ -252,34 +255,35 @@ const core::Problem *diskFaultFor(const core::WriteRequest &options, const core:
 }
 
 /// Deletes the keys of \a listing, which is the first page of the prefix.
-Answer firstStep(const table::Listing &listing, PrefixDeletions::Order order,
-                 const ApiContext &context)
+HandlerResult firstStep(const table::Listing &listing, PrefixDeletions::Order order,
+                        const ApiContext &context)
 {
     if (listing.keys.empty())
-        return deletedReply(0);
+        return deletedResponse(0);
     Pending<core::WriteGroup> group;
     group.request.writes.reserve(listing.keys.size());
     for (const table::ListedKey &listed : listing.keys)
         group.request.writes.emplace_back(order.options).key = listed.key;
     order.after = listing.keys.back().key;
     order.expected = listing.totalEstimate;
-    group.toReply = [&context, order, hasMore = listing.hasMore](const auto &outcomes) {
-        return firstStepReply(outcomes, order, hasMore, context);
+    group.toResponse = [&context, order, hasMore = listing.hasMore](const auto &outcomes) {
+        return firstStepResponse(outcomes, order, hasMore, context);
     };
     return group;
 }
 
 } // namespace
 
-Answer getKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
-    auto asked = readListRequest(query);
-    if (!asked)
-        return problemReply(400, "bad_parameter", asked.error().message);
-    if (asked->list.hasHidden && !request.rights->isUnlimited)
-        return problemReply(403, "forbidden", "Only an unlimited token can back up the history.");
-    table::ListQuery list = asked->list;
-    if (!asked->search.isEmpty())
+    auto parameters = readListRequest(query);
+    if (!parameters)
+        return problemResponse(400, "bad_parameter", parameters.error().message);
+    if (parameters->list.hasHidden && !request.rights->isUnlimited)
+        return problemResponse(403, "forbidden",
+                               "Only an unlimited token can back up the history.");
+    table::ListQuery list = parameters->list;
+    if (!parameters->search.isEmpty())
         list.limit = base::limits::kPageKeysMax;
     // Taken before the clock and the listing, so that every later change has a later event id.
     const auto view = context.coordinator.clusterView();
@@ -289,70 +293,74 @@ Answer getKeys(const HttpRequest &request, const Query &query, const ApiContext 
     if (const auto after = query.value("after")) {
         const auto cursor = PageCursor::fromText(*after, identityOf(list));
         if (!cursor || !cursor->lastKey.startsWith(list.prefix)) {
-            return problemReply(400, "bad_cursor",
-                                "'after' takes only the 'next' of a page of the same listing; use "
-                                "'from' to start at a key.");
+            return problemResponse(
+                400, "bad_cursor",
+                "'after' takes only the 'next' of a page of the same listing; use "
+                "'from' to start at a key.");
         }
         list.after = cursor->lastKey;
     }
     if (list.hasDead)
-        return listFromMajority(*asked, list, eventId, context);
+        return listFromMajority(*parameters, list, eventId, context);
     if (!view->listsAlone(context.coordinator.monoMs())) {
         return Pending<core::ListingRequest>{
-            {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},
-            [asked = *asked, hasAllKeys, eventId, &context](const core::ListingOutcome &outcome) {
+            {list, parameters->hasValues, base::limits::kRequestTimeoutMsDefault},
+            [parameters = *parameters, hasAllKeys, eventId,
+             &context](const core::ListingOutcome &outcome) {
                 if (!outcome.page)
-                    return notListedReply(outcome, *context.coordinator.clusterView());
+                    return notListedResponse(outcome, *context.coordinator.clusterView());
                 // If this node has all keys, the id is that of the one member that has listed. A
                 // watch on this node starts with a `reset` then.
                 const EventId theirs = {outcome.page->boot, outcome.page->seq};
-                ListRequest listed = asked;
+                ListRequest listed = parameters;
                 listed.isStale = outcome.isStale;
-                return listedReply(listed, *outcome.page, hasAllKeys ? theirs : eventId);
+                return listedResponse(listed, *outcome.page, hasAllKeys ? theirs : eventId);
             }};
     }
     ReadLive readLive;
-    if (asked->hasValues) {
+    if (parameters->hasValues) {
         readLive = [&context, wallMs = context.wallMs()](const QByteArray &key) {
             auto record = context.table.find(key);
             return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
         };
     }
-    if (asked->search.isEmpty())
-        return pageReply(*asked, context.table.list(list), readLive, eventId);
-    KeySearch search(asked->search, asked->list.limit);
+    if (parameters->search.isEmpty())
+        return pageResponse(*parameters, context.table.list(list), readLive, eventId);
+    KeySearch search(parameters->search, parameters->list.limit);
     while (search.add(context.table.list(list)))
         list.after = search.found().lastRow;
-    return pageReply(*asked, search.found(), readLive, eventId, search.searched());
+    return pageResponse(*parameters, search.found(), readLive, eventId, search.searched());
 }
 
-Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult getWatch(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     const auto hasValues = query.flag("values");
     if (!hasValues)
-        return problemReply(400, "bad_parameter", hasValues.error().message);
+        return problemResponse(400, "bad_parameter", hasValues.error().message);
     const auto heartbeatSeconds = query.number("heartbeat", 0, 1, 15);
     if (!heartbeatSeconds)
-        return problemReply(400, "bad_parameter", heartbeatSeconds.error().message);
+        return problemResponse(400, "bad_parameter", heartbeatSeconds.error().message);
     const auto sinceMs = query.number("since", 0, 0, std::numeric_limits<qint64>::max());
     if (!sinceMs)
-        return problemReply(400, "bad_parameter", sinceMs.error().message);
+        return problemResponse(400, "bad_parameter", sinceMs.error().message);
     const QByteArray prefix = query.value("prefix").value_or(QByteArray());
     if (prefix.size() > base::limits::kKeyBytesMax) {
-        return problemReply(400, "bad_parameter",
-                            "The parameter 'prefix' is too long: no key has more than 1024 bytes.");
+        return problemResponse(
+            400, "bad_parameter",
+            "The parameter 'prefix' is too long: no key has more than 1024 bytes.");
     }
     // While a node catches up, the changes it fetches are old.
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);
     const auto view = context.coordinator.clusterView();
     if (missesChanges(*view))
-        return unavailableReply("catching_up", "This node cannot store changes; ask another node.");
+        return unavailableResponse("catching_up",
+                                   "This node cannot store changes; ask another node.");
     if (context.allMetrics.of(&HttpMetrics::watchers) >= context.settings.watchesMax) {
-        return unavailableReply("overload", "This node serves " +
-                                                QByteArray::number(context.settings.watchesMax) +
-                                                " watches already. Ask another node, or raise "
-                                                "--max-connections and the limit on open files.");
+        return unavailableResponse(
+            "overload", "This node serves " + QByteArray::number(context.settings.watchesMax) +
+                            " watches already. Ask another node, or raise "
+                            "--max-connections and the limit on open files.");
     }
     // After a reconnect Last-Event-ID is newer than the `after` of the address.
     std::optional<QByteArray> after =
@@ -366,18 +374,18 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
                         std::min(*sinceMs, context.wallMs())};
 }
 
-Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     if (auto refused = refusedBody(request))
         return *std::move(refused);
     if (request.ifMatch || request.ifNoneMatch || !request.atLeast.isEmpty())
-        return problemReply(400, "bad_condition", "A prefix has no version to compare with.");
+        return problemResponse(400, "bad_condition", "A prefix has no version to compare with.");
     const auto prefix = prefixFrom(query);
     if (!prefix)
-        return problemReply(400, "bad_parameter", prefix.error().message);
+        return problemResponse(400, "bad_parameter", prefix.error().message);
     const auto isDryRun = query.flag("dry_run");
     if (!isDryRun)
-        return problemReply(400, "bad_parameter", isDryRun.error().message);
+        return problemResponse(400, "bad_parameter", isDryRun.error().message);
     core::WriteRequest options;
     options.kind = core::RecordKind::Tombstone;
     if (auto refused = readWriteOptions(request, query, context, options))
@@ -388,16 +396,16 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
     const auto view = context.coordinator.clusterView();
     // Refuse before other members delete their keys, so that the client can try another node.
     if (const auto *fault = diskFaultFor(options, *view); fault && !*isDryRun)
-        return unavailableReply("not_ready", fault->text + "; nothing was changed");
+        return unavailableResponse("not_ready", fault->text + "; nothing was changed");
     const PrefixDeletions::Order order{
         .prefix = *prefix, .options = options, .token = request.rights->id};
     const auto then = [&context, order, isDryRun = *isDryRun](const table::Listing &listing,
-                                                              bool isStale) -> Answer {
+                                                              bool isStale) -> HandlerResult {
         if (isDryRun)
-            return countReply(listing, isStale);
+            return countResponse(listing, isStale);
         if (isStale)
-            return unavailableReply("too_few_replicas",
-                                    kKeysUnknown + QByteArray("; nothing was changed"));
+            return unavailableResponse("too_few_replicas",
+                                       kKeysUnknown + QByteArray("; nothing was changed"));
         return firstStep(listing, order, context);
     };
     const table::ListQuery list{
@@ -407,7 +415,7 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
     return Pending<core::ListingRequest>{
         {list, false, options.timeoutMs}, [&context, then](const core::ListingOutcome &outcome) {
             return outcome.page ? then(outcome.page->listing, outcome.isStale)
-                                : notListedReply(outcome, *context.coordinator.clusterView());
+                                : notListedResponse(outcome, *context.coordinator.clusterView());
         }};
 }
 

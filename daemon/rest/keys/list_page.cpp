@@ -2,7 +2,7 @@
 #include "daemon/rest/keys/list_page.h"
 
 #include "daemon/core/data/key_hash.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "shared/base/api/key_page.h"
 #include "shared/base/limits.h"
 

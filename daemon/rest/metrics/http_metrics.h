@@ -11,7 +11,7 @@
 
 namespace dynakv::rest {
 
-/// Counts the answers of one endpoint.
+/// Counts the responses of one endpoint.
 class EndpointMetrics
 {
 public:

@@ -332,15 +332,15 @@ void addPlacement(MetricsText &text, const core::ClusterView &view)
     text.gauge("placement_partitions", "Partitions of 256 that this node has.",
                self == view.members.end() ? 0 : self->places);
     text.gauge("placement_moving", "Partitions that are moving between members.", placement.moving);
-    if (!placement.room)
+    if (!placement.capacity)
         return;
     text.gauge("placement_memory_bytes", "Memory that one copy of all data takes.",
-               placement.room->usedBytes);
+               placement.capacity->usedBytes);
     text.gauge("placement_memory_limit_bytes", "What it may take before a member is full.",
-               placement.room->maxBytes);
+               placement.capacity->maxBytes);
     text.gauge("placement_survives_loss",
                "1 if the other members could take over the data of the largest one.",
-               placement.room->survivesLoss ? 1 : 0);
+               placement.capacity->survivesLoss ? 1 : 0);
 }
 
 void addTraffic(MetricsText &text, const core::TrafficCounts &traffic)
@@ -378,7 +378,7 @@ void addSyncs(MetricsText &text, const core::SyncCounts &syncs)
                 "Comparisons with a member that this node led, by result.");
     text.sample({{"result", "completed"}}, syncs.completed);
     text.sample({{"result", "failed"}}, syncs.failed);
-    text.sample({{"result", "out_of_room"}}, syncs.outOfRoom);
+    text.sample({{"result", "out_of_space"}}, syncs.outOfSpace);
     text.family("sync_records_total", Type::Counter,
                 "Records repaired by comparisons, by direction.");
     text.sample({{"direction", "fetched"}}, syncs.fetched);
@@ -409,7 +409,7 @@ void addClusterFamilies(MetricsText &text, const core::ClusterView &view)
 
 } // namespace
 
-Answer getMetrics(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult getMetrics(const HttpRequest &, const Query &, const ApiContext &context)
 {
     MetricsText text;
     addProcessFamilies(text, context);
@@ -421,10 +421,10 @@ Answer getMetrics(const HttpRequest &, const Query &, const ApiContext &context)
     addCommits(text, context.file.metrics());
     addJobs(text, context);
     addClusterFamilies(text, *context.coordinator.clusterView());
-    return HttpReply{200,
-                     "text/plain; version=0.0.4; charset=utf-8",
-                     text.take(),
-                     {{"Cache-Control", "no-store"}}};
+    return HttpResponse{200,
+                        "text/plain; version=0.0.4; charset=utf-8",
+                        text.take(),
+                        {{"Cache-Control", "no-store"}}};
 }
 
 } // namespace dynakv::rest

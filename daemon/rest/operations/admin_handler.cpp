@@ -11,36 +11,36 @@ namespace {
 
 constexpr QByteArrayView kJobsPath("/v1/jobs/");
 
-HttpReply errorReply(const base::Error &error)
+HttpResponse errorResponse(const base::Error &error)
 {
     switch (error.code) {
     case base::ErrorCode::Invalid:
-        return problemReply(400, "bad_parameter", error.message);
+        return problemResponse(400, "bad_parameter", error.message);
     case base::ErrorCode::Conflict:
-        return problemReply(409, "conflict", error.message);
+        return problemResponse(409, "conflict", error.message);
     case base::ErrorCode::NoSpace:
-        return unavailableReply("full", error.message);
+        return unavailableResponse("full", error.message);
     default:
-        return unavailableReply("unavailable", error.message);
+        return unavailableResponse("unavailable", error.message);
     }
 }
 
 /// Returns 409 on a node without a data file. Not 503, because waiting would not help.
-std::optional<HttpReply> refusedWithoutFile(const ApiContext &context)
+std::optional<HttpResponse> refusedWithoutFile(const ApiContext &context)
 {
     if (context.settings.durability != core::Durability::Memory)
         return std::nullopt;
-    return problemReply(
+    return problemResponse(
         409, "memory_mode",
         "This node runs with --durability memory and has no file: ask another node.");
 }
 
-HttpReply begunReply(const base::Result<quint64> &begun, const ApiContext &context)
+HttpResponse begunResponse(const base::Result<quint64> &begun, const ApiContext &context)
 {
     if (!begun)
-        return errorReply(begun.error());
+        return errorResponse(begun.error());
     const auto job = context.file.job(*begun);
-    return acceptedReply(job ? viewOf(*job) : JobView(), context);
+    return acceptedResponse(job ? viewOf(*job) : JobView(), context);
 }
 
 /// Returns whether the client may see \a job. A client that may delete keys may also see the job
@@ -58,9 +58,9 @@ JobView withoutHiddenPrefix(const security::Rights &rights, JobView job)
     return job;
 }
 
-HttpReply jobReply(const JobView &job)
+HttpResponse jobResponse(const JobView &job)
 {
-    return jsonReply([&job](JsonWriter &json) { writeJob(json, job); });
+    return jsonResponse([&job](JsonWriter &json) { writeJob(json, job); });
 }
 
 /// Returns the job that \a request names, if its client may see it.
@@ -72,30 +72,30 @@ std::optional<JobView> jobFor(const HttpRequest &request, const ApiContext &cont
                : std::nullopt;
 }
 
-Answer onFileThread(std::function<Answer()> work)
+HandlerResult onFileThread(std::function<HandlerResult()> work)
 {
     return Pending<FileWork>{{std::move(work)},
-                             [](const FileWork::Outcome &made) { return std::move(*made); }};
+                             [](const FileWork::Outcome &result) { return std::move(*result); }};
 }
 
-HttpReply noSuchJobReply()
+HttpResponse noSuchJobResponse()
 {
-    return problemReply(404, "no_such_job",
-                        "There is no job of this number; a node forgets them when it stops.");
+    return problemResponse(404, "no_such_job",
+                           "There is no job of this number; a node forgets them when it stops.");
 }
 
 } // namespace
 
-Answer postCompact(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult postCompact(const HttpRequest &, const Query &, const ApiContext &context)
 {
     if (auto refused = refusedWithoutFile(context))
         return *std::move(refused);
-    return onFileThread([&context] { return begunReply(context.file.compact(), context); });
+    return onFileThread([&context] { return begunResponse(context.file.compact(), context); });
 }
 
-Answer getJobs(const HttpRequest &request, const Query &, const ApiContext &context)
+HandlerResult getJobs(const HttpRequest &request, const Query &, const ApiContext &context)
 {
-    return jsonReply([&](JsonWriter &json) {
+    return jsonResponse([&](JsonWriter &json) {
         json.beginArray("jobs");
         for (const JobView &job : allJobs(context)) {
             writeJob(json.beginObject(), withoutHiddenPrefix(*request.rights, job));
@@ -105,33 +105,33 @@ Answer getJobs(const HttpRequest &request, const Query &, const ApiContext &cont
     });
 }
 
-Answer getJob(const HttpRequest &request, const Query &, const ApiContext &context)
+HandlerResult getJob(const HttpRequest &request, const Query &, const ApiContext &context)
 {
     const auto job = jobFor(request, context);
-    return job ? jobReply(*job) : noSuchJobReply();
+    return job ? jobResponse(*job) : noSuchJobResponse();
 }
 
-Answer deleteJob(const HttpRequest &request, const Query &, const ApiContext &context)
+HandlerResult deleteJob(const HttpRequest &request, const Query &, const ApiContext &context)
 {
     const auto job = jobFor(request, context);
     if (!job)
-        return noSuchJobReply();
+        return noSuchJobResponse();
     if (!hasWriteRight(*request.rights, *job))
-        return problemReply(403, "forbidden", "The token does not allow this.");
+        return problemResponse(403, "forbidden", "The token does not allow this.");
     if (!cancelJob(context, QByteArrayView(request.path).sliced(kJobsPath.size())))
-        return problemReply(400, "bad_parameter", "Only a deletion by prefix can be stopped.");
-    return jobReply(*job);
+        return problemResponse(400, "bad_parameter", "Only a deletion by prefix can be stopped.");
+    return jobResponse(*job);
 }
 
-Answer postLogLevel(const HttpRequest &, const Query &query, const ApiContext &context)
+HandlerResult postLogLevel(const HttpRequest &, const Query &query, const ApiContext &context)
 {
     const auto rules = query.value("level");
     if (rules && rules->isEmpty())
-        return problemReply(400, "bad_parameter", "The parameter 'level' is empty.");
+        return problemResponse(400, "bad_parameter", "The parameter 'level' is empty.");
     const auto changed = context.settings.process.changeLogRules(rules.value_or(QByteArray()));
     if (!changed)
-        return errorReply(changed.error());
-    return jsonReply([&](JsonWriter &json) {
+        return errorResponse(changed.error());
+    return jsonResponse([&](JsonWriter &json) {
         json.text("level", changed->now).text("before", changed->before);
     });
 }

@@ -66,8 +66,8 @@ base::api::PlacementStatus toStatus(const core::PlacementView &view)
 {
     base::api::PlacementStatus status{view.copies, static_cast<qint64>(view.step), view.moving,
                                       view.full, view.copiesUp};
-    if (const auto &room = view.room)
-        status.room = {room->usedBytes, room->maxBytes, room->survivesLoss};
+    if (const auto &capacity = view.capacity)
+        status.capacity = {capacity->usedBytes, capacity->maxBytes, capacity->survivesLoss};
     return status;
 }
 
@@ -122,25 +122,25 @@ base::api::ClusterStatus toStatus(const core::ClusterView &view)
     return status;
 }
 
-/// Returns the request \a wanted for the node thread. If the request succeeds, \a describe writes
+/// Returns the request \a request for the node thread. If the request succeeds, \a describe writes
 /// the members of the response.
 template <typename Describe>
-Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
+Pending<OperatorRequest> operate(OperatorRequest request, Describe describe)
 {
-    const auto toReply = [describe](const OperatorOutcome &outcome) {
+    const auto toResponse = [describe](const OperatorOutcome &outcome) {
         switch (outcome.status) {
         case OperatorOutcome::Status::UnknownMember:
-            return problemReply(404, "no_such_member", outcome.detail);
+            return problemResponse(404, "no_such_member", outcome.detail);
         case OperatorOutcome::Status::Conflict:
-            return problemReply(409, "conflict", outcome.detail);
+            return problemResponse(409, "conflict", outcome.detail);
         case OperatorOutcome::Status::NotInTime:
-            return unavailableReply("not_handed_over", outcome.detail);
+            return unavailableResponse("not_handed_over", outcome.detail);
         case OperatorOutcome::Status::Done:
             break;
         }
-        return jsonReply([&](JsonWriter &json) { describe(json, outcome); });
+        return jsonResponse([&](JsonWriter &json) { describe(json, outcome); });
     };
-    return Pending<OperatorRequest>{wanted, toReply};
+    return Pending<OperatorRequest>{request, toResponse};
 }
 
 void writeRule(JsonWriter &json, const core::HistoryRule &rule)
@@ -164,7 +164,7 @@ base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContex
     return status;
 }
 
-Answer getMembership(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult getMembership(const HttpRequest &, const Query &, const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
     std::set<QByteArray> addresses;
@@ -176,27 +176,27 @@ Answer getMembership(const HttpRequest &, const Query &, const ApiContext &conte
     json.beginArray();
     for (const QByteArray &address : addresses)
         json.text(address);
-    return jsonReply(json.endArray().take());
+    return jsonResponse(json.endArray().take());
 }
 
-Answer getCluster(const HttpRequest &, const Query &query, const ApiContext &context)
+HandlerResult getCluster(const HttpRequest &, const Query &query, const ApiContext &context)
 {
     const auto wantsGroups = query.flag("placement");
     if (!wantsGroups)
-        return problemReply(400, "bad_parameter", wantsGroups.error().message);
+        return problemResponse(400, "bad_parameter", wantsGroups.error().message);
     const auto view = context.coordinator.clusterView();
     base::api::ClusterStatus status = statusOf(*view, context);
     if (*wantsGroups)
         status.groups = groupsOf(view->placement.groups);
-    return jsonReply(toJson(status));
+    return jsonResponse(toJson(status));
 }
 
-Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)
+HandlerResult postCopies(const HttpRequest &, const Query &query, const ApiContext &)
 {
     const auto count = query.number("count", 0, core::kCopiesMin, base::limits::kMembersMax);
     if (!count || *count == 0)
-        return problemReply(400, "bad_parameter",
-                            "Name the number of copies: ?count= and 2 to 1024.");
+        return problemResponse(400, "bad_parameter",
+                               "Name the number of copies: ?count= and 2 to 1024.");
     const int copies = static_cast<int>(*count);
     return operate({.kind = OperatorRequest::Kind::Copies, .copies = copies},
                    [copies](JsonWriter &json, const OperatorOutcome &outcome) {
@@ -204,12 +204,12 @@ Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)
                    });
 }
 
-Answer getHistoryRules(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult getHistoryRules(const HttpRequest &, const Query &, const ApiContext &context)
 {
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);
     const auto view = context.coordinator.clusterView();
-    return jsonReply([&view](JsonWriter &json) {
+    return jsonResponse([&view](JsonWriter &json) {
         json.beginArray("prefixes");
         for (const core::HistoryRule &rule : view->history) {
             writeRule(json.beginObject(), rule);
@@ -219,25 +219,25 @@ Answer getHistoryRules(const HttpRequest &, const Query &, const ApiContext &con
     });
 }
 
-Answer postHistoryRule(const HttpRequest &, const Query &query, const ApiContext &)
+HandlerResult postHistoryRule(const HttpRequest &, const Query &query, const ApiContext &)
 {
     const auto keep = query.number("keep", -1, 0, base::limits::kHistoryKeepMax);
     const auto prefix = query.value("prefix");
     if (!keep || *keep < 0 || !prefix || prefix->size() > base::limits::kHistoryPrefixBytesMax)
-        return problemReply(400, "bad_parameter",
-                            "Name a 'prefix' of at most 255 bytes, and in 'keep' the number of "
-                            "versions: 1 to 100, or 0 to turn the history off.");
+        return problemResponse(400, "bad_parameter",
+                               "Name a 'prefix' of at most 255 bytes, and in 'keep' the number of "
+                               "versions: 1 to 100, or 0 to turn the history off.");
     const core::HistoryRule rule{*prefix, static_cast<int>(*keep)};
     return operate({.kind = OperatorRequest::Kind::History, .history = rule},
                    [rule](JsonWriter &json, const OperatorOutcome &) { writeRule(json, rule); });
 }
 
-Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
+HandlerResult postForget(const HttpRequest &, const Query &query, const ApiContext &)
 {
     const QByteArray member = query.value("member").value_or(QByteArray());
     const auto isForced = query.flag("force");
     if (!isForced)
-        return problemReply(400, "bad_parameter", isForced.error().message);
+        return problemResponse(400, "bad_parameter", isForced.error().message);
     OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = *isForced};
     if (member == "down") {
         return operate(forget, [](JsonWriter &json, const OperatorOutcome &outcome) {
@@ -246,9 +246,10 @@ Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
     }
     const auto id = core::parseHex16(member);
     if (!id || *id == 0) {
-        return problemReply(400, "bad_parameter",
-                            "Name the member: ?member= and its id, 16 hex digits, as /v1/cluster "
-                            "lists it, or ?member=down for all that are down.");
+        return problemResponse(
+            400, "bad_parameter",
+            "Name the member: ?member= and its id, 16 hex digits, as /v1/cluster "
+            "lists it, or ?member=down for all that are down.");
     }
     forget.member = *id;
     return operate(forget, [id = *id](JsonWriter &json, const OperatorOutcome &outcome) {
@@ -262,13 +263,13 @@ Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
     });
 }
 
-Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &context)
+HandlerResult postLeave(const HttpRequest &, const Query &query, const ApiContext &context)
 {
     // The router compares it.
     if (!query.has("node")) {
-        return problemReply(400, "bad_parameter",
-                            "Name the node that leaves: ?node= and its id, as /v1/cluster lists "
-                            "it.");
+        return problemResponse(400, "bad_parameter",
+                               "Name the node that leaves: ?node= and its id, as /v1/cluster lists "
+                               "it.");
     }
     const core::NodeId self = context.coordinator.clusterView()->self;
     auto leave = operate({OperatorRequest::Kind::Leave, 0}, [self](JsonWriter &json,
@@ -276,8 +277,8 @@ Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &cont
         json.text("left", core::toHex16(self));
         json.integer("handed_to", outcome.members).text("detail", outcome.detail);
     });
-    const auto toReply = [others = leave.toReply,
-                          &node = context.coordinator](const OperatorOutcome &outcome) {
+    const auto toResponse = [others = leave.toResponse,
+                             &node = context.coordinator](const OperatorOutcome &outcome) {
         const auto view = node.clusterView();
         const auto goesOn = [](const core::MemberView &each) {
             return each.isSelf && each.isGivingAway;
@@ -286,13 +287,13 @@ Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &cont
         const bool isMoving = outcome.status == OperatorOutcome::Status::NotInTime &&
                               view->readiness == core::Readiness::Ready &&
                               std::ranges::any_of(view->members, goesOn);
-        return isMoving ? unavailableReply("still_moving", outcome.detail) : others(outcome);
+        return isMoving ? unavailableResponse("still_moving", outcome.detail) : others(outcome);
     };
-    leave.toReply = toReply;
+    leave.toResponse = toResponse;
     return leave;
 }
 
-Answer postRepair(const HttpRequest &, const Query &, const ApiContext &)
+HandlerResult postRepair(const HttpRequest &, const Query &, const ApiContext &)
 {
     return operate({OperatorRequest::Kind::Repair, 0},
                    [](JsonWriter &json, const OperatorOutcome &outcome) {
@@ -300,16 +301,16 @@ Answer postRepair(const HttpRequest &, const Query &, const ApiContext &)
                    });
 }
 
-Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &context)
+HandlerResult postRevoke(const HttpRequest &, const Query &query, const ApiContext &context)
 {
     const auto id = core::parseHex16(query.value("token").value_or(QByteArray()));
     if (!id || *id == 0)
-        return problemReply(400, "bad_parameter",
-                            "Name the token: ?token= and its id, 16 hex digits.");
+        return problemResponse(400, "bad_parameter",
+                               "Name the token: ?token= and its id, 16 hex digits.");
     const qint64 latest = context.wallMs() / 1000 + base::limits::kTtlMsMax / 1000;
     const auto until = query.number("until", latest, 0, latest);
     if (!until)
-        return problemReply(400, "bad_parameter", until.error().message);
+        return problemResponse(400, "bad_parameter", until.error().message);
     const OperatorRequest revoke{OperatorRequest::Kind::Revoke, 0, {*id, *until}};
     return operate(revoke, [id = *id](JsonWriter &json, const OperatorOutcome &outcome) {
         json.text("revoked", core::toHex16(id)).integer("members", outcome.members);
@@ -318,10 +319,10 @@ Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &con
     });
 }
 
-Answer getRevokedTokens(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult getRevokedTokens(const HttpRequest &, const Query &, const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
-    return jsonReply([&view](JsonWriter &json) {
+    return jsonResponse([&view](JsonWriter &json) {
         json.beginArray("tokens");
         for (const core::RevokedToken &each : view->revokedTokens) {
             json.beginObject().text("id", core::toHex16(each.id));

@@ -54,16 +54,16 @@ void writeJob(JsonWriter &json, const JobView &job)
         json.integer("writes_paused_us", *job.pausedUs);
 }
 
-HttpReply acceptedReply(const JobView &job, const ApiContext &context)
+HttpResponse acceptedResponse(const JobView &job, const ApiContext &context)
 {
     const QByteArray node = core::toHex16(context.coordinator.clusterView()->self);
-    HttpReply reply = jsonReply([&](JsonWriter &json) {
+    HttpResponse response = jsonResponse([&](JsonWriter &json) {
         writeJob(json.beginObject("job"), job);
         json.endObject().text("node", node);
     });
-    reply.status = 202;
-    reply.headers.emplace_back("Location", "/v1/jobs/" + job.id + "?node=" + node);
-    return reply;
+    response.status = 202;
+    response.headers.emplace_back("Location", "/v1/jobs/" + job.id + "?node=" + node);
+    return response;
 }
 
 std::vector<JobView> allJobs(const ApiContext &context)

@@ -36,7 +36,7 @@ void writeJob(JsonWriter &json, const JobView &job);
 
 /// Returns 202 with \a job and its address. That names this node: behind a load balancer, the next
 /// request can reach another one, which has jobs of its own.
-HttpReply acceptedReply(const JobView &job, const ApiContext &context);
+HttpResponse acceptedResponse(const JobView &job, const ApiContext &context);
 
 /// Returns the jobs that this process remembers, newest first.
 std::vector<JobView> allJobs(const ApiContext &context);

@@ -13,7 +13,7 @@
 namespace dynakv::rest {
 namespace {
 
-HttpReply okReply()
+HttpResponse okResponse()
 {
     return {200, "text/plain; charset=utf-8", "ok\n", {{"Cache-Control", "no-store"}}};
 }
@@ -101,7 +101,7 @@ void writeFileStatus(JsonWriter &json, const storage::FileStatus &file)
 }
 
 /// Returns the page for a browser. Without a token it shows no more than `/readyz` does.
-HttpReply startPage(const HttpRequest &request, const ApiContext &context)
+HttpResponse startPage(const HttpRequest &request, const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
     const bool isReady = view->readiness == core::Readiness::Ready && view->takesWrites() &&
@@ -135,96 +135,98 @@ HttpReply startPage(const HttpRequest &request, const ApiContext &context)
              {"Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'"}}};
 }
 
-HttpReply readinessReply(const core::ClusterView &view, bool isVerbose, bool isForReads,
-                         bool isUnauthenticated)
+HttpResponse readinessResponse(const core::ClusterView &view, bool isVerbose, bool isForReads,
+                               bool isUnauthenticated)
 {
     const core::Problem *const noReads = view.readRefusal();
     const core::Problem *const refusal = noReads || isForReads ? noReads : view.writeRefusal();
     const auto checks = [&view](JsonWriter &json) { writeChecks(json, view); };
     if (isUnauthenticated) { // The details name other nodes.
         return view.readiness == core::Readiness::Ready && refusal == nullptr
-                   ? okReply()
-                   : unavailableReply("not_ready", "This node is not ready.");
+                   ? okResponse()
+                   : unavailableResponse("not_ready", "This node is not ready.");
     }
     if (view.readiness != core::Readiness::Ready)
-        return notReadyReply(view, checks);
+        return notReadyResponse(view, checks);
     if (refusal != nullptr)
-        return unavailableReply(noReads ? "not_ready" : "read_only", refusal->text, checks);
+        return unavailableResponse(noReads ? "not_ready" : "read_only", refusal->text, checks);
     if (!isVerbose)
-        return okReply();
-    HttpReply reply = jsonReply([&](JsonWriter &json) { checks(json.text("status", "ready")); });
-    reply.headers = {{"Cache-Control", "no-store"}};
-    return reply;
+        return okResponse();
+    HttpResponse response =
+        jsonResponse([&](JsonWriter &json) { checks(json.text("status", "ready")); });
+    response.headers = {{"Cache-Control", "no-store"}};
+    return response;
 }
 
 } // namespace
 
-Answer getLiveness(const HttpRequest &, const Query &, const ApiContext &)
+HandlerResult getLiveness(const HttpRequest &, const Query &, const ApiContext &)
 {
-    return okReply();
+    return okResponse();
 }
 
-Answer getReadiness(const HttpRequest &request, const Query &query, const ApiContext &context)
+HandlerResult getReadiness(const HttpRequest &request, const Query &query,
+                           const ApiContext &context)
 {
     const auto isVerbose = query.flag("verbose");
     if (!isVerbose)
-        return problemReply(400, "bad_parameter", isVerbose.error().message);
+        return problemResponse(400, "bad_parameter", isVerbose.error().message);
     const auto isForReads = query.flag("reads");
     if (!isForReads)
-        return problemReply(400, "bad_parameter", isForReads.error().message);
+        return problemResponse(400, "bad_parameter", isForReads.error().message);
     const auto isCurrent = query.flag("current");
     if (!isCurrent)
-        return problemReply(400, "bad_parameter", isCurrent.error().message);
-    const auto reply = [&context, isVerbose = *isVerbose, isForReads = *isForReads,
-                        isUnauthenticated = !request.rights] {
-        return readinessReply(*context.coordinator.clusterView(), isVerbose, isForReads,
-                              isUnauthenticated);
+        return problemResponse(400, "bad_parameter", isCurrent.error().message);
+    const auto response = [&context, isVerbose = *isVerbose, isForReads = *isForReads,
+                           isUnauthenticated = !request.rights] {
+        return readinessResponse(*context.coordinator.clusterView(), isVerbose, isForReads,
+                                 isUnauthenticated);
     };
     const auto needsCopies = query.flag("copies");
     if (!needsCopies)
-        return problemReply(400, "bad_parameter", needsCopies.error().message);
+        return problemResponse(400, "bad_parameter", needsCopies.error().message);
     if (const QByteArray why = *needsCopies ? base::api::whyCopiesAreMissing(statusOf(
                                                   *context.coordinator.clusterView(), context))
                                             : QByteArray();
         !why.isEmpty())
-        return unavailableReply("not_ready", request.rights ? why : "Some copies are missing.");
+        return unavailableResponse("not_ready", request.rights ? why : "Some copies are missing.");
     if (!*isCurrent)
-        return reply();
+        return response();
     // A node that is cut off cannot know which writes it lacks.
     const auto refusedIfCutOff = [&context, isForReads = *isForReads,
                                   isUnauthenticated =
-                                      !request.rights]() -> std::optional<HttpReply> {
+                                      !request.rights]() -> std::optional<HttpResponse> {
         const auto view = context.coordinator.clusterView();
         const core::Problem *const cut =
             isForReads ? nullptr : view->ownProblem(core::ProblemKind::NoMajority);
         if (cut == nullptr)
             return std::nullopt;
-        return unavailableReply("not_ready",
-                                isUnauthenticated ? "This node is not ready." : cut->text);
+        return unavailableResponse("not_ready",
+                                   isUnauthenticated ? "This node is not ready." : cut->text);
     };
     if (auto refused = refusedIfCutOff())
         return *std::move(refused);
     // A client without a token must not cause messages between the nodes.
     if (!request.rights)
-        return rest::isCurrent(context) ? reply() : behindReply();
-    return whenCurrent(context, [=] { return refusedIfCutOff().value_or(reply()); });
+        return rest::isCurrent(context) ? response() : behindResponse();
+    return whenCurrent(context, [=] { return refusedIfCutOff().value_or(response()); });
 }
 
-Answer getVersion(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult getVersion(const HttpRequest &, const Query &, const ApiContext &context)
 {
-    return jsonReply([&context](JsonWriter &json) {
+    return jsonResponse([&context](JsonWriter &json) {
         json.text("name", "dynakvd").text("version", context.settings.programVersion);
         json.text("qt", qVersion());
     });
 }
 
-Answer getIndex(const HttpRequest &request, const Query &, const ApiContext &context)
+HandlerResult getIndex(const HttpRequest &request, const Query &, const ApiContext &context)
 {
     if (request.accept.startsWith("text/html"))
         return startPage(request, context);
     if (!request.rights)
-        return problemReply(403, "forbidden", "The list of paths needs a token.");
-    return jsonReply([&context](JsonWriter &json) {
+        return problemResponse(403, "forbidden", "The list of paths needs a token.");
+    return jsonResponse([&context](JsonWriter &json) {
         json.text("name", "DynaKV").text("version", context.settings.programVersion);
         json.beginArray("endpoints");
         for (const Route &each : routes())
@@ -233,12 +235,12 @@ Answer getIndex(const HttpRequest &request, const Query &, const ApiContext &con
     });
 }
 
-Answer getDocument(const HttpRequest &, const Query &, const ApiContext &)
+HandlerResult getDocument(const HttpRequest &, const Query &, const ApiContext &)
 {
-    return jsonReply(QResource(QStringLiteral(":/api/openapi.json")).uncompressedData());
+    return jsonResponse(QResource(QStringLiteral(":/api/openapi.json")).uncompressedData());
 }
 
-Answer getStats(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult getStats(const HttpRequest &, const Query &, const ApiContext &context)
 {
     const table::TableStats stats = context.table.stats();
     JsonWriter json;
@@ -254,7 +256,7 @@ Answer getStats(const HttpRequest &, const Query &, const ApiContext &context)
     writeCommits(json, context.file.metrics());
     if (const storage::FileStatus file = context.file.status(); file.generation != 0)
         writeFileStatus(json, file);
-    return jsonReply(json.endObject().take());
+    return jsonResponse(json.endObject().take());
 }
 
 } // namespace dynakv::rest

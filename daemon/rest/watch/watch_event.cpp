@@ -2,7 +2,7 @@
 #include "daemon/rest/watch/watch_event.h"
 
 #include "daemon/core/data/version.h"
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "daemon/table/watch_demand.h"
 
 #include <QRandomGenerator>

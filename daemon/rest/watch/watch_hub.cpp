@@ -91,10 +91,10 @@ WatchHub::WatchHub(const ApiContext &context, int beatMs, Post post)
 
 void WatchHub::watch(const PendingWatch &request, http::Connection &connection)
 {
-    auto made =
+    auto result =
         std::make_unique<Watcher>(*this, connection, Filter{request.prefix, request.hasValues});
     updateHeld();
-    Watcher &watcher = *made;
+    Watcher &watcher = *result;
     begin(watcher, request);
     watcher.nextBeatMs = m_clock.elapsed() + m_beatMs;
     watcher.heartbeatMs = request.heartbeatMs;
@@ -107,7 +107,7 @@ void WatchHub::watch(const PendingWatch &request, http::Connection &connection)
     m_watchers.insert(&watcher);
     m_context.metrics->watchers.add();
     enqueue(watcher);
-    connection.setBodyStream(std::move(made)); // Destroyed with the answer to a HEAD request.
+    connection.setBodyStream(std::move(result)); // Destroyed with the response to a HEAD request.
 }
 
 void WatchHub::begin(Watcher &watcher, const PendingWatch &request)
@@ -272,7 +272,7 @@ void WatchHub::beat()
 /// Sends the next part to \a watcher, unless the last one has not been sent yet.
 void WatchHub::serve(Watcher &watcher)
 {
-    if (!watcher.connection.hasRoom())
+    if (!watcher.connection.hasSpace())
         return; // onSent() queues it again.
     QByteArray text = std::exchange(watcher.greeting, {});
     if (!watcher.part && watcher.cursor.seq < m_passSeq)

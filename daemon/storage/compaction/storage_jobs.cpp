@@ -59,8 +59,8 @@ void StorageJobs::stop()
     m_thread.reset();
 }
 
-/// \a room is the check of the disk. It counts only if no job runs, because a job uses space too.
-base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void> &room)
+/// \a space is the check of the disk. It counts only if no job runs, because a job uses space too.
+base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void> &freeSpace)
 {
     const std::scoped_lock lock(m_mutex);
     if (m_isStopping)
@@ -69,8 +69,8 @@ base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void
         return {base::ErrorCode::Conflict, "a " + toText(m_jobs.all().front().kind) +
                                                " is already running (" +
                                                QByteArray::number(m_jobs.all().front().id) + ')'};
-    if (!room)
-        return room.error();
+    if (!freeSpace)
+        return freeSpace.error();
     if (const auto started = m_thread->start(); !started)
         return started.error();
     job.startedMs = QDateTime::currentMSecsSinceEpoch();

@@ -66,7 +66,7 @@ private:
         qint64 logEnd = 0;
     };
 
-    base::Result<quint64> begin(StorageJob job, const base::Result<void> &room = {});
+    base::Result<quint64> begin(StorageJob job, const base::Result<void> &freeSpace = {});
     void run(StorageJob job);
     base::Result<void> rewrite(StorageJob &job);
     base::Result<void> writeBase(SnapshotWriter &writer, StorageJob &job);

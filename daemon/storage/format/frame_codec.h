@@ -62,7 +62,10 @@ struct FrameHeader
     quint32 previousCrc = 0;
     quint32 headerCrc = 0;
 
-    [[nodiscard]] bool is(FrameType wanted) const { return type == static_cast<quint8>(wanted); }
+    [[nodiscard]] bool is(FrameType expected) const
+    {
+        return type == static_cast<quint8>(expected);
+    }
     [[nodiscard]] qint64 frameBytes() const { return kFrameHeaderBytes + payloadBytes; }
     [[nodiscard]] bool continues(const FrameChain &chain) const
     {
@@ -76,7 +79,7 @@ class FrameBuilder
 public:
     explicit FrameBuilder(FrameType type = FrameType::Batch, quint32 tag = 0) { clear(type, tag); }
 
-    /// Adds all entries of \a request. If one exceeds a limit or the frame has no room
+    /// Adds all entries of \a request. If one exceeds a limit or the frame has no space
     /// for them, adds nothing and returns the reason.
     base::Result<void> add(const CommitRequest &request);
     /// Adds a record that the caller has already checked (see checkRecord()).

@@ -25,7 +25,7 @@ QByteArrayView remedyFor(base::ErrorCode code)
     if (code == base::ErrorCode::Unsupported)
         return "open it with the version of DynaKV that wrote it";
     if (code == base::ErrorCode::NoSpace)
-        return "make room on the disk, then start again";
+        return "make space on the disk, then start again";
     if (code == base::ErrorCode::Denied)
         return "make it readable and writable for this user";
     return "check the disk, then start again";

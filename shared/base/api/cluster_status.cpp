@@ -171,10 +171,10 @@ void writePlacement(JsonWriter &json, const PlacementStatus &placement)
     json.integer("step", placement.step).integer("moving", placement.moving);
     json.integer("full", placement.full);
     json.integer("keys", placement.keys).integer("bytes", placement.bytes);
-    if (const auto &room = placement.room) {
-        json.integer("room_used_bytes", room->usedBytes);
-        json.integer("room_max_bytes", room->maxBytes);
-        json.flag("survives_loss", room->survivesLoss);
+    if (const auto &capacity = placement.capacity) {
+        json.integer("capacity_used_bytes", capacity->usedBytes);
+        json.integer("capacity_max_bytes", capacity->maxBytes);
+        json.flag("survives_loss", capacity->survivesLoss);
     }
     json.endObject();
 }
@@ -190,9 +190,9 @@ Result<PlacementStatus> placementFromJson(const QJsonObject &object)
     placement.copiesUp = reader.integer("copies_up");
     placement.keys = reader.integer("keys");
     placement.bytes = reader.integer("bytes");
-    if (const auto maxBytes = reader.optionalInteger("room_max_bytes")) {
-        placement.room = PlacementStatus::Room{reader.integer("room_used_bytes"), *maxBytes,
-                                               reader.optionalFlag("survives_loss")};
+    if (const auto maxBytes = reader.optionalInteger("capacity_max_bytes")) {
+        placement.capacity = PlacementStatus::Capacity{
+            reader.integer("capacity_used_bytes"), *maxBytes, reader.optionalFlag("survives_loss")};
     }
     if (!reader.ok())
         return reader.error();

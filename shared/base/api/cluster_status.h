@@ -20,7 +20,7 @@ struct MemberProblem
     bool operator==(const MemberProblem &) const = default;
 };
 
-/// One member in the answer of `GET /v1/cluster`, as the answering node sees it.
+/// One member in the response of `GET /v1/cluster`, as the answering node sees it.
 struct MemberStatus
 {
     QByteArray id = {};             ///< 16 hex digits.
@@ -86,12 +86,12 @@ struct GroupStatus
 struct PlacementStatus
 {
     /// The memory for one copy of all data.
-    struct Room
+    struct Capacity
     {
         qint64 usedBytes = 0;
         qint64 maxBytes = 0;
         bool survivesLoss = true; ///< The others could take over the data of the largest member.
-        bool operator==(const Room &) const = default;
+        bool operator==(const Capacity &) const = default;
     };
 
     /// The copies of each key that the operator wants. A smaller cluster has one on each member.
@@ -102,12 +102,12 @@ struct PlacementStatus
     qint64 copiesUp = 0; ///< The answering node reaches at least so many copies of each key.
     qint64 keys = 0;     ///< The keys of the whole cluster. An estimate if the keys are spread.
     qint64 bytes = 0;    ///< Size of these keys and their values.
-    std::optional<Room> room = {}; ///< Empty if a member has no memory limit.
+    std::optional<Capacity> capacity = {}; ///< Empty if a member has no memory limit.
 
     bool operator==(const PlacementStatus &) const = default;
 };
 
-/// The answer of `GET /v1/cluster`: the cluster as one node sees it.
+/// The response of `GET /v1/cluster`: the cluster as one node sees it.
 struct ClusterStatus
 {
     QByteArray clusterId = {}; ///< 16 hex digits; empty until the node has joined a cluster.
@@ -124,7 +124,7 @@ struct ClusterStatus
     /// Only with `?placement`. It has kPartitions entries.
     std::optional<QList<GroupStatus>> groups = {};
 
-    /// Returns the entry of the answering node. It is empty if the answer has none.
+    /// Returns the entry of the answering node. It is empty if the response has none.
     [[nodiscard]] MemberStatus self() const;
     /// Whether a member that has joined lacks some partitions, or is about to.
     [[nodiscard]] bool isSpread() const;
@@ -136,7 +136,7 @@ std::vector<MemberProblem> problemsOf(const ClusterStatus &status);
 
 QByteArray toJson(const ClusterStatus &status);
 /// Fails with Invalid if a required field is missing or a field has the wrong type. Ignores unknown
-/// fields, so that an older client can read the answer of a newer node.
+/// fields, so that an older client can read the response of a newer node.
 Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object);
 
 } // namespace dynakv::base::api

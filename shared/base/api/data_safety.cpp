@@ -51,7 +51,7 @@ bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
 
 /// Returns why \a member does not count as a full copy, or nothing if it does.
 std::optional<Reason> whyIncomplete(const ClusterStatus &status, const MemberStatus &member,
-                                    bool hasLackedRoom)
+                                    bool hasLackedSpace)
 {
     const auto because = [&member](Reason::Code code, const char *text) {
         return Reason{code, member.address + ' ' + text};
@@ -72,7 +72,7 @@ std::optional<Reason> whyIncomplete(const ClusterStatus &status, const MemberSta
                        "cannot be checked from the node in use. Ask a node that reaches it.");
     if (missesWrites(member))
         return because(Reason::Code::Behind, "does not store new writes in time.");
-    if (hasLackedRoom)
+    if (hasLackedSpace)
         return because(Reason::Code::Behind, "is full, and may lack new writes.");
     if (member.mayLack || member.state == "joining" || member.hintsPending.value_or(0) > 0 ||
         member.areHintsDropped)
@@ -133,7 +133,7 @@ QByteArray addressesOf(const ClusterStatus &status, Predicate isWanted)
 DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &self)
 {
     const qint64 nodes = countNodes(status);
-    const qint64 wanted = std::min(status.placement.copies, nodes);
+    const qint64 target = std::min(status.placement.copies, nodes);
     const qint64 up = status.placement.copiesUp;
     DataSafety safety{DataSafety::Level::AtRisk, {}, {}, {}};
     for (const MemberStatus &member : status.members) {
@@ -143,17 +143,17 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
     }
     if (up == 0) {
         safety.headline = "Some keys are on no node that answers.";
-    } else if (up < wanted && std::ranges::any_of(status.members, isUnreached)) {
+    } else if (up < target && std::ranges::any_of(status.members, isUnreached)) {
         safety.headline = "Some keys may be on only " + shareText(up, nodes) + '.';
-    } else if (up < wanted) {
+    } else if (up < target) {
         safety.headline = "Some keys are on only " + shareText(up, nodes) + '.';
         if (up > 1 && std::ranges::any_of(status.members, missesWrites))
             safety.headline += " New writes may be on fewer.";
     } else if (!safety.reasons.empty()) {
-        safety.headline = "Some keys may be on fewer than " + countText(wanted, "node") + '.';
+        safety.headline = "Some keys may be on fewer than " + countText(target, "node") + '.';
     } else {
         safety.level = DataSafety::Level::Safe;
-        safety.headline = "All keys are on " + shareText(wanted, nodes) + '.';
+        safety.headline = "All keys are on " + shareText(target, nodes) + '.';
     }
     if (isOneMachine(status, self))
         safety.reasons.push_back(oneMachineReason());
@@ -173,7 +173,7 @@ QByteArray unplacedText(const ClusterStatus &status)
             addressesOf(status, [](const MemberStatus &each) { return each.state == "joining"; });
         if (!joining.isEmpty())
             return "Some copies are missing until " + joining + " has joined.";
-        return "Some copies are missing. If that stays so, no node has room for them: add one.";
+        return "Some copies are missing. If that stays so, no node has space for them: add one.";
     }
     const QByteArray leaving = addressesOf(
         status, [](const MemberStatus &each) { return each.isGivingAway && each.partitions > 0; });
@@ -201,7 +201,7 @@ QByteArray waitingText(const ClusterStatus &status, const QByteArray &busy)
         return " This waits until all nodes reach each other.";
     return " Waiting for " + busy + '.' +
            (std::ranges::count_if(status.members, isFull) > 1
-                ? " If this lasts, delete keys or give the full nodes more room."
+                ? " If this lasts, delete keys or give the full nodes more space."
                 : "");
 }
 
@@ -311,28 +311,29 @@ bool isBeingReplaced(const ClusterStatus &status, const MemberStatus &lost)
            });
 }
 
-QByteArray roomText(const ClusterStatus &status)
+QByteArray capacityText(const ClusterStatus &status)
 {
     const PlacementStatus &placement = status.placement;
-    if (!placement.room || placement.room->maxBytes <= 0) // A full disk is reported as a problem.
+    if (!placement.capacity ||
+        placement.capacity->maxBytes <= 0) // A full disk is reported as a problem.
         return {};
     // A percentage, because members tell only which share of their memory they use.
-    const double share = static_cast<double>(placement.room->usedBytes) /
-                         static_cast<double>(placement.room->maxBytes);
+    const double share = static_cast<double>(placement.capacity->usedBytes) /
+                         static_cast<double>(placement.capacity->maxBytes);
     QByteArray text = share > 1
-                          ? QByteArray("A member has no room for more data.")
+                          ? QByteArray("A member has no space for more data.")
                           : "The data uses " + QByteArray::number(std::ceil(100 * share), 'f', 0) +
-                                " % of " + sizeText(placement.room->maxBytes) + '.';
+                                " % of " + sizeText(placement.capacity->maxBytes) + '.';
     if (status.isSpread() && placement.full > 0)
         return text + " No values fit into " + QByteArray::number(placement.full) +
                " of 256 partitions. Add a node.";
     if (countNodes(status) <= placement.copies)
         return text; // Every node has all data, so there is nothing to take over.
-    if (placement.copiesUp < placement.copies && placement.room->survivesLoss)
-        return text; // There is room, but another loss may take the last copy of a key.
-    return text + (placement.room->survivesLoss
+    if (placement.copiesUp < placement.copies && placement.capacity->survivesLoss)
+        return text; // There is space, but another loss may take the last copy of a key.
+    return text + (placement.capacity->survivesLoss
                        ? " If a node is lost, the others can take over its data."
-                       : " If a node is lost, the others have no room for its data. Add one.");
+                       : " If a node is lost, the others have no space for its data. Add one.");
 }
 
 QByteArray layoutText(const ClusterStatus &status)

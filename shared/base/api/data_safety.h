@@ -14,7 +14,7 @@ struct DataSafety
         Unknown,  ///< They were not compared yet, or the answering node is not ready.
         AtRisk,   ///< Some keys are on fewer nodes than they should be.
     };
-    /// A fact that keeps the answer from being better.
+    /// A fact that keeps the response from being better.
     struct Reason
     {
         enum class Code : quint8 {
@@ -51,7 +51,7 @@ bool isBeingReplaced(const ClusterStatus &status, const MemberStatus &lost);
 
 /// Says how much memory the data uses, and whether a lost machine would leave enough. Empty if a
 /// member has no memory limit.
-QByteArray roomText(const ClusterStatus &status);
+QByteArray capacityText(const ClusterStatus &status);
 /// Says how the partitions are spread over nodes and zones. Empty if each node has all keys.
 QByteArray layoutText(const ClusterStatus &status);
 /// Says how many partitions are moving, and which nodes hold that up. Can be empty.

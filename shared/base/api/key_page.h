@@ -30,7 +30,7 @@ struct PrefixEntry
     bool operator==(const PrefixEntry &) const = default;
 };
 
-/// The answer of `GET /v1/keys`: one page of keys, in the requested order.
+/// The response of `GET /v1/keys`: one page of keys, in the requested order.
 struct KeyPage
 {
     std::vector<KeyEntry> keys = {};

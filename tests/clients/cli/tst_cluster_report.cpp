@@ -78,7 +78,7 @@ void TestClusterReport::overviewShowsLayout()
     ClusterStatus status;
     status.clusterId = "c1";
     status.state = "ready";
-    status.placement = {2, 7, 9, 0, 2, 300, 2048, base::api::PlacementStatus::Room{4096, 8192}};
+    status.placement = {2, 7, 9, 0, 2, 300, 2048, base::api::PlacementStatus::Capacity{4096, 8192}};
     status.members = {{.address = "a:1",
                        .state = "alive",
                        .isSelf = true,
@@ -97,7 +97,7 @@ void TestClusterReport::overviewShowsLayout()
              "nodes    3 of 3 up\n"
              "data     about 300 keys, 2.0 KiB\n"
              "copies   All keys are on 2 of 3 nodes.\n"
-             "room     The data uses 50 % of 8.0 KiB. If a node is lost, the others can take "
+             "space     The data uses 50 % of 8.0 KiB. If a node is lost, the others can take "
              "over its data.\n"
              "layout   Each node has 100 to 212 of 256 partitions. Zones: x (2 nodes).\n"
              "         NODE  PARTITIONS     ZONE\n"

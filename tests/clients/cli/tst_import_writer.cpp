@@ -121,7 +121,7 @@ void TestImportWriter::everyRecordIsWritten()
     constexpr int count = 500;
     int next = 0;
     const auto fill = [&] {
-        for (; next < count && writer->hasRoom(); ++next)
+        for (; next < count && writer->hasSpace(); ++next)
             writer->add(record(next, R"({"b":1.0,"a":12345678901234567890})"), 0);
     };
     connect(writer.get(), &ImportWriter::progressed, this, fill);
@@ -222,7 +222,7 @@ void TestImportWriter::openRequestsAreLimited()
         // Adds records until four batches are open. Returns how many.
         auto round = [&, next = 0]() mutable {
             const int first = next;
-            while (writer->hasRoom() && next - first < 10'000)
+            while (writer->hasSpace() && next - first < 10'000)
                 writer->add(record(next++, '"' + value + '"'), 0);
             return next - first;
         };
@@ -246,7 +246,7 @@ void TestImportWriter::bytesInFlightAreLimited()
     int next = 0;
     for (const int expected : {1, 3}) { // At first, the speed of the line is not known.
         int count = 0;
-        for (; writer->hasRoom() && count < 10; ++count)
+        for (; writer->hasSpace() && count < 10; ++count)
             writer->add(record(next++, large), 0);
         QCOMPARE(count, expected);
         QVERIFY(idles(*writer));
@@ -376,7 +376,7 @@ void TestImportWriter::errorForAllRecordsStopsTheImport()
     writer->add(record(0), 0);
     QVERIFY(idles(*writer));
     QCOMPARE(writer->stopReason(), QByteArray("because"));
-    QVERIFY(!writer->hasRoom());
+    QVERIFY(!writer->hasSpace());
     QCOMPARE(writer->done(), 0);
 }
 
@@ -413,7 +413,7 @@ void TestImportWriter::lastOfEqualKeysWins()
     const int count = 5;
     int next = 0;
     const auto fill = [&] {
-        for (; next < count && writer->hasRoom(); ++next)
+        for (; next < count && writer->hasSpace(); ++next)
             writer->add(record(1, QByteArray::number(next)), next);
     };
     connect(writer.get(), &ImportWriter::progressed, this, fill);

@@ -14,11 +14,11 @@ using namespace dynakv;
 namespace {
 
 /// Returns the target of a command line without options.
-base::Result<cli::Target> choose(const console::Surroundings &surroundings, const QString &path)
+base::Result<cli::Target> choose(const console::Environment &environment, const QString &path)
 {
     cli::Target target;
     const auto options = cli::targetOptions(target);
-    if (const auto done = cli::completeTarget(target, options, {}, surroundings, path); !done)
+    if (const auto done = cli::completeTarget(target, options, {}, environment, path); !done)
         return done.error();
     return target;
 }
@@ -67,13 +67,13 @@ void TestTarget::firstSourceCounts()
     QFETCH(const QByteArray, saved);
     QFETCH(const QByteArray, listen);
     QFETCH(const QByteArray, expected);
-    const console::Surroundings surroundings{{{"DYNAKV_NODE", nodes}, {"DYNAKV_LISTEN", listen}},
-                                             [&](const QByteArray &) -> base::Result<QByteArray> {
-                                                 if (saved.isEmpty())
-                                                     return {base::ErrorCode::NotFound, "no file"};
-                                                 return saved;
-                                             }};
-    const auto chosen = choose(surroundings, QStringLiteral("f"));
+    const console::Environment environment{{{"DYNAKV_NODE", nodes}, {"DYNAKV_LISTEN", listen}},
+                                           [&](const QByteArray &) -> base::Result<QByteArray> {
+                                               if (saved.isEmpty())
+                                                   return {base::ErrorCode::NotFound, "no file"};
+                                               return saved;
+                                           }};
+    const auto chosen = choose(environment, QStringLiteral("f"));
     QVERIFY2(chosen, chosen ? "" : chosen.error().message.constData());
     QCOMPARE(cli::toText(chosen->nodes), expected);
 }
@@ -95,9 +95,9 @@ void TestTarget::savedTargetIsRead()
     const cli::Target saved{{{"a.example", 1}, {"::1", 2}}, "c1", secretFile};
     const auto done = cli::saveTarget(path, saved);
     QVERIFY2(done, done ? "" : done.error().message.constData());
-    console::Surroundings surroundings = console::realSurroundings();
-    surroundings.environment.clear();
-    const auto read = choose(surroundings, path);
+    console::Environment environment = console::realEnvironment();
+    environment.variables.clear();
+    const auto read = choose(environment, path);
     QVERIFY2(read, read ? "" : read.error().message.constData());
     QVERIFY(read->nodes == saved.nodes);
     QCOMPARE(read->cluster, "c1");
@@ -118,9 +118,9 @@ void TestTarget::unreadableFileIsNotEmpty()
     const QString path = QStringLiteral("/proc/self/mem"); // It opens, and read(2) gives EIO.
     if (QSysInfo::kernelType() != QLatin1String("linux"))
         QSKIP("needs Linux");
-    console::Surroundings surroundings = console::realSurroundings();
-    surroundings.environment.clear();
-    QVERIFY(!choose(surroundings, path));
+    console::Environment environment = console::realEnvironment();
+    environment.variables.clear();
+    QVERIFY(!choose(environment, path));
     QVERIFY(!security::readSmallFile(path));
 }
 
@@ -133,13 +133,12 @@ void TestTarget::unreadableDirectoryIsNotEmpty()
     const QString loop = directory.filePath(QStringLiteral("dynakv")); // Even root cannot read it.
     QVERIFY(QFile::link(loop, loop));
     const QString path = loop + QStringLiteral("/client.conf");
-    console::Surroundings surroundings = console::realSurroundings();
-    surroundings.environment.clear();
-    QVERIFY(!choose(surroundings, path));
-    QVERIFY(
-        choose(surroundings, QStringLiteral("/dev/null/client.conf"))); // A user without a home.
-    surroundings.environment = {{"DYNAKV_NODE", "a:1"}};
-    QVERIFY(choose(surroundings, path));
+    console::Environment environment = console::realEnvironment();
+    environment.variables.clear();
+    QVERIFY(!choose(environment, path));
+    QVERIFY(choose(environment, QStringLiteral("/dev/null/client.conf"))); // A user without a home.
+    environment.variables = {{"DYNAKV_NODE", "a:1"}};
+    QVERIFY(choose(environment, path));
 }
 
 void TestTarget::savedAccessFileBelongsToItsNodes_data()
@@ -185,20 +184,20 @@ void TestTarget::ownNodeNeedsNoAccessFile()
 #else
     QByteArray present = "/etc/dynakv/cluster.secret";
 #endif
-    console::Surroundings surroundings{{}, [&](const QByteArray &path) -> base::Result<QByteArray> {
-                                           if (path != present)
-                                               return {base::ErrorCode::NotFound, "no file"};
-                                           return QByteArray("dks1_");
-                                       }};
-    QCOMPARE(choose(surroundings, QStringLiteral("f"))->accessFile.toUtf8(), present);
+    console::Environment environment{{}, [&](const QByteArray &path) -> base::Result<QByteArray> {
+                                         if (path != present)
+                                             return {base::ErrorCode::NotFound, "no file"};
+                                         return QByteArray("dks1_");
+                                     }};
+    QCOMPARE(choose(environment, QStringLiteral("f"))->accessFile.toUtf8(), present);
     // Another node may belong to another cluster.
-    surroundings.environment = {{"DYNAKV_NODE", "a:1"}};
-    QCOMPARE(choose(surroundings, QStringLiteral("f"))->accessFile, QString());
+    environment.variables = {{"DYNAKV_NODE", "a:1"}};
+    QCOMPARE(choose(environment, QStringLiteral("f"))->accessFile, QString());
     present = "/run/secrets/x";
-    surroundings.environment = {{"DYNAKV_CLUSTER_SECRET_FILE", present}};
-    QCOMPARE(choose(surroundings, QStringLiteral("f"))->accessFile.toUtf8(), present);
+    environment.variables = {{"DYNAKV_CLUSTER_SECRET_FILE", present}};
+    QCOMPARE(choose(environment, QStringLiteral("f"))->accessFile.toUtf8(), present);
     present = "none";
-    QCOMPARE(choose(surroundings, QStringLiteral("f"))->accessFile, QString());
+    QCOMPARE(choose(environment, QStringLiteral("f"))->accessFile, QString());
 }
 
 QTEST_APPLESS_MAIN(TestTarget)

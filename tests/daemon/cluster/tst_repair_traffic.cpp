@@ -25,7 +25,7 @@ Record recordAt(int number, quint64 clock, const QByteArray &value = "v")
     return record;
 }
 
-Message answerOf(const Message &message, table::Table &theirs)
+Message resultOf(const Message &message, table::Table &theirs)
 {
     if (const auto *roots = std::get_if<RootsRequest>(&message))
         return RootsReply{roots->id, theirs.treeRoots(), true};
@@ -78,7 +78,7 @@ qint64 trafficOfSync(table::Table &mine, table::Table &theirs)
             session.resumed({resume->ticket}, {{}, out});
         } else {
             const Message &asked = std::get<Send>(effect).message;
-            const Message reply = answerOf(asked, theirs);
+            const Message reply = resultOf(asked, theirs);
             bytes += cluster::encodeMessage(asked).size() + cluster::encodeMessage(reply).size();
             deliver(reply, session, out);
         }

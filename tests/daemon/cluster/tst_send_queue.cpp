@@ -34,7 +34,7 @@ private Q_SLOTS:
     void controlFramesPassBetweenPartsOfLargeFrame();
     void fullLaneRefusesFrames();
     void emptyDataLaneAcceptsFrameAboveLimit();
-    void writtenBytesMakeRoomForNewFrame();
+    void writtenBytesMakeSpaceForNewFrame();
     void logThrottleAdmitsOneLinePerPeriod();
 };
 
@@ -133,7 +133,7 @@ void TestSendQueue::emptyDataLaneAcceptsFrameAboveLimit()
     QVERIFY(!queue.add(Lane::Control, QByteArray(kControlLaneBytesMax + 1, 'c')));
 }
 
-void TestSendQueue::writtenBytesMakeRoomForNewFrame()
+void TestSendQueue::writtenBytesMakeSpaceForNewFrame()
 {
     SendQueue queue;
     QVERIFY(queue.add(Lane::Data, QByteArray(kDataLaneBytesMax, 'a')));

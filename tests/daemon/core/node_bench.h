@@ -24,7 +24,7 @@ struct NodeBench
     bool isDiskHeld = false; ///< Appends wait in `appends` until releaseDisk().
     std::vector<core::Append> appends = {};
     bool isStateHeld = false;      ///< Saves of the state never end.
-    bool isStateRefused = false;   ///< They fail, although the disk has room.
+    bool isStateRefused = false;   ///< They fail, although the disk has space.
     bool isBackgroundHeld = false; ///< Resume effects wait in `resumes`.
     std::vector<core::Resume> resumes = {};
     std::vector<core::Send> sent = {};
@@ -184,7 +184,7 @@ struct NodeBench
     }
     void submit(core::RequestId request, core::WriteRequest what)
     {
-        core::AskedTogether event;
+        core::RequestedTogether event;
         event.writes.push_back({request, std::move(what)});
         feed(std::move(event));
     }
@@ -219,7 +219,8 @@ struct NodeBench
                 std::max(static_cast<int>(voters.size()), core::kCopiesDefault),
                 step};
     }
-    /// Answers all comparison requests to \a peer, as if it held exactly what this node holds.
+    /// Answers all anti-entropy session requests to \a peer, as if it held exactly what this node
+    /// holds.
     void answerComparisons(Peer &peer, bool isCaughtUp)
     {
         for (const core::RootsRequest &roots : sentOn<core::RootsRequest>(peer.link)) {

@@ -175,13 +175,13 @@ struct ReplicatorBench : ContextBench
         acknowledgeOn(pushes.at(push).first, push, isStored, durability);
     }
     void acknowledgeOn(LinkId link, size_t push, bool isStored = true,
-                       Durability durability = Durability::Sync, bool isSound = true)
+                       Durability durability = Durability::Sync, bool isIntact = true)
     {
-        answerPush(link, {pushes.at(push).second.id, isStored, durability}, isSound);
+        answerPush(link, {pushes.at(push).second.id, isStored, durability}, isIntact);
     }
-    void answerPush(LinkId link, const PushAck &ack, bool isSound = true)
+    void answerPush(LinkId link, const PushAck &ack, bool isIntact = true)
     {
-        run([&](const Turn &turn) { replicator.acknowledged(link, ack, isSound, turn); });
+        run([&](const Turn &turn) { replicator.acknowledged(link, ack, isIntact, turn); });
     }
     /// This node and all members at `links` exclude \a members.
     void exclude(const std::vector<NodeId> &members)

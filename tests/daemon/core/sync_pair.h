@@ -123,13 +123,13 @@ struct SyncPair : ContextBench
             recordsMax = std::max(recordsMax, fetch->keys.size()), ++fetches;
         else if (const auto *push = std::get_if<Push>(&send.message))
             recordsMax = std::max(recordsMax, push->records.size());
-        auto reply = answerOf(send.message);
+        auto reply = resultOf(send.message);
         if (const auto *stamps = std::get_if<StampsReply>(&reply))
             recordsMax = std::max(recordsMax, stamps->records.size());
         if (!tamper || tamper(reply))
             deliver(reply);
     }
-    Message answerOf(const Message &message)
+    Message resultOf(const Message &message)
     {
         if (const auto *roots = std::get_if<RootsRequest>(&message))
             return RootsReply{roots->id, theirs.treeRoots(), true};

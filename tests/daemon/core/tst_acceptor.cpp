@@ -21,7 +21,7 @@ private Q_SLOTS:
     void emptyPushIsAcknowledged();
     void failedAppendIsReportedToPeer();
     void pushBeyondTheReserveIsRefused();
-    void pushWithoutRoomIsRefusedAtOnce();
+    void pushWithoutSpaceIsRefusedAtOnce();
     void largePushIsRefusedWhileDiskIsBehind();
     void heldRecordIsAcknowledgedWithItsDurability();
     void lostLinkGetsNoAcknowledgement();
@@ -187,7 +187,7 @@ void TestAcceptor::pushBeyondTheReserveIsRefused()
     QVERIFY(bench.acks.back().second.isStored);
 }
 
-void TestAcceptor::pushWithoutRoomIsRefusedAtOnce()
+void TestAcceptor::pushWithoutSpaceIsRefusedAtOnce()
 {
     Bench bench(100);
     bench.records.apply(record("k", {1, 1}, QByteArray(200, 'v')));

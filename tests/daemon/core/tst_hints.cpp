@@ -169,7 +169,7 @@ void TestHints::hintsFollowTheEvents()
     QByteArray replays;
     std::vector<Push> pushes; // Also those of replays. Steps count them from 1.
     qint64 nowMs = 0;
-    std::pair<qint64, quint64> began; // Time and counter at the start of the comparison.
+    std::pair<qint64, quint64> began; // Time and counter at the start of the anti-entropy session.
     const auto answer = [&](NodeId peer, bool isStored) {
         hints.acknowledged(peer, {pushes.at(words[0].toUInt() - 1).id, isStored, Durability::Sync},
                            {{nowMs}, bench.out});
@@ -271,7 +271,7 @@ void TestHints::keysPerMemberAreLimited()
     QCOMPARE(bench.hints.counts().dropped, 10);
     bench.miss(name(0)); // It replaces its own hint.
     QCOMPARE(bench.hints.counts().dropped, 10);
-    // Dropped hints are settled only by a comparison that began after them.
+    // Dropped hints are settled only by an anti-entropy session that began after them.
     bench.hints.compared(kPeer, 0, static_cast<quint64>(keysMax), true);
     QCOMPARE(bench.waiting(), (Waiting{1, true}));
     bench.hints.compared(kPeer, 0, static_cast<quint64>(keysMax + 10), true);

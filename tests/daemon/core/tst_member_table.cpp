@@ -274,7 +274,7 @@ void TestMemberTable::newMembersAreNotReplicas()
     QCOMPARE(table.replicaCount(), 1);
     QCOMPARE(table.memberCount(), 2);
     ++record.incarnation;
-    record.standing = Standing::Sound;
+    record.standing = Standing::Intact;
     table.merge(record);
     QCOMPARE(table.replicaCount(), 2);
     QVERIFY(table.forget(record.id) && !table.forget(record.id));

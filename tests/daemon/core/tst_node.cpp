@@ -39,7 +39,7 @@ private Q_SLOTS:
     void mixedGroupIsAnsweredOnceAndInOrder();
 };
 
-/// Writes that the member accepted during the comparison may be missing here.
+/// Writes that the member accepted during the anti-entropy session may be missing here.
 void TestNode::forgettingReportsStartOfLastComparison()
 {
     Bench bench;
@@ -58,7 +58,7 @@ void TestNode::forgettingReportsStartOfLastComparison()
     bench.feed(LinkClosed{peer.link});
     bench.advance(60'000);
     bench.gossip(other, {Bench::memberRecord(20, MemberState::Down)});
-    bench.feed(Asked<OperatorRequest>{1, {OperatorRequest::Kind::Forget, 20}});
+    bench.feed(Requested<OperatorRequest>{1, {OperatorRequest::Kind::Forget, 20}});
     QCOMPARE(bench.operated.size(), 1U);
     const OperatorOutcome &outcome = bench.operated.back().outcome;
     QCOMPARE(outcome.status, OperatorOutcome::Status::Done);
@@ -80,7 +80,7 @@ void TestNode::onlyCaughtUpMembersAreAskedForListings()
         peers.push_back(peer);
     }
     const auto list = [&](RequestId request) {
-        bench.feed(Asked<ListingRequest>{request, {{}, false, 1000}});
+        bench.feed(Requested<ListingRequest>{request, {{}, false, 1000}});
     };
     bench.beat(peers[1]);
     list(1);
@@ -123,7 +123,7 @@ void TestNode::onlyReadyNodeAnswersListings()
     }
 }
 
-/// Each new layout makes a peer begin its comparison again.
+/// Each new layout makes a peer begin its anti-entropy session again.
 void TestNode::abandonedComparisonsDoNotBlockTheNext()
 {
     Bench bench;
@@ -169,7 +169,7 @@ void TestNode::viewReportsPushLag()
     bench.receive(peer, PushAck{pushes[1].id, true});
     QCOMPARE(bench.row(20).pushLagMs, 0);
 
-    // The next comparison repairs a lost push.
+    // The next anti-entropy session repairs a lost push.
     QCOMPARE(bench.write("m").status, Status::Done);
     bench.tick();
     for (int i = 0; i < 150 && bench.row(20).pushLagMs != 0; ++i) {
@@ -323,11 +323,11 @@ void TestNode::mixedGroupIsAnsweredOnceAndInOrder()
     bench.start();
     bench.write("old");
     const WriteCondition isNew{.ifNoneMatch = VersionSet{true}};
-    bench.feed(Asked<WriteGroup>{7,
-                                 {{{.key = "a", .condition = isNew},
-                                   {.key = "b"},
-                                   {.key = "old", .condition = isNew},
-                                   {.key = "c"}}}});
+    bench.feed(Requested<WriteGroup>{7,
+                                     {{{.key = "a", .condition = isNew},
+                                       {.key = "b"},
+                                       {.key = "old", .condition = isNew},
+                                       {.key = "c"}}}});
     QCOMPARE(bench.groupReplies.size(), 1U);
     const std::vector<WriteOutcome> &outcomes = bench.groupReplies[0].outcome;
     QCOMPARE(outcomes.at(2).status, WriteOutcome::Status::ConditionFailed);
@@ -396,9 +396,10 @@ void TestNode::refusedNodeSaysWhyItCannotJoin()
     Bench bench;
     bench.state.clusterId = 0xabc;
     bench.start();
-    bench.receive(bench.connect(20, 3, 0xabc), Refusal{Refusal::Reason::ForeignCluster, "no room"});
+    bench.receive(bench.connect(20, 3, 0xabc),
+                  Refusal{Refusal::Reason::ForeignCluster, "no space"});
     bench.tick();
-    QCOMPARE(bench.node->view().detail, "cannot join: no room");
+    QCOMPARE(bench.node->view().detail, "cannot join: no space");
 }
 
 QTEST_GUILESS_MAIN(TestNode)

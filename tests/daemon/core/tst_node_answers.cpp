@@ -7,7 +7,7 @@ using namespace dynakv;
 using namespace dynakv::core;
 using dynakv::testing::NodeBench;
 
-/// A node answers requests of a comparison when it has time, and reads at once.
+/// A node answers requests of an anti-entropy session when it has time, and reads at once.
 class TestNodeAnswers : public QObject
 {
     Q_OBJECT

@@ -163,7 +163,7 @@ void TestNodeClock::lastMemberFollowsItsOwnClock()
     QCOMPARE(both.bench.node->view().clock.correctionMs, kDayMs);
     for (const NodeId member : {NodeId{20}, NodeId{21}})
         both.bench.feed(
-            Asked<OperatorRequest>{1, {OperatorRequest::Kind::Forget, member, {}, true}});
+            Requested<OperatorRequest>{1, {OperatorRequest::Kind::Forget, member, {}, true}});
     both.bench.tick();
     QCOMPARE(both.bench.node->view().clock.correctionMs, 0);
 }

@@ -21,7 +21,7 @@ struct Pair : Bench
         records.setTreeKey(clusterId());
         for (int i = 0; i < 50 && node->view().readiness != Readiness::Ready; ++i)
             turn();
-        // No comparison is running or due.
+        // No anti-entropy session is running or due.
         peer.answered = lastRoots();
     }
     void turn(bool answers = true)
@@ -34,7 +34,7 @@ struct Pair : Bench
         if (!gossip.empty() && !gossip.back().forgotten.empty())
             receive(peer, Refusal{Refusal::Reason::Forgotten});
     }
-    void leave() { feed(Asked<OperatorRequest>{7, {OperatorRequest::Kind::Leave, 0}}); }
+    void leave() { feed(Requested<OperatorRequest>{7, {OperatorRequest::Kind::Leave, 0}}); }
     [[nodiscard]] quint64 lastRoots() const
     {
         const auto asked = sentOn<RootsRequest>(peer.link);

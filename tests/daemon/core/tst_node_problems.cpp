@@ -72,7 +72,7 @@ class TestNodeProblems : public QObject
 
 private Q_SLOTS:
     void reasonIsShownWhileNodeDoesNotServe();
-    void memberWithoutRoomForDeletesNeedsMoreMemory();
+    void memberWithoutSpaceForDeletesNeedsMoreMemory();
     void hangingDiskIsShown();
     void diskThatIsTooSlowStopsWrites();
     void diskIsProbedOnlyIfWritesSync();
@@ -273,18 +273,18 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     QVERIFY(text.contains("196 bytes for deleted keys") && !text.contains("delete keys"));
 }
 
-void TestNodeProblems::memberWithoutRoomForDeletesNeedsMoreMemory()
+void TestNodeProblems::memberWithoutSpaceForDeletesNeedsMoreMemory()
 {
     Cluster cluster;
     for (const char *key : {"a", "b"})
         cluster.bench.records.apply({.key = key, .kind = RecordKind::Tombstone, .version = {2, 1}});
-    for (const bool hasNoRoom : {false, true}) {
-        cluster.beats[0].memoryUsedPermille = hasNoRoom ? 1100 : 960;
+    for (const bool hasNoSpace : {false, true}) {
+        cluster.beats[0].memoryUsedPermille = hasNoSpace ? 1100 : 960;
         cluster.beats[0].memory = {10, 20, 30};
         cluster.pass(2000);
         const QByteArray text = cluster.bench.row(20).problems.at(0).text;
-        QCOMPARE(text.contains("lower --purge-after-s"), !hasNoRoom);
-        QCOMPARE(text.contains("restart it with a larger --max-memory"), hasNoRoom);
+        QCOMPARE(text.contains("lower --purge-after-s"), !hasNoSpace);
+        QCOMPARE(text.contains("restart it with a larger --max-memory"), hasNoSpace);
     }
 }
 
@@ -466,7 +466,7 @@ void TestNodeProblems::hangingSaveOfTheStateIsShown()
 {
     Cluster cluster;
     cluster.bench.isStateHeld = true;
-    cluster.bench.feed(Asked<OperatorRequest>{1, {OperatorRequest::Kind::Revoke, 0, {7, 1}}});
+    cluster.bench.feed(Requested<OperatorRequest>{1, {OperatorRequest::Kind::Revoke, 0, {7, 1}}});
     cluster.pass(4000);
     QVERIFY(cluster.problemsOf(kSelf).empty());
     cluster.pass(2000);
@@ -477,7 +477,7 @@ void TestNodeProblems::failingSaveOfTheStateIsShownUntilItWorks()
 {
     Cluster cluster;
     cluster.bench.isStateRefused = true;
-    cluster.bench.feed(Asked<OperatorRequest>{1, {OperatorRequest::Kind::Revoke, 0, {7, 1}}});
+    cluster.bench.feed(Requested<OperatorRequest>{1, {OperatorRequest::Kind::Revoke, 0, {7, 1}}});
     cluster.pass(2000);
     QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::FileBroken});
     cluster.bench.isStateRefused = false;

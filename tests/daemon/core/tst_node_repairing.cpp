@@ -63,7 +63,7 @@ void TestNodeRepairing::incompleteNodeComparesWithEveryMember()
     }
     QVERIFY(first.answered != 0);
     QCOMPARE(bench.readiness(), Readiness::CatchingUp);
-    // The comparison with the silent member times out and is repeated.
+    // The anti-entropy session with the silent member times out and is repeated.
     for (int i = 0; i < 100; ++i) {
         bench.beatCaughtUp(first);
         bench.beatCaughtUp(second);
@@ -77,7 +77,7 @@ void TestNodeRepairing::incompleteNodeComparesWithEveryMember()
     QCOMPARE(bench.write("k").status, Status::Done);
 }
 
-/// The peer was still fetching data during the first comparison.
+/// The peer was still fetching data during the first anti-entropy session.
 void TestNodeRepairing::incompletePeerIsComparedAgain()
 {
     Bench bench;

@@ -10,7 +10,7 @@ using Bench = testing::NodeBench;
 using Status = WriteOutcome::Status;
 
 /// A node refuses new values when it or another member is full.
-class TestNodeRoom : public QObject
+class TestNodeSpace : public QObject
 {
     Q_OBJECT
 
@@ -25,7 +25,7 @@ private Q_SLOTS:
     void fullDiskIsLoggedOnce();
 };
 
-void TestNodeRoom::fullNodeAcceptsOnlyDeletes()
+void TestNodeSpace::fullNodeAcceptsOnlyDeletes()
 {
     Bench bench;
     bench.config.memoryBytesMax = 1000;
@@ -47,7 +47,7 @@ void TestNodeRoom::fullNodeAcceptsOnlyDeletes()
 }
 
 /// The node is not full yet, but the value would exceed its limit.
-void TestNodeRoom::tooLargeValueIsRefused()
+void TestNodeSpace::tooLargeValueIsRefused()
 {
     Bench bench;
     bench.config.memoryBytesMax = 1000;
@@ -59,7 +59,7 @@ void TestNodeRoom::tooLargeValueIsRefused()
     QCOMPARE(bench.write("k", RecordKind::Value, QByteArray(600, 'v')).status, Status::Done);
 }
 
-void TestNodeRoom::fullMemberStopsWritesHere()
+void TestNodeSpace::fullMemberStopsWritesHere()
 {
     Bench bench;
     bench.start();
@@ -80,7 +80,7 @@ void TestNodeRoom::fullMemberStopsWritesHere()
     QCOMPARE(bench.write("k").status, Status::Done);
 }
 
-void TestNodeRoom::fullMemberThatIsDownDoesNotCount()
+void TestNodeSpace::fullMemberThatIsDownDoesNotCount()
 {
     Bench bench;
     bench.start();
@@ -92,7 +92,7 @@ void TestNodeRoom::fullMemberThatIsDownDoesNotCount()
     QCOMPARE(bench.write("k").status, Status::Done);
 }
 
-void TestNodeRoom::fullMemoryIsLoggedOnce()
+void TestNodeSpace::fullMemoryIsLoggedOnce()
 {
     Bench bench;
     bench.start();
@@ -114,7 +114,7 @@ void TestNodeRoom::fullMemoryIsLoggedOnce()
     QCOMPARE(bench.write("k").status, Status::Done);
 }
 
-void TestNodeRoom::recordsLoadedAboveTheLimitStay()
+void TestNodeSpace::recordsLoadedAboveTheLimitStay()
 {
     Bench bench;
     bench.config.memoryBytesMax = 100;
@@ -127,7 +127,7 @@ void TestNodeRoom::recordsLoadedAboveTheLimitStay()
     QVERIFY(bench.records.find("large"));
 }
 
-void TestNodeRoom::viewShowsUsedMemory()
+void TestNodeSpace::viewShowsUsedMemory()
 {
     Bench bench;
     bench.start();
@@ -153,7 +153,7 @@ void TestNodeRoom::viewShowsUsedMemory()
     QCOMPARE(limited.row(kSelf).memoryUsedPermille, std::optional<qint64>(50));
 }
 
-void TestNodeRoom::fullDiskIsLoggedOnce()
+void TestNodeSpace::fullDiskIsLoggedOnce()
 {
     Bench bench;
     bench.start();
@@ -179,5 +179,5 @@ void TestNodeRoom::fullDiskIsLoggedOnce()
     QCOMPARE(bench.logged(Log::Level::Warning, "disk"), 1);
 }
 
-QTEST_GUILESS_MAIN(TestNodeRoom)
+QTEST_GUILESS_MAIN(TestNodeSpace)
 #include "tst_node_room.moc"

@@ -91,13 +91,13 @@ void TestOwnMemory::valuesFitUpToTheLimit()
 {
     const testing::MapRecords records = hundredBytes();
     OwnMemory capacity(records, 1000);
-    QVERIFY(capacity.hasRoomFor(value("a", 851)));
-    QVERIFY(!capacity.hasRoomFor(value("a", 852)));
-    QVERIFY(capacity.hasRoomFor(value("k", 951))); // Replaces the existing value.
-    QVERIFY(!capacity.hasRoomFor(value("k", 952)));
+    QVERIFY(capacity.hasSpaceFor(value("a", 851)));
+    QVERIFY(!capacity.hasSpaceFor(value("a", 852)));
+    QVERIFY(capacity.hasSpaceFor(value("k", 951))); // Replaces the existing value.
+    QVERIFY(!capacity.hasSpaceFor(value("k", 952)));
     capacity.expect(1);
-    QVERIFY(!capacity.hasRoomFor(value("a", 851)));
-    QVERIFY(OwnMemory(records, 0).hasRoomFor(value("a", 100'000)));
+    QVERIFY(!capacity.hasSpaceFor(value("a", 851)));
+    QVERIFY(OwnMemory(records, 0).hasSpaceFor(value("a", 100'000)));
 }
 
 /// Records that other members have acknowledged may use 10 % more than the limit.

@@ -73,7 +73,7 @@ void TestPurgeWatermark::memberChangeResetsHoldings()
     bench.watermark.setMembers({1, 2, 3, 4});
     QVERIFY(bench.watermark.membersHash() != before);
     QCOMPARE(bench.watermark.holdsUpTo(), 0ULL);
-    // Comparisons that began before the change.
+    // Anti-entropy sessions that began before the change.
     bench.watermark.compared(4, before, 200, 200);
     bench.watermark.compared(2, before, 200, 200);
     bench.watermark.compared(3, before, 200, 200);

@@ -92,7 +92,7 @@ class TestQuorumReader : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void valueNeedsRoomInMemory()
+    void valueNeedsSpaceInMemory()
     {
         const auto pool = std::make_shared<dynakv::base::MemoryBudget>(300'000);
         const Record large = recordOf(10, QByteArray(100'000, 'v'));

@@ -32,7 +32,7 @@ private Q_SLOTS:
     void failingDiskFailsTheSession();
     void fullDiskStillGetsAllDeletes();
     void appendIsOpenUntilItEnds();
-    void recordsWithoutRoomAreSkipped();
+    void recordsWithoutSpaceAreSkipped();
     void fullPeerDoesNotStopSession();
     void purgedRecordsAreNotFetched();
     void lostDeleteIsRepeated_data();
@@ -185,7 +185,7 @@ void TestSyncSession::messagesInFlightAreLimited()
     pair.fillRandomly(5, 5000);
     QCOMPARE(pair.run(), State::Complete);
     QVERIFY(pair.session.totals().differing > 200);
-    QCOMPARE(pair.waitingMax, size_t{SyncSession::kPartitionsAtOnce});
+    QCOMPARE(pair.waitingMax, size_t{SyncSession::kOpenPartitionsMax});
 }
 
 void TestSyncSession::recordsAreSentInPiecesAfterPauses()
@@ -339,7 +339,7 @@ void TestSyncSession::slowPeerDoesNotTimeOut()
     QVERIFY(pair.mine.all() == pair.theirs.all());
 }
 
-/// An open Append blocks every promise for purging, also after its comparison has ended.
+/// An open Append blocks every promise for purging, also after its anti-entropy session has ended.
 void TestSyncSession::appendIsOpenUntilItEnds()
 {
     SyncPair pair;
@@ -349,7 +349,7 @@ void TestSyncSession::appendIsOpenUntilItEnds()
     Effects out;
     const Turn turn{{}, out};
     sync.begin(pair.node.links.at(kLink), {}, turn);
-    const auto reply = [&] { return pair.answerOf(std::get<Send>(out.back()).message); };
+    const auto reply = [&] { return pair.resultOf(std::get<Send>(out.back()).message); };
     sync.running()->handle(std::get<RootsReply>(reply()), turn);
     sync.running()->handle(std::get<LeavesReply>(reply()), turn);
     sync.running()->handle(std::get<StampsReply>(reply()), turn);
@@ -399,7 +399,7 @@ void TestSyncSession::fullDiskStillGetsAllDeletes()
 }
 
 /// Records that do not fit are skipped, and the session ends as Full instead of Complete.
-void TestSyncSession::recordsWithoutRoomAreSkipped()
+void TestSyncSession::recordsWithoutSpaceAreSkipped()
 {
     SyncPair pair(1000); // Accepts up to 1100 bytes.
     const QByteArray large(2000, 'v');

@@ -124,7 +124,7 @@ void TestClientSocket::carriesBytesBothWays()
     ends.client.write("question");
     QTRY_COMPARE(ends.received, "question");
     ends.server->write("answer");
-    QCOMPARE(ends.server->bytesToWrite(), 0); // A small answer is sent immediately.
+    QCOMPARE(ends.server->bytesToWrite(), 0); // A small response is sent immediately.
     QTRY_COMPARE(ends.client.bytesAvailable(), 6);
     QCOMPARE(ends.client.readAll(), "answer");
 }
@@ -217,7 +217,7 @@ void TestClientSocket::reportsLostClient()
     Ends ends(*m_poller);
     const QSignalSpy gone(ends.server.get(), &ClientSocket::gone);
     ends.client.abort();
-    // The client reports the closed connection only as the answer to a write.
+    // The client reports the closed connection only as the response to a write.
     QTRY_VERIFY((ends.server->write("x"), !gone.isEmpty()));
     QVERIFY(!ends.server->isOpen());
     ends.server->write("nobody reads this");
@@ -336,7 +336,7 @@ void TestClientSocket::busySocketsTakeTurns()
     QVERIFY(m_poller->await(others.client.socketDescriptor(), busy[1], {}));
 }
 
-/// Otherwise one client could stop all time-outs, and the answers to all other clients.
+/// Otherwise one client could stop all time-outs, and the responses to all other clients.
 void TestClientSocket::busySocketLetsTimersAndTasksRun()
 {
     const dynakv::base::LoopWakes wakes;

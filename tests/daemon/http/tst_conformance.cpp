@@ -44,7 +44,7 @@ constexpr bool kCloses = false;
 
 } // namespace
 
-/// Sends valid and invalid HTTP requests to a real server and checks the status of the answers.
+/// Sends valid and invalid HTTP requests to a real server and checks the status of the responses.
 /// Each request is sent in one piece, byte by byte, and right after another request. Afterwards,
 /// the server must either answer another request or close the connection.
 class TestConformance : public QObject

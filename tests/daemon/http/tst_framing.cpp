@@ -140,19 +140,19 @@ void TestFraming::writesAnswers()
     QFETCH(bool, isHttp10);
     QFETCH(QByteArray, expected);
     QByteArray wire = "before";
-    appendReply(wire, {status, {}, "hi", {{"A", "b"}}}, {"d", "i", isHead, closes, isHttp10});
+    appendResponse(wire, {status, {}, "hi", {{"A", "b"}}}, {"d", "i", isHead, closes, isHttp10});
     QCOMPARE(wire, "beforeHTTP/1.1 " + expected);
 }
 
 void TestFraming::writesOnlyHeadOfEndlessAnswer()
 {
     QByteArray wire;
-    const HttpReply reply{200, "text/event-stream", {}, {}};
-    appendReply(wire, reply, {"d", "i", false, true, false, true});
+    const HttpResponse response{200, "text/event-stream", {}, {}};
+    appendResponse(wire, response, {"d", "i", false, true, false, true});
     QCOMPARE(wire, "HTTP/1.1 200 OK\r\nDate: d\r\nTransfer-Encoding: chunked\r\nX-Request-Id: i\r\n"
                    "Connection: close\r\nContent-Type: text/event-stream\r\n\r\n");
     wire.clear();
-    appendReply(wire, reply, {"d", "i", false, true, true, true});
+    appendResponse(wire, response, {"d", "i", false, true, true, true});
     QVERIFY(!wire.contains("Transfer-Encoding") && !wire.contains("Content-Length"));
 }
 

@@ -84,8 +84,8 @@ void TestServer::readsAgainAfterLongPipeline()
     QCOMPARE(client.ask(getRequest("/livez")).status, 200);
 }
 
-/// `nc -N` and some load balancers close their end after the request. They must still get an
-/// answer.
+/// `nc -N` and some load balancers close their end after the request. They must still get a
+/// response.
 void TestServer::answersHalfClosedClient()
 {
     ServerFixture fixture(test::withServer([](auto &server) { server.abandonedMs = 600'000; }));

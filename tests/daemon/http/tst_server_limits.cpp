@@ -38,7 +38,7 @@ qint64 residentBytes()
     return file.readAll().split(' ').value(1).toLongLong() * 4096;
 }
 
-/// Sends \a request, and checks the answer and that the server then closes the connection. Tries
+/// Sends \a request, and checks the response and that the server then closes the connection. Tries
 /// again if a short time-out ends the connection before the request is sent.
 void expectAnswerAndClose(const ServerFixture &fixture, const QByteArray &request, int status)
 {
@@ -103,9 +103,9 @@ private Q_SLOTS:
     void endlessBodyTakesNoMemory();
     void keepsConnectionLimit_data();
     void keepsConnectionLimit();
-    void idleConnectionsMakeRoomForOthers();
+    void idleConnectionsMakeSpaceForOthers();
     void lastAnswerMayTakeLong();
-    void batchWithoutRoomForItsAnswerHasUnknownOutcome();
+    void batchWithoutSpaceForItsAnswerHasUnknownOutcome();
 };
 
 void TestServerLimits::stopsAcceptingWithoutDescriptors()
@@ -343,7 +343,7 @@ void TestServerLimits::limitsUnsentAnswers()
     // The 503 is counted as such.
     const QByteArray reads = R"(dynakv_http_requests_total{method="GET",route="/key/{key}",code=)";
     QVERIFY(metricOf(fixture, reads + R"("503"})") > 0);
-    // A small answer always has room.
+    // A small response always has space.
     QCOMPARE(reader.ask(getRequest("/livez")).status, 200);
     idle.clear();
     QTRY_COMPARE_WITH_TIMEOUT(unsent(), 0, 20'000);
@@ -413,7 +413,7 @@ void TestServerLimits::keepsConnectionLimit()
     RawClient outside(fixture.server.port());
     outside.send(getRequest("/livez"));
     QVERIFY(!outside.receive(true, 200));
-    // Once the third connection is accepted, the next answer makes room.
+    // Once the third connection is accepted, the next response makes space.
     const QDeadlineTimer deadline(30'000);
     while (inside.back()->ask(getRequest("/livez")).header("connection") != "close")
         QVERIFY(!deadline.hasExpired());
@@ -422,7 +422,7 @@ void TestServerLimits::keepsConnectionLimit()
 }
 
 /// Programs keep pools of connections that they seldom use.
-void TestServerLimits::idleConnectionsMakeRoomForOthers()
+void TestServerLimits::idleConnectionsMakeSpaceForOthers()
 {
     ServerFixture fixture(withServer([](auto &server) {
         server.connectionsMax = 3;
@@ -438,7 +438,7 @@ void TestServerLimits::idleConnectionsMakeRoomForOthers()
     QCOMPARE(RawClient(fixture.server.port()).ask(getRequest("/livez")).status, 200);
 }
 
-/// nginx and Python's urllib close the connection after each answer.
+/// nginx and Python's urllib close the connection after each response.
 void TestServerLimits::lastAnswerMayTakeLong()
 {
     constexpr qsizetype valueBytes = 12 << 20; // More than the socket buffers of both ends.
@@ -461,10 +461,10 @@ void TestServerLimits::lastAnswerMayTakeLong()
     QCOMPARE(answer->body.size(), valueBytes);
 }
 
-void TestServerLimits::batchWithoutRoomForItsAnswerHasUnknownOutcome()
+void TestServerLimits::batchWithoutSpaceForItsAnswerHasUnknownOutcome()
 {
     ServerFixture fixture(withBudget(180'000));
-    // The value fits the memory of waiting requests, but its Base64 is too large for the answer.
+    // The value fits the memory of waiting requests, but its Base64 is too large for the response.
     fixture.put("large", QByteArray(90'000, 'x'), "application/octet-stream");
     RawClient client(fixture.server.port());
     client.send(test::batchRequest(R"({"op":"put","key":"new","value":1})"

@@ -113,7 +113,7 @@ void TestServerStop::stopsWithClientsOnAllThreads()
     fixture.coordinator.release();
     QVERIFY(areIdleClosed);
     for (const auto &client : busy) {
-        QCOMPARE(client->receive().value_or(test::RawAnswer()).status, 200);
+        QCOMPARE(client->receive().value_or(test::RawResponse()).status, 200);
         QVERIFY(client->isClosedByServer());
     }
     busy.clear();

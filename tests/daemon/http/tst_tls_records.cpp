@@ -88,7 +88,7 @@ public:
         m_socket.write(bytes);
         m_socket.flush();
     }
-    /// Returns the first bytes of the next answer.
+    /// Returns the first bytes of the next response.
     QByteArray receive()
     {
         QByteArray text(4096, '\0');

@@ -98,7 +98,7 @@ private Q_SLOTS:
     void clientThatNeverReadsIsCutAndOthersGoOn();
     void pipelineGoesOnAfterLargeReplies();
     void endlessPipelineWaitsForTheNode();
-    void idleClientsStayButLeaveRoomForRest();
+    void idleClientsStayButLeaveSpaceForRest();
     void clientWithoutTokenCanOnlyLogIn();
     void pipelineGoesOnWhenItsRepliesHaveLeft();
     void oneTokenGetsHalfOfTheConnections();
@@ -188,7 +188,7 @@ void TestRedisConnection::endlessPipelineWaitsForTheNode()
         QCOMPARE(client.line(), ":1");
 }
 
-void TestRedisConnection::idleClientsStayButLeaveRoomForRest()
+void TestRedisConnection::idleClientsStayButLeaveSpaceForRest()
 {
     PortFixture fixture(test::withServer([](auto &config) {
         config.connectionsMax = 8;
@@ -205,7 +205,7 @@ void TestRedisConnection::idleClientsStayButLeaveRoomForRest()
 
 void TestRedisConnection::pipelineGoesOnWhenItsRepliesHaveLeft()
 {
-    // The budget has room for one reply at a time.
+    // The budget has space for one reply at a time.
     PortFixture fixture(test::withServer([](http::ServerConfig &server) {
         server.memory = std::make_shared<base::MemoryBudget>(2 * base::Reservation::kStepBytes);
     }));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/update_round.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QTest>
@@ -31,8 +31,8 @@ private Q_SLOTS:
     void newExpiryPassesWithFullMemoryAndKeepsTheTag();
     void watchSeesEachChange();
     void watchSeesExpireInTheRoundOfExec();
-    void replyWithoutRoomChangesNothing();
-    void repliesWaitForRoom();
+    void replyWithoutSpaceChangesNothing();
+    void repliesWaitForSpace();
     void longReadOnlyTransactionRunsAtTheHome();
     void transactionsShareTheMemoryBudget();
     void largeTransactionEndsAfterItsTime();
@@ -263,15 +263,15 @@ void TestRedisSession::watchSeesExpireInTheRoundOfExec()
         .key = "redis/0/a", .version = {1, 7}, .expiresAtMs = 9000, .value = "1"};
     const core::WriteRequest sameExpiry =
         redis::toUpdate({watched.key, "expireat a 9\n", false, 100});
-    const core::WriteRequest exec =
-        redis::toUpdate({watched.key, "del a\n", false, 100, true, redis::Slot::stateOf(&watched)});
+    const core::WriteRequest exec = redis::toUpdate(
+        {watched.key, "del a\n", false, 100, true, redis::KeyContext::stateOf(&watched)});
     core::UpdateRound round(watched, {2, 7}, 3, 1000);
     QVERIFY(round.run(exec, functions).next);
     round.apply(round.run(sameExpiry, functions).next.value());
     QVERIFY(round.run(exec, functions).outcome.reply.endsWith("*-1\r\n"));
 }
 
-void TestRedisSession::replyWithoutRoomChangesNothing()
+void TestRedisSession::replyWithoutSpaceChangesNothing()
 {
     SteppedNode node;
     SteppedClient client(node);
@@ -279,15 +279,15 @@ void TestRedisSession::replyWithoutRoomChangesNothing()
     client.send("setrange a 4999 x\n");
     client.replyBytesMax = 4000;
     for (const QByteArray &command : QByteArrayList{script, "get a\n", "getdel a\n", "mget a a\n"})
-        QCOMPARE(client.send(command), redis::errorReply(redis::kNoRoom));
+        QCOMPARE(client.send(command), redis::errorReply(redis::kNoSpace));
     client.send("multi\nget a\n");
-    QCOMPARE(client.send("exec\n"), redis::errorReply(redis::kNoRoom));
+    QCOMPARE(client.send("exec\n"), redis::errorReply(redis::kNoSpace));
     QCOMPARE(client.send("exists n\nstrlen a\n"), ":0\r\n:5000\r\n");
     client.replyBytesMax = 16'000;
     QVERIFY(client.send(script).startsWith("$5001\r\n"));
 }
 
-void TestRedisSession::repliesWaitForRoom()
+void TestRedisSession::repliesWaitForSpace()
 {
     SteppedNode node;
     SteppedClient client(node);

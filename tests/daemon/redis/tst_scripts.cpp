@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/script.h"
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QTest>
@@ -170,12 +170,12 @@ void TestScripts::onlyLongScriptNeedsTheHighestEffort()
     node.finish();
     QCOMPARE(client.settle(), ":1\r\n");
     // A token bucket keeps two numbers in one value. Its pattern must fit a short run.
-    redis::Slot slot(redis::kNoKey, nullptr, 1, 1000);
-    slot.budget.stepUsMax = 0; // Otherwise a busy machine could end it.
+    redis::KeyContext keyContext(redis::kNoKey, nullptr, 1, 1000);
+    keyContext.budget.stepUsMax = 0; // Otherwise a busy machine could end it.
     QByteArray output;
     redis::Reply reply(output, false);
     redis::runScript("return (string.match('99.5:1700000000.123456', '([^:]+):([^:]+)'))", {}, {},
-                     slot, reply);
+                     keyContext, reply);
     QCOMPARE(output, "$4\r\n99.5\r\n");
     // The first run ends at its limit, and its change must not count.
     QCOMPARE(client.send(

@@ -15,13 +15,13 @@ ApiFixture::ApiFixture(qint64 nowMs, qsizetype valueBytesMax)
 {
 }
 
-rest::Answer ApiFixture::route(const http::HttpRequest &request)
+rest::HandlerResult ApiFixture::route(const http::HttpRequest &request)
 {
-    rest::Answer answer = rest::route(request, context);
+    rest::HandlerResult answer = rest::route(request, context);
     if (const auto *const wait = std::get_if<rest::Pending<core::WaitForWrites>>(&answer)) {
         bool hasWrites = false;
         coordinator.submit(wait->request, [&hasWrites](bool outcome) { hasWrites = outcome; });
-        answer = wait->toReply(hasWrites);
+        answer = wait->toResponse(hasWrites);
     }
     const auto *const work = std::get_if<rest::Pending<rest::FileWork>>(&answer);
     return work != nullptr ? work->request.run() : answer;
@@ -39,18 +39,18 @@ http::HttpRequest requestFor(http::Method method, const QByteArray &target)
     return request;
 }
 
-QByteArray headerOf(const http::HttpReply &reply, const char *name)
+QByteArray headerOf(const http::HttpResponse &response, const char *name)
 {
-    for (const auto &[each, value] : reply.headers) {
+    for (const auto &[each, value] : response.headers) {
         if (each == name)
             return value;
     }
     return {};
 }
 
-QJsonObject objectOf(const http::HttpReply &reply)
+QJsonObject objectOf(const http::HttpResponse &response)
 {
-    return QJsonDocument::fromJson(reply.body).object();
+    return QJsonDocument::fromJson(response.body).object();
 }
 
 } // namespace dynakv::test

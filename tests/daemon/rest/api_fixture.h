@@ -19,7 +19,7 @@ struct ApiFixture
 {
     explicit ApiFixture(qint64 nowMs, qsizetype valueBytesMax = qsizetype{1} << 20);
     /// Calls the handler of \a request, and ends its wait for missing writes.
-    rest::Answer route(const http::HttpRequest &request);
+    rest::HandlerResult route(const http::HttpRequest &request);
 
     table::Table table = {};
     FakeCoordinator coordinator{table};
@@ -31,7 +31,7 @@ struct ApiFixture
 /// Returns a request as a handler gets it. \a target is a path with an optional query.
 http::HttpRequest requestFor(http::Method method, const QByteArray &target);
 /// Returns the first header with this name; empty if there is none.
-QByteArray headerOf(const http::HttpReply &reply, const char *name);
-QJsonObject objectOf(const http::HttpReply &reply);
+QByteArray headerOf(const http::HttpResponse &response, const char *name);
+QJsonObject objectOf(const http::HttpResponse &response);
 
 } // namespace dynakv::test

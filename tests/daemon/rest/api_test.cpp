@@ -3,8 +3,8 @@
 
 namespace dynakv::test {
 
-using http::HttpReply;
 using http::HttpRequest;
+using http::HttpResponse;
 using http::Method;
 
 void ApiTest::init()
@@ -28,29 +28,29 @@ HttpRequest ApiTest::put(const QByteArray &target, const QByteArray &body,
     return put;
 }
 
-HttpReply ApiTest::reply(const HttpRequest &request)
+HttpResponse ApiTest::response(const HttpRequest &request)
 {
     auto answer = m_api->route(request);
-    HttpReply made{-1, {}, "a write", {}};
-    if (const auto *reply = std::get_if<HttpReply>(&answer))
-        made = *reply;
+    HttpResponse made{-1, {}, "a write", {}};
+    if (const auto *response = std::get_if<HttpResponse>(&answer))
+        made = *response;
     if (const auto *read = std::get_if<rest::Pending<core::ReadRequest>>(&answer)) {
         m_api->coordinator.submit(read->request, [&made, read](const core::ReadOutcome &outcome) {
-            made = read->toReply(outcome);
+            made = read->toResponse(outcome);
         });
     }
     if (const auto *listing = std::get_if<rest::Pending<core::ListingRequest>>(&answer)) {
-        m_api->coordinator.submit(listing->request,
-                                  [&made, listing](const core::ListingOutcome &outcome) {
-                                      made = std::get<http::HttpReply>(listing->toReply(outcome));
-                                  });
+        m_api->coordinator.submit(
+            listing->request, [&made, listing](const core::ListingOutcome &outcome) {
+                made = std::get<http::HttpResponse>(listing->toResponse(outcome));
+            });
     }
     return made;
 }
 
-HttpReply ApiTest::get(const QByteArray &target)
+HttpResponse ApiTest::get(const QByteArray &target)
 {
-    return reply(request(Method::Get, target));
+    return response(request(Method::Get, target));
 }
 
 rest::Pending<core::WriteRequest> ApiTest::write(const HttpRequest &request)

@@ -19,8 +19,8 @@ protected:
     static constexpr qint64 kNowMs = 1'650'000'000'000;
     static constexpr qsizetype kValueBytesMax = 1000;
 
-    [[nodiscard]] http::HttpReply get(const QByteArray &target);
-    [[nodiscard]] http::HttpReply reply(const http::HttpRequest &request);
+    [[nodiscard]] http::HttpResponse get(const QByteArray &target);
+    [[nodiscard]] http::HttpResponse response(const http::HttpRequest &request);
     [[nodiscard]] rest::Pending<core::WriteRequest> write(const http::HttpRequest &request);
     static http::HttpRequest request(http::Method method, const QByteArray &target);
     static http::HttpRequest put(const QByteArray &target, const QByteArray &body,

@@ -55,14 +55,14 @@ bool RawClient::more(int timeoutMs)
     return true;
 }
 
-std::optional<RawAnswer> RawClient::receive(bool hasBody, int timeoutMs)
+std::optional<RawResponse> RawClient::receive(bool hasBody, int timeoutMs)
 {
     qsizetype headEnd = 0;
     while ((headEnd = m_received.indexOf("\r\n\r\n")) < 0) {
         if (!more(timeoutMs))
             return std::nullopt;
     }
-    RawAnswer answer;
+    RawResponse answer;
     const QList<QByteArray> lines = m_received.left(headEnd).replace("\r\n", "\n").split('\n');
     answer.status = lines.first().mid(9, 3).toInt();
     for (qsizetype i = 1; i < lines.size(); ++i) {

@@ -9,7 +9,7 @@
 
 namespace dynakv::test {
 
-struct RawAnswer
+struct RawResponse
 {
     int status = 0;
     std::map<QByteArray, QByteArray> headers = {}; ///< Names in lower case.
@@ -58,12 +58,12 @@ public:
     void send(const QByteArray &bytes);
     /// Sends each byte with its own system call, so most bytes get their own TCP segment.
     void sendByteByByte(const QByteArray &bytes);
-    /// Returns the next answer, or nothing if the connection ends or the time runs out. Skips
-    /// `100 Continue` and counts it. \a hasBody is false for the answer to a HEAD request.
-    std::optional<RawAnswer> receive(bool hasBody = true, int timeoutMs = 5000);
-    /// Returns the next answer. Its status is 0 if there is none.
-    RawAnswer answer() { return receive().value_or(RawAnswer{}); }
-    RawAnswer ask(const QByteArray &request)
+    /// Returns the next response, or nothing if the connection ends or the time runs out. Skips
+    /// `100 Continue` and counts it. \a hasBody is false for the response to a HEAD request.
+    std::optional<RawResponse> receive(bool hasBody = true, int timeoutMs = 5000);
+    /// Returns the next response. Its status is 0 if there is none.
+    RawResponse answer() { return receive().value_or(RawResponse{}); }
+    RawResponse ask(const QByteArray &request)
     {
         send(request);
         return answer();

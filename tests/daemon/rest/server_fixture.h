@@ -20,7 +20,7 @@ inline rest::RestServerConfig withServer(const std::function<void(http::ServerCo
     return config;
 }
 
-/// Returns the same with TLS, but without tokens, so that the same requests get the same answers.
+/// Returns the same with TLS, but without tokens, so that the same requests get the same responses.
 inline rest::RestServerConfig encrypted(rest::RestServerConfig config,
                                         std::shared_ptr<http::CertificateFiles> files = {})
 {
@@ -57,8 +57,8 @@ struct ServerFixture
             key, core::RecordKind::Value, {++clock, 0xab}, expiresAtMs, contentType, {}, value});
     }
 
-    /// Sends a request on a new connection and returns the answer.
-    [[nodiscard]] RawAnswer ask(const QByteArray &request) const
+    /// Sends a request on a new connection and returns the response.
+    [[nodiscard]] RawResponse ask(const QByteArray &request) const
     {
         return RawClient(server.port()).ask(request);
     }

@@ -19,21 +19,21 @@ class TestAdmin : public QObject
     Q_OBJECT
 
 private:
-    HttpReply ask(Method method, const QByteArray &target, const QByteArray &body = {})
+    HttpResponse ask(Method method, const QByteArray &target, const QByteArray &body = {})
     {
         HttpRequest request = test::requestFor(method, target);
         request.body = body;
-        Answer answer = m_api->route(request);
+        HandlerResult answer = m_api->route(request);
         if (const auto *asked = std::get_if<Pending<core::ReplicaQuestion>>(&answer)) {
             m_question = asked->request;
-            return asked->toReply(m_replicas);
+            return asked->toResponse(m_replicas);
         }
-        return std::get<HttpReply>(answer);
+        return std::get<HttpResponse>(answer);
     }
 
     std::unique_ptr<test::ApiFixture> m_api;
     core::ReplicaQuestion m_question;          ///< The last question to the coordinator.
-    std::vector<core::ReplicaView> m_replicas; ///< The answer to it.
+    std::vector<core::ReplicaView> m_replicas; ///< The response to it.
 
 private Q_SLOTS:
     void init() { m_api = std::make_unique<test::ApiFixture>(1'700'000'000'000); }
@@ -41,7 +41,7 @@ private Q_SLOTS:
 
     void compactionStartsJob()
     {
-        const HttpReply begun = ask(Method::Post, "/v1/admin/compact");
+        const HttpResponse begun = ask(Method::Post, "/v1/admin/compact");
         QCOMPARE(begun.status, 202);
         const QJsonObject job = objectOf(begun)[QLatin1String("job")].toObject();
         QCOMPARE(job[QLatin1String("kind")].toString(), QStringLiteral("compaction"));
@@ -82,18 +82,18 @@ private Q_SLOTS:
         QFETCH(base::ErrorCode, code);
         QFETCH(int, status);
         m_api->file.refuseWith({code, "the reason"});
-        const HttpReply reply = ask(Method::Post, "/v1/admin/compact");
-        QCOMPARE(reply.status, status);
-        QCOMPARE(reply.contentType, "application/problem+json");
-        QVERIFY(reply.body.contains("the reason"));
+        const HttpResponse response = ask(Method::Post, "/v1/admin/compact");
+        QCOMPARE(response.status, status);
+        QCOMPARE(response.contentType, "application/problem+json");
+        QVERIFY(response.body.contains("the reason"));
     }
 
     void memoryNodeRefusesFileJobs()
     {
         m_api->context.settings.durability = core::Durability::Memory;
-        const HttpReply reply = ask(Method::Post, "/v1/admin/compact");
-        QCOMPARE(reply.status, 409);
-        QVERIFY(reply.body.contains("memory_mode"));
+        const HttpResponse response = ask(Method::Post, "/v1/admin/compact");
+        QCOMPARE(response.status, 409);
+        QVERIFY(response.body.contains("memory_mode"));
         QVERIFY(m_api->file.jobs().empty());
     }
 
@@ -152,7 +152,7 @@ private Q_SLOTS:
         const QByteArray self = core::toHex16(m_api->coordinator.clusterView()->self);
         for (const char *path :
              {"/v1/admin/compact", "/v1/admin/repair", "/v1/admin/log-level", "/v1/admin/leave"}) {
-            const HttpReply refused =
+            const HttpResponse refused =
                 ask(Method::Post, path + QByteArray("?node=00000000000000ff"));
             QVERIFY2(refused.status == 409 && refused.body.contains("other_node"), path);
         }
@@ -181,7 +181,7 @@ private Q_SLOTS:
             objectOf(ask(Method::Post, "/v1/admin/log-level?level=info,cluster=debug"));
         QCOMPARE(changed[QLatin1String("level")].toString(), QStringLiteral("info,cluster=debug"));
         QCOMPARE(changed[QLatin1String("before")].toString(), QStringLiteral("info"));
-        const HttpReply refused = ask(Method::Post, "/v1/admin/log-level?level=loud");
+        const HttpResponse refused = ask(Method::Post, "/v1/admin/log-level?level=loud");
         QCOMPARE(refused.status, 400);
         QVERIFY(refused.body.contains("not a log rule"));
         asked = "nothing more";

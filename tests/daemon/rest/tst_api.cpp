@@ -8,8 +8,8 @@
 #include <QTest>
 
 using namespace dynakv;
-using http::HttpReply;
 using http::HttpRequest;
+using http::HttpResponse;
 using http::Method;
 using test::headerOf;
 using test::objectOf;
@@ -41,7 +41,7 @@ void TestApi::listsAliveAndSuspectMembersSorted()
                                    {4, "127.0.0.1:6663", "", MemberState::Down},
                                    {5, "127.0.0.1:6664", "", MemberState::Joining},
                                    {6, "127.0.0.1:6665", "", MemberState::Left}});
-    const HttpReply answer = get("/membership");
+    const HttpResponse answer = get("/membership");
     QCOMPARE(answer.status, 200);
     QCOMPARE(answer.body, "[\"127.0.0.1:10000\",\"127.0.0.1:6660\",\"127.0.0.1:6661\"]");
 }
@@ -92,7 +92,7 @@ void TestApi::layoutIsInStatusAndMetrics()
                                   .groups = core::Groups(256, core::Group{{2, 3}, 1, 2}),
                                   .moving = 12,
                                   .copiesUp = 2,
-                                  .room = core::PlacementView::Room{10, 20, false}});
+                                  .capacity = core::PlacementView::Capacity{10, 20, false}});
     store("k", "1");
     QVERIFY(!objectOf(get("/v1/cluster")).contains(QLatin1String("groups")));
     const QJsonObject body = objectOf(get("/v1/cluster?placement"));
@@ -106,7 +106,7 @@ void TestApi::layoutIsInStatusAndMetrics()
                                               2,
                                               40,
                                               status->placement.bytes,
-                                              base::api::PlacementStatus::Room{10, 20, false}};
+                                              base::api::PlacementStatus::Capacity{10, 20, false}};
     QVERIFY(status->placement == expected);
     QCOMPARE(status->members[0].partitions, 64);
     QCOMPARE(status->members[0].zone, "a");
@@ -125,7 +125,8 @@ void TestApi::layoutIsInStatusAndMetrics()
 void TestApi::copiesNeedValidNumber()
 {
     for (const char *wrong : {"", "?count=1", "?count=1025", "?count=x"})
-        QCOMPARE(reply(request(Method::Post, QByteArray("/v1/admin/copies") + wrong)).status, 400);
+        QCOMPARE(response(request(Method::Post, QByteArray("/v1/admin/copies") + wrong)).status,
+                 400);
     const auto answer =
         rest::route(request(Method::Post, "/v1/admin/copies?count=5"), m_api->context);
     QCOMPARE(std::get<rest::Pending<core::OperatorRequest>>(answer).request.copies, 5);
@@ -137,7 +138,7 @@ void TestApi::leaveTellsWhetherItGoesOn()
         "/v1/admin/leave?node=" + core::toHex16(m_api->coordinator.clusterView()->self);
     const auto answer = rest::route(request(Method::Post, target), m_api->context);
     const auto code = [&answer] {
-        const HttpReply late = std::get<rest::Pending<core::OperatorRequest>>(answer).toReply(
+        const HttpResponse late = std::get<rest::Pending<core::OperatorRequest>>(answer).toResponse(
             {core::OperatorOutcome::Status::NotInTime, "why"});
         return objectOf(late).value(QLatin1String("code")).toString();
     };
@@ -154,7 +155,7 @@ void TestApi::isReadyWhenCaughtUp()
     QCOMPARE(objectOf(get("/readyz?verbose")).value(QLatin1String("status")).toString(),
              QLatin1String("ready"));
     m_api->coordinator.setReadiness(core::Readiness::CatchingUp);
-    const HttpReply answer = get("/readyz");
+    const HttpResponse answer = get("/readyz");
     QCOMPARE(answer.status, 503);
     const QJsonArray checks = objectOf(answer).value(QLatin1String("checks")).toArray();
     QCOMPARE(checks[0][QLatin1String("ok")].toBool(), true);
@@ -220,17 +221,17 @@ void TestApi::indexListsAllEndpoints()
 
 void TestApi::returnsAllowedMethods()
 {
-    const HttpReply refused = reply(request(Method::Post, "/v1/keys"));
+    const HttpResponse refused = response(request(Method::Post, "/v1/keys"));
     QCOMPARE(refused.status, 405);
     QCOMPARE(headerOf(refused, "Allow"), "GET, HEAD, DELETE, OPTIONS");
-    const HttpReply options = reply(request(Method::Options, "/membership"));
+    const HttpResponse options = response(request(Method::Options, "/membership"));
     QCOMPARE(options.status, 204);
     QCOMPARE(headerOf(options, "Allow"), "GET, HEAD, OPTIONS");
     QCOMPARE(get("/unknown").status, 404);
     QCOMPARE(get("/").status, 200);
     QCOMPARE(get("/version").status, 200);
     HttpRequest bodyless = request(Method::Put, "/key/a");
-    QCOMPARE(reply(bodyless).status, 411);
+    QCOMPARE(response(bodyless).status, 411);
 }
 
 void TestApi::nodeThatIsBehindIsNotCurrent()
@@ -243,11 +244,11 @@ void TestApi::nodeThatIsBehindIsNotCurrent()
     QCOMPARE(get("/readyz?reads&current").status, 200);
     HttpRequest withoutToken = request(Method::Get, "/readyz?current");
     withoutToken.rights.reset();
-    QCOMPARE(reply(withoutToken).status, 503);
+    QCOMPARE(response(withoutToken).status, 503);
     withoutToken.query = "node=00000000000000ff";
-    QCOMPARE(reply(withoutToken).status, 409);
-    QVERIFY(
-        !reply(withoutToken).body.contains(core::toHex16(m_api->coordinator.clusterView()->self)));
+    QCOMPARE(response(withoutToken).status, 409);
+    QVERIFY(!response(withoutToken)
+                 .body.contains(core::toHex16(m_api->coordinator.clusterView()->self)));
 }
 
 QTEST_GUILESS_MAIN(TestApi)

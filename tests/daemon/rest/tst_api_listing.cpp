@@ -10,7 +10,7 @@
 #include <QTest>
 
 using namespace dynakv;
-using http::HttpReply;
+using http::HttpResponse;
 using http::Method;
 using test::headerOf;
 using test::objectOf;
@@ -43,7 +43,7 @@ void TestApiListing::returnsPageOfAnotherMember()
     for (const char *key : {"a", "b/1", "b/2", "c", "d"})
         store(key, "12");
     const QByteArray target = "/v1/keys?delimiter=%2F&limit=2&values=true";
-    const HttpReply whole = get(target);
+    const HttpResponse whole = get(target);
     core::ListedPage page;
     core::ListQuery query;
     query.delimiter = "/";
@@ -55,7 +55,7 @@ void TestApiListing::returnsPageOfAnotherMember()
     m_api->coordinator.answerListingsWith({page, {}});
     m_api->coordinator.setReadiness(core::Readiness::Joining);
     store("aa", "mine");
-    const HttpReply elsewhere = get(target);
+    const HttpResponse elsewhere = get(target);
     QCOMPARE(elsewhere.status, 200);
     QCOMPARE(elsewhere.body, whole.body);
     QCOMPARE(headerOf(elsewhere, "Link"), headerOf(whole, "Link"));
@@ -106,7 +106,7 @@ void TestApiListing::searchGoesOnAfterEmptyPage()
     for (int i = 0; i < rest::KeySearch::kKeysMax; ++i)
         store(QByteArray::number(i), "1");
     store("needle", "1");
-    const HttpReply first = get("/v1/keys?search=eed");
+    const HttpResponse first = get("/v1/keys?search=eed");
     QVERIFY(objectOf(first)[QLatin1String("keys")].toArray().isEmpty());
     QCOMPARE(objectOf(first)[QLatin1String("searched")].toInteger(), rest::KeySearch::kKeysMax);
     const QJsonObject last = objectOf(get(headerOf(first, "Link").mid(1).split('>').first()));
@@ -124,7 +124,7 @@ void TestApiListing::listsPageByPage()
     QByteArrayList seen;
     QByteArray target = "/v1/keys?prefix=p%2F&limit=2";
     for (int page = 0; page < 3 && !target.isEmpty(); ++page) {
-        const HttpReply answer = get(target);
+        const HttpResponse answer = get(target);
         QCOMPARE(answer.status, 200);
         const QJsonObject body = objectOf(answer);
         for (const QJsonValue &row : body.value(QLatin1String("keys")).toArray()) {
@@ -183,7 +183,7 @@ void TestApiListing::pageEndsAtByteLimit()
     // JSON needs six bytes for each of these.
     for (int i = 0; i < 1000; ++i)
         store(QByteArray::number(1000 + i) + QByteArray(1020, '\x01'), "1");
-    const HttpReply answer = get("/v1/keys?limit=1000");
+    const HttpResponse answer = get("/v1/keys?limit=1000");
     QVERIFY(answer.body.size() <= base::limits::kPageBytesMax);
     QVERIFY(objectOf(answer).value(QLatin1String("keys")).toArray().size() > 500);
     QVERIFY(!headerOf(answer, "Link").isEmpty());
@@ -220,7 +220,7 @@ void TestApiListing::listsGroupsInBothOrders()
         QByteArrayList seen;
         QByteArray target = "/v1/keys?" + parameters + "&limit=" + QByteArray::number(limit);
         while (!target.isEmpty() && seen.size() <= rows.size()) {
-            const HttpReply answer = get(target);
+            const HttpResponse answer = get(target);
             QCOMPARE(answer.status, 200);
             const QJsonObject body = objectOf(answer);
             QByteArrayList page;
@@ -254,7 +254,7 @@ void TestApiListing::pageOfGroupsEndsAtByteLimit()
     int rows = 0;
     QByteArray target = "/v1/keys?limit=1000&delimiter=/&reverse";
     for (int page = 0; page < 2; ++page) {
-        const HttpReply answer = get(target);
+        const HttpResponse answer = get(target);
         QVERIFY(answer.body.size() <= base::limits::kPageBytesMax);
         rows +=
             static_cast<int>(objectOf(answer).value(QLatin1String("prefixes")).toArray().size());
@@ -272,7 +272,7 @@ void TestApiListing::listsExactValues()
     store("c", QByteArray("\x00\xff", 2), "image/png; q=\"x\"");
     store("d", "\"text\"", "not a type");
     store("e", "1");
-    const HttpReply answer = get("/v1/keys?values=true&limit=4");
+    const HttpResponse answer = get("/v1/keys?values=true&limit=4");
     QCOMPARE(answer.status, 200);
     const auto has = [&answer](const char *text) { return answer.body.contains(text); };
     QVERIFY2(has("\"value\":12345678901234567890}"), answer.body.constData());
@@ -305,7 +305,7 @@ void TestApiListing::pageOfValuesEndsAtByteLimit()
     QByteArrayList pages;
     QByteArray target = "/v1/keys?values=true&limit=1000";
     while (!target.isEmpty() && pages.size() < 10) {
-        const HttpReply answer = get(target);
+        const HttpResponse answer = get(target);
         QByteArray names;
         for (const QJsonValue &row : objectOf(answer).value(QLatin1String("keys")).toArray())
             names += row[QLatin1String("key")].toString().toUtf8();
@@ -326,13 +326,13 @@ void TestApiListing::omitsExpiredKeys()
     rest::ApiContext ticking = m_api->context;
     ticking.wallMs = [&nowMs] { return nowMs++; };
     const auto page = [&ticking](const QByteArray &target) {
-        return std::get<HttpReply>(rest::route(request(Method::Get, target), ticking));
+        return std::get<HttpResponse>(rest::route(request(Method::Get, target), ticking));
     };
-    const HttpReply first = page("/v1/keys?values=true&limit=1");
+    const HttpResponse first = page("/v1/keys?values=true&limit=1");
     QVERIFY2(first.body.startsWith("{\"keys\":[],\"prefixes\":[],\"next\":"),
              first.body.constData());
     const QByteArray link = headerOf(first, "Link");
-    const HttpReply second = page(link.mid(1, link.indexOf('>') - 1));
+    const HttpResponse second = page(link.mid(1, link.indexOf('>') - 1));
     QVERIFY(second.body.contains("\"value\":2}"));
     QVERIFY(headerOf(second, "Link").isEmpty());
 }

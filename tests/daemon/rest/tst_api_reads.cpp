@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 #include "tests/daemon/rest/api_test.h"
 
 #include <QJsonObject>
 #include <QTest>
 
 using namespace dynakv;
-using http::HttpReply;
 using http::HttpRequest;
+using http::HttpResponse;
 using http::Method;
 using test::headerOf;
 using test::objectOf;
@@ -97,7 +97,7 @@ void TestApiReads::refusesBadKeys()
 {
     QFETCH(QByteArray, target);
     for (const Method method : {Method::Get, Method::Delete}) {
-        const HttpReply answer = reply(request(method, target));
+        const HttpResponse answer = response(request(method, target));
         QCOMPARE(answer.status, 400);
         QCOMPARE(objectOf(answer).value(QLatin1String("code")).toString(),
                  QLatin1String("bad_key"));
@@ -109,7 +109,7 @@ void TestApiReads::refusesBadKeys()
 void TestApiReads::getReturnsExactValue()
 {
     store("k", "{\"b\":1.0, \"a\":12345678901234567890}");
-    const HttpReply answer = get("/key/k");
+    const HttpResponse answer = get("/key/k");
     QCOMPARE(answer.status, 200);
     QCOMPARE(answer.contentType, "application/json");
     QCOMPARE(answer.body, "{\"value\":{\"b\":1.0, \"a\":12345678901234567890}}");
@@ -153,7 +153,7 @@ void TestApiReads::browsersDoNotExecuteRawValues()
     store("json", "[1]");
     HttpRequest accepting = request(Method::Get, "/key/page");
     accepting.accept = "application/octet-stream";
-    for (const HttpReply &answer : {get("/key/page?raw"), reply(accepting)}) {
+    for (const HttpResponse &answer : {get("/key/page?raw"), response(accepting)}) {
         QCOMPARE(answer.status, 200);
         QCOMPARE(answer.body, "<script>");
         QCOMPARE(answer.contentType, "text/html");
@@ -236,7 +236,7 @@ void TestApiReads::getChecksConditions()
     HttpRequest conditional = request(Method::Get, "/key/" + key);
     (field == "match" ? conditional.ifMatch : conditional.ifNoneMatch) =
         value.replace("V", version);
-    const HttpReply answer = reply(conditional);
+    const HttpResponse answer = response(conditional);
     QCOMPARE(answer.status, status);
     if (status == 304) {
         QVERIFY(answer.body.isEmpty());
@@ -293,7 +293,7 @@ void TestApiReads::nodeThatIsNotReadyAnswersNoReads()
     store("k", "1");
     for (const auto readiness : {core::Readiness::Joining, core::Readiness::CatchingUp}) {
         m_api->coordinator.setReadiness(readiness);
-        const HttpReply answer = get(target);
+        const HttpResponse answer = get(target);
         QCOMPARE(answer.status, 503);
         QVERIFY(!headerOf(answer, "Retry-After").isEmpty());
     }
@@ -305,10 +305,10 @@ void TestApiReads::cacheCannotMixUpJsonAndBytes()
     HttpRequest bytes = request(Method::Get, "/key/k");
     bytes.accept = "application/octet-stream";
     bytes.ifNoneMatch = headerOf(get("/key/k"), "ETag");
-    QCOMPARE(reply(bytes).body, "1");
-    QCOMPARE(headerOf(reply(bytes), "Cache-Control"), "no-store");
+    QCOMPARE(response(bytes).body, "1");
+    QCOMPARE(headerOf(response(bytes), "Cache-Control"), "no-store");
     bytes.query = "raw";
-    QCOMPARE(reply(bytes).status, 304);
+    QCOMPARE(response(bytes).status, 304);
 }
 
 QTEST_GUILESS_MAIN(TestApiReads)

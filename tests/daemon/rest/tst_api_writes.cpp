@@ -6,8 +6,8 @@
 #include <QTest>
 
 using namespace dynakv;
-using http::HttpReply;
 using http::HttpRequest;
+using http::HttpResponse;
 using http::Method;
 using test::headerOf;
 using test::objectOf;
@@ -119,7 +119,7 @@ void TestApiWrites::refusesPuts()
     QFETCH(QByteArray, body);
     QFETCH(int, status);
     m_api->coordinator.setMembers({{1, "a:1", "a:2"}, {2, "b:1", "b:2", core::MemberState::Left}});
-    const HttpReply answer = reply(put(target, body, contentType));
+    const HttpResponse answer = response(put(target, body, contentType));
     QCOMPARE(answer.status, status);
     QCOMPARE(answer.contentType, "application/problem+json");
     QCOMPARE(headerOf(answer, "Accept").isEmpty(), status != 415);
@@ -181,13 +181,13 @@ void TestApiWrites::refusesConditions()
                                    one + ',', ',' + one, one + one, "*," + one, many}) {
         HttpRequest request = put("/key/k", "{\"value\":1}");
         request.ifMatch = list;
-        QCOMPARE(reply(request).status, 400);
+        QCOMPARE(response(request).status, 400);
         request.ifNoneMatch = std::exchange(request.ifMatch, std::nullopt);
-        QCOMPARE(reply(request).status, 400);
+        QCOMPARE(response(request).status, 400);
     }
     HttpRequest request = put("/key/k", "{\"value\":1}");
     request.atLeast = "0000000000000001-0000000000000002";
-    QCOMPARE(reply(request).status, 400);
+    QCOMPARE(response(request).status, 400);
 }
 
 void TestApiWrites::failedConditionReturnsCurrentVersion()
@@ -196,7 +196,7 @@ void TestApiWrites::failedConditionReturnsCurrentVersion()
     core::WriteOutcome outcome{.status = core::WriteOutcome::Status::ConditionFailed};
     outcome.version = {1, 2};
     outcome.existed = true;
-    HttpReply answer = pending.toReply(outcome);
+    HttpResponse answer = pending.toResponse(outcome);
     QCOMPARE(answer.status, 412);
     QCOMPARE(headerOf(answer, "ETag"), "\"0000000000000001-0000000000000002\"");
     QJsonObject body = QJsonDocument::fromJson(answer.body).object();
@@ -206,9 +206,9 @@ void TestApiWrites::failedConditionReturnsCurrentVersion()
     HttpRequest weak = put("/key/k", "{\"value\":1}");
     weak.ifMatch = "W/\"0000000000000001-0000000000000002\"";
     QVERIFY(!answer.body.contains("weak tag"));
-    QVERIFY(write(weak).toReply(outcome).body.contains("weak tag"));
+    QVERIFY(write(weak).toResponse(outcome).body.contains("weak tag"));
     outcome.existed = false;
-    answer = pending.toReply(outcome);
+    answer = pending.toResponse(outcome);
     QCOMPARE(answer.status, 412);
     QVERIFY(headerOf(answer, "ETag").isEmpty());
     body = QJsonDocument::fromJson(answer.body).object();
@@ -269,7 +269,7 @@ void TestApiWrites::refusesUnavailableDurability()
     m_api->context.settings.durability = mode;
     for (const HttpRequest &each :
          {put(target, "{\"value\":1}"), request(Method::Delete, target)}) {
-        const HttpReply answer = reply(each);
+        const HttpResponse answer = response(each);
         QCOMPARE(answer.status, status);
         const QString detail = objectOf(answer).value(QLatin1String("detail")).toString();
         QVERIFY2(detail.contains(QString::fromLatin1(part)), qPrintable(detail));
@@ -304,7 +304,7 @@ void TestApiWrites::refusesUpdates()
     QFETCH(const QByteArray, code);
     HttpRequest asked = put("/key/k?" + query, patch, "application/merge-patch+json");
     asked.method = patch.isNull() ? Method::Post : Method::Patch;
-    const QByteArray answer = reply(asked).body;
+    const QByteArray answer = response(asked).body;
     QVERIFY2(answer.contains("\"code\":\"" + code), answer.constData());
 }
 
@@ -315,7 +315,7 @@ void TestApiWrites::answersFinishedPut()
     outcome.durability = core::Durability::Interval;
     outcome.acked = 2;
     outcome.replicas = 3;
-    const HttpReply answer = write(put("/key/k", "{\"value\":1}")).toReply(outcome);
+    const HttpResponse answer = write(put("/key/k", "{\"value\":1}")).toResponse(outcome);
     QCOMPARE(answer.status, 200);
     QCOMPARE(answer.body, "{\"key\":\"k\",\"version\":\"0000000000000005-0000000000000006\"}");
     QCOMPARE(headerOf(answer, "ETag"), "\"0000000000000005-0000000000000006\"");
@@ -326,7 +326,7 @@ void TestApiWrites::answersFinishedDelete()
 {
     core::WriteOutcome outcome;
     outcome.existed = true;
-    const HttpReply answer = write(request(Method::Delete, "/key/%FF")).toReply(outcome);
+    const HttpResponse answer = write(request(Method::Delete, "/key/%FF")).toResponse(outcome);
     QCOMPARE(answer.status, 200);
     const QJsonObject body = objectOf(answer);
     QCOMPARE(body.value(QLatin1String("key_b64")).toString(), QLatin1String("/w=="));
@@ -341,7 +341,7 @@ void TestApiWrites::answersUnknownOutcome()
     outcome.acked = 1;
     outcome.required = 2;
     outcome.replicas = 3;
-    const HttpReply answer = write(put("/key/k", "{\"value\":1}")).toReply(outcome);
+    const HttpResponse answer = write(put("/key/k", "{\"value\":1}")).toResponse(outcome);
     QCOMPARE(answer.status, 503);
     QVERIFY(!headerOf(answer, "Retry-After").isEmpty());
     const QJsonObject body = objectOf(answer);
@@ -380,7 +380,7 @@ void TestApiWrites::answersFailedWriteWithReason()
     outcome.status = status;
     outcome.detail = "because";
     m_api->coordinator.setReadiness(readiness);
-    const HttpReply answer = write(request(Method::Delete, "/key/k")).toReply(outcome);
+    const HttpResponse answer = write(request(Method::Delete, "/key/k")).toResponse(outcome);
     QCOMPARE(answer.status, 503);
     QVERIFY(!headerOf(answer, "Retry-After").isEmpty());
     QCOMPARE(objectOf(answer).value(QLatin1String("code")).toString().toLatin1(), code);

@@ -21,20 +21,20 @@ namespace {
 constexpr qint64 kNowMs = 1'700'000'000'000;
 constexpr qsizetype kValueBytesMax = 1 << 20;
 
-QList<QJsonObject> linesOf(const HttpReply &reply)
+QList<QJsonObject> linesOf(const HttpResponse &response)
 {
     QList<QJsonObject> lines;
-    for (const QByteArray &line : reply.body.split('\n')) {
+    for (const QByteArray &line : response.body.split('\n')) {
         if (!line.isEmpty())
             lines.append(QJsonDocument::fromJson(line).object());
     }
     return lines;
 }
 
-QList<int> statusesOf(const HttpReply &reply)
+QList<int> statusesOf(const HttpResponse &response)
 {
     QList<int> statuses;
-    for (const QJsonObject &line : linesOf(reply))
+    for (const QJsonObject &line : linesOf(response))
         statuses.append(line.value(QLatin1String("status")).toInt());
     return statuses;
 }
@@ -52,8 +52,8 @@ class TestBatch : public QObject
     Q_OBJECT
 
 private:
-    HttpReply post(const QByteArray &body, const QByteArray &query = {},
-                   const QByteArray &type = "application/x-ndjson")
+    HttpResponse post(const QByteArray &body, const QByteArray &query = {},
+                      const QByteArray &type = "application/x-ndjson")
     {
         HttpRequest request;
         request.rights = security::unlimitedRights();
@@ -64,22 +64,22 @@ private:
         request.hasBody = true;
         request.body = body;
         request.requestId = "r1";
-        Answer answer = route(request, m_api->context);
+        HandlerResult answer = route(request, m_api->context);
         m_asked.reset();
         if (const auto *reads = std::get_if<Pending<core::ReadGroup>>(&answer)) {
             m_asked = reads->request.concern;
-            Answer next;
+            HandlerResult next;
             m_api->coordinator.submit(
-                reads->request, [&](const auto &outcomes) { next = reads->toReply(outcomes); });
+                reads->request, [&](const auto &outcomes) { next = reads->toResponse(outcomes); });
             answer = next;
         }
         const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer);
         if (!group)
-            return std::get<HttpReply>(answer);
+            return std::get<HttpResponse>(answer);
         std::promise<std::vector<core::WriteOutcome>> done;
         m_api->coordinator.submit(group->request,
                                   [&done](auto outcomes) { done.set_value(std::move(outcomes)); });
-        return group->toReply(done.get_future().get());
+        return group->toResponse(done.get_future().get());
     }
     void store(const QByteArray &key, const QByteArray &value, const QByteArray &type = {})
     {
@@ -138,18 +138,19 @@ void TestBatch::answersFollowTheOrderOfLines()
 {
     store("there", "{\"old\": 1.0}");
     store("raw", "\x01\xFF", "image/png");
-    const HttpReply reply = post(R"({"op":"put","key":"a","value":12345678901234567890,"ttl":60}
+    const HttpResponse response =
+        post(R"({"op":"put","key":"a","value":12345678901234567890,"ttl":60}
 {"op":"get","key":"there"}
 {"op":"get","key":"missing"}
 {"op":"delete","key":"there"}
 {"op":"put","key_b64":"/wA=","value_b64":"AAEC"}
 {"op":"put","key":"typed","value_b64":"AAEC","content_type":"text/plain"}
 {"op":"get","key":"raw"})");
-    QCOMPARE(reply.status, 200);
-    QCOMPARE(reply.contentType, "application/x-ndjson");
-    QCOMPARE(headerOf(reply, "DynaKV-Durability"), "sync; replicas=1/3");
-    QCOMPARE(statusesOf(reply), (QList<int>{200, 200, 404, 200, 200, 200, 200}));
-    const QByteArrayList lines = reply.body.split('\n');
+    QCOMPARE(response.status, 200);
+    QCOMPARE(response.contentType, "application/x-ndjson");
+    QCOMPARE(headerOf(response, "DynaKV-Durability"), "sync; replicas=1/3");
+    QCOMPARE(statusesOf(response), (QList<int>{200, 200, 404, 200, 200, 200, 200}));
+    const QByteArrayList lines = response.body.split('\n');
     QCOMPARE(lines.size(), 8);
     QCOMPARE(lines[7], "");
     QVERIFY2(lines[0].startsWith("{\"key\":\"a\",\"status\":200,\"version\":\""),
@@ -162,7 +163,7 @@ void TestBatch::answersFollowTheOrderOfLines()
     const auto a = m_api->table.find("a");
     QCOMPARE(a->value, "12345678901234567890");
     QCOMPARE(a->expiresAtMs, a->version.clockMs() + 60'000);
-    QCOMPARE(linesOf(reply)[0].value(QLatin1String("version")).toString().toLatin1(),
+    QCOMPARE(linesOf(response)[0].value(QLatin1String("version")).toString().toLatin1(),
              a->version.toString());
     QVERIFY(!m_api->table.find("there")->isLive(kNowMs));
     QCOMPARE(m_api->table.find(QByteArray("\xFF\0", 2))->contentType, "application/octet-stream");
@@ -173,7 +174,7 @@ void TestBatch::additionsAndMergesAnswerWithTheirValue()
 {
     store("user", "{\n\"a\": 1.0}");
     store("raw", "1", "text/plain");
-    const HttpReply reply = post(R"({"op":"add","key":"n","amount":5,"ttl":60}
+    const HttpResponse response = post(R"({"op":"add","key":"n","amount":5,"ttl":60}
 {"op":"add","key":"n","amount":-6,"min":0}
 {"op":"get","key":"n"}
 {"op":"merge","key":"user","patch":{"b":2}}
@@ -183,15 +184,15 @@ void TestBatch::additionsAndMergesAnswerWithTheirValue()
 {"op":"merge","key":"n","patch":{}}
 {"op":"merge","key":"user","patch":null}
 {"op":"put","key":"n","value":1})");
-    QCOMPARE(statusesOf(reply), (QList{200, 409, 200, 200, 200, 409, 404, 409, 409, 200}));
-    const QByteArrayList lines = reply.body.split('\n');
+    QCOMPARE(statusesOf(response), (QList{200, 409, 200, 200, 200, 409, 404, 409, 409, 200}));
+    const QByteArrayList lines = response.body.split('\n');
     QVERIFY2(lines[0].endsWith(R"("value":5})"), lines[0].constData());
     QCOMPARE(lines[2], lines[0]);
     QVERIFY2(lines[3].endsWith(R"("value":{ "a": 1.0, "b": 2}})"), lines[3].constData());
     QCOMPARE(lines[4], lines[3]);
-    QCOMPARE(codeOf(linesOf(reply)[1]), u"out_of_bounds");
-    QCOMPARE(codeOf(linesOf(reply)[5]), u"not_json");
-    QCOMPARE(codeOf(linesOf(reply)[7]), u"not_an_object");
+    QCOMPARE(codeOf(linesOf(response)[1]), u"out_of_bounds");
+    QCOMPARE(codeOf(linesOf(response)[5]), u"not_json");
+    QCOMPARE(codeOf(linesOf(response)[7]), u"not_an_object");
     QVERIFY(m_api->coordinator.lastRequest()
                 .is<core::OrderedWrite>()); // The put must stay behind the additions.
 }
@@ -204,8 +205,8 @@ void TestBatch::invalidUpdatesAreRefused()
           R"("op":"add","amount":1,"max":null)", R"("op":"add","amount":1,"value":1)",
           R"("op":"merge")", R"("op":"merge","value":{})", R"("op":"merge","patch":{},"min":1)",
           R"("op":"put","value":1,"patch":{})", R"("op":"delete","amount":1)"}) {
-        const HttpReply reply = post("{\"key\":\"k\"," + QByteArray(members) + '}');
-        QVERIFY2(codeOf(linesOf(reply).first()) == u"bad_line", members);
+        const HttpResponse response = post("{\"key\":\"k\"," + QByteArray(members) + '}');
+        QVERIFY2(codeOf(linesOf(response).first()) == u"bad_line", members);
     }
     QCOMPARE(m_api->coordinator.submittedCount(), 0);
 }
@@ -226,7 +227,7 @@ void TestBatch::resultsOfMergesShareTheSizeOfTheAnswer()
 void TestBatch::laterLinesSeeEarlierWrites()
 {
     store("k", "0");
-    const HttpReply reply = post(R"({"op":"get","key":"k"}
+    const HttpResponse response = post(R"({"op":"get","key":"k"}
 {"op":"put","key":"k","value":1}
 {"op":"get","key":"k"}
 {"op":"put","key":"k","value":2}
@@ -235,8 +236,8 @@ void TestBatch::laterLinesSeeEarlierWrites()
 {"op":"get","key":"k"}
 {"op":"put","key":"k","value":3}
 )");
-    QCOMPARE(statusesOf(reply), (QList<int>{200, 200, 200, 200, 200, 200, 404, 200}));
-    const QList<QJsonObject> lines = linesOf(reply);
+    QCOMPARE(statusesOf(response), (QList<int>{200, 200, 200, 200, 200, 200, 404, 200}));
+    const QList<QJsonObject> lines = linesOf(response);
     for (int i = 0; i < 3; ++i)
         QCOMPARE(lines[i * 2].value(QLatin1String("value")).toInt(-1), i);
     QCOMPARE(lines[2].value(QLatin1String("version")), lines[1].value(QLatin1String("version")));
@@ -246,10 +247,10 @@ void TestBatch::laterLinesSeeEarlierWrites()
 void TestBatch::valueWithLineBreaksStaysInItsLine()
 {
     store("k", "[\r\n1,\n\"a\\nb\"]");
-    const HttpReply reply = post(R"({"op":"get","key":"k"})");
-    QVERIFY2(reply.body.endsWith(R"("value":[  1, "a\nb"]})"
-                                 "\n"),
-             reply.body.constData());
+    const HttpResponse response = post(R"({"op":"get","key":"k"})");
+    QVERIFY2(response.body.endsWith(R"("value":[  1, "a\nb"]})"
+                                    "\n"),
+             response.body.constData());
 }
 
 void TestBatch::getsAreNotWeakerThanReadReplicas()
@@ -300,13 +301,13 @@ void TestBatch::lineMayHaveCondition()
     const QByteArray put = R"({"op":"put","key":"k","value":1,)";
     const QByteArray matching = put + "\"if_match\":";
     const QByteArray creating = put + "\"if_none_match\":\"*\"}\n";
-    const HttpReply reply = post(
+    const HttpResponse response = post(
         creating + matching + '"' + version + "\"}\n" + matching + "\"\\\"" + version +
         "\\\"\"}\n" +
         R"({"op":"delete","key":"k","if_none_match":"0000000000000001-0000000000000002"})" + '\n' +
         creating + "{\"op\":\"get\",\"key\":\"k\"}\n" + R"({"op":"put","key":"l","value":1})");
-    QCOMPARE(statusesOf(reply), (QList<int>{412, 200, 412, 200, 200, 200, 200}));
-    const QList<QJsonObject> lines = linesOf(reply);
+    QCOMPARE(statusesOf(response), (QList<int>{412, 200, 412, 200, 200, 200, 200}));
+    const QList<QJsonObject> lines = linesOf(response);
     QCOMPARE(lines[0].value(QLatin1String("version")).toString().toLatin1(), version);
     QCOMPARE(lines[2].value(QLatin1String("version")), lines[1].value(QLatin1String("version")));
     QCOMPARE(m_api->table.find("k")->value, "1");
@@ -321,9 +322,9 @@ void TestBatch::lineMayHaveCondition()
 
 void TestBatch::optionsApplyToAllWrites()
 {
-    const HttpReply reply =
+    const HttpResponse response =
         post(R"({"op":"delete","key":"k"})", "w=1&durability=interval&timeout=77");
-    QCOMPARE(statusesOf(reply), QList<int>{200});
+    QCOMPARE(statusesOf(response), QList<int>{200});
     QCOMPARE(m_api->coordinator.lastRequest().durability, core::Durability::Interval);
     QCOMPARE(m_api->coordinator.lastRequest().timeoutMs, 77);
     for (const char *bad : {"w=0", "w=few", "durability=memory", "timeout=0", "ttl=5", "w=1&w=1"})
@@ -390,16 +391,16 @@ void TestBatch::badLineFailsAlone()
     QFETCH(QByteArray, line);
     QFETCH(int, status);
     QFETCH(QString, code);
-    const HttpReply reply = post("{\"op\":\"put\",\"key\":\"before\",\"value\":1}\n" + line +
-                                 "\n{\"op\":\"put\",\"key\":\"behind\",\"value\":2}\r\n");
-    QCOMPARE(statusesOf(reply), (QList<int>{200, status, 200}));
-    const QJsonObject answer = linesOf(reply)[1];
+    const HttpResponse response = post("{\"op\":\"put\",\"key\":\"before\",\"value\":1}\n" + line +
+                                       "\n{\"op\":\"put\",\"key\":\"behind\",\"value\":2}\r\n");
+    QCOMPARE(statusesOf(response), (QList<int>{200, status, 200}));
+    const QJsonObject answer = linesOf(response)[1];
     QCOMPARE(codeOf(answer), code);
     QVERIFY(!answer.value(QLatin1String("error"))[QLatin1String("detail")].toString().isEmpty());
     QVERIFY(m_api->table.find("before"));
     QVERIFY(m_api->table.find("behind"));
     QVERIFY(!m_api->table.find("k"));
-    // The answer names the key if the line had a valid one.
+    // The response names the key if the line had a valid one.
     if (status != 400)
         QCOMPARE(answer.value(QLatin1String("key")).toString(), QStringLiteral("k"));
 }
@@ -427,9 +428,9 @@ void TestBatch::refusesValuesBeyondAnswerLimit()
     for (int i = 0; i < 20; ++i)
         body += "{\"op\":\"get\",\"key\":\"large\"}\n";
     body += "{\"op\":\"get\",\"key\":\"small\"}\n{\"op\":\"put\",\"key\":\"p\",\"value\":1}\n";
-    const HttpReply reply = post(body);
-    QVERIFY(reply.body.size() < base::limits::kBatchBytesMax + 10'000);
-    const QList<int> statuses = statusesOf(reply);
+    const HttpResponse response = post(body);
+    QVERIFY(response.body.size() < base::limits::kBatchBytesMax + 10'000);
+    const QList<int> statuses = statusesOf(response);
     QCOMPARE(statuses.count(200), 16);
     QCOMPARE(statuses.count(413), 6);
     QCOMPARE(statuses[0], 200);
@@ -448,10 +449,10 @@ void TestBatch::limitsAnswerToLongKeys()
 {
     const QByteArray key(base::limits::kKeyBytesMax, '\x01');
     const QByteArray line = R"({"op":"get","key_b64":")" + key.toBase64() + "\"}\n";
-    const HttpReply reply = post(line.repeated(base::limits::kBatchLinesMax));
-    QCOMPARE(reply.status, 200);
-    QVERIFY2(reply.body.size() < 24 << 20, QByteArray::number(reply.body.size()).constData());
-    QCOMPARE(reply.body.count("\"status\":"), base::limits::kBatchLinesMax);
+    const HttpResponse response = post(line.repeated(base::limits::kBatchLinesMax));
+    QCOMPARE(response.status, 200);
+    QVERIFY2(response.body.size() < 24 << 20, QByteArray::number(response.body.size()).constData());
+    QCOMPARE(response.body.count("\"status\":"), base::limits::kBatchLinesMax);
 }
 
 void TestBatch::returnsOutcomeOfEachWrite()
@@ -464,7 +465,7 @@ void TestBatch::returnsOutcomeOfEachWrite()
     outcome.status = core::WriteOutcome::Status::NoSpace;
     outcome.detail = "the \"disk\" is full";
     m_api->coordinator.answerWith(outcome);
-    const HttpReply full = post(body);
+    const HttpResponse full = post(body);
     QCOMPARE(full.status, 200);
     QVERIFY(headerOf(full, "DynaKV-Durability").isEmpty());
     QCOMPARE(statusesOf(full), (QList<int>{503, 200, 404}));
@@ -476,7 +477,7 @@ void TestBatch::returnsOutcomeOfEachWrite()
     QCOMPARE(linesOf(post(body))[0].value(QLatin1String("outcome")), QStringLiteral("unknown"));
     outcome.status = core::WriteOutcome::Status::TooFewReplicas;
     m_api->coordinator.answerWith(outcome);
-    const HttpReply unknown = post(body);
+    const HttpResponse unknown = post(body);
     // If the outcome of a write is unknown, so is the result of the following read.
     QCOMPARE(statusesOf(unknown), (QList<int>{503, 503, 404}));
     QCOMPARE(codeOf(linesOf(unknown)[1]), QStringLiteral("too_few_replicas"));
@@ -484,7 +485,7 @@ void TestBatch::returnsOutcomeOfEachWrite()
     // A batch of which no write was admitted is refused as a whole.
     outcome.status = core::WriteOutcome::Status::Overloaded;
     m_api->coordinator.answerWith(outcome);
-    const HttpReply refused = post(body);
+    const HttpResponse refused = post(body);
     QCOMPARE(refused.status, 503);
     QVERIFY(refused.body.contains("overload") && !refused.body.contains("unknown"));
 }

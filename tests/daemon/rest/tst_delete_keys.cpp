@@ -28,7 +28,7 @@ class TestDeleteKeys : public QObject
     Q_OBJECT
 
 private:
-    Answer begin(Method method, const QByteArray &target)
+    HandlerResult begin(Method method, const QByteArray &target)
     {
         HttpRequest request = test::requestFor(method, target);
         return m_api->route(request);
@@ -41,19 +41,20 @@ private:
                                   [&done](auto outcomes) { done.set_value(std::move(outcomes)); });
         return done.get_future().get();
     }
-    HttpReply ask(Method method, const QByteArray &target)
+    HttpResponse ask(Method method, const QByteArray &target)
     {
-        Answer answer = begin(method, target);
+        HandlerResult answer = begin(method, target);
         if (const auto *found = std::get_if<Pending<core::ListingRequest>>(&answer)) {
             const auto listing = *found;
-            m_api->coordinator.submit(
-                listing.request, [&](const auto &outcome) { answer = listing.toReply(outcome); });
+            m_api->coordinator.submit(listing.request, [&](const auto &outcome) {
+                answer = listing.toResponse(outcome);
+            });
         }
         if (const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer))
-            return group->toReply(write(*group));
-        return std::get<HttpReply>(answer);
+            return group->toResponse(write(*group));
+        return std::get<HttpResponse>(answer);
     }
-    HttpReply remove(const QByteArray &parameters)
+    HttpResponse remove(const QByteArray &parameters)
     {
         return ask(Method::Delete, "/v1/keys" + parameters);
     }
@@ -79,10 +80,10 @@ private Q_SLOTS:
     {
         fill("a/", 1000);
         fill("b/", 3);
-        const HttpReply reply = remove("?prefix=a%2F&w=1&durability=os&timeout=50");
-        QCOMPARE(reply.status, 200);
-        QCOMPARE(reply.body, "{\"deleted\":1000}");
-        QCOMPARE(headerOf(reply, "DynaKV-Durability"), "sync; replicas=1/3");
+        const HttpResponse response = remove("?prefix=a%2F&w=1&durability=os&timeout=50");
+        QCOMPARE(response.status, 200);
+        QCOMPARE(response.body, "{\"deleted\":1000}");
+        QCOMPARE(headerOf(response, "DynaKV-Durability"), "sync; replicas=1/3");
         QCOMPARE(m_api->coordinator.submittedCount(), 1);
         QCOMPARE(m_api->coordinator.lastRequest().durability, core::Durability::Os);
         QCOMPARE(m_api->coordinator.lastRequest().timeoutMs, 50);
@@ -96,7 +97,7 @@ private Q_SLOTS:
     {
         fill("a", 3);
         m_api->coordinator.setBehind();
-        const HttpReply refused = remove("?prefix=a");
+        const HttpResponse refused = remove("?prefix=a");
         QVERIFY(refused.status == 503 && refused.body.contains("nothing was changed"));
         QCOMPARE(headerOf(remove("?prefix=a&dry_run=true"), "DynaKV-Stale"), "true");
         QCOMPARE(liveKeys(), 3);
@@ -113,7 +114,7 @@ private Q_SLOTS:
     void nodeThatWasPausedAsksOthers()
     {
         m_api->coordinator.outliveLease();
-        const Answer answer =
+        const HandlerResult answer =
             route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
         QVERIFY(std::holds_alternative<Pending<core::ListingRequest>>(answer));
     }
@@ -123,9 +124,9 @@ private Q_SLOTS:
         fill("a", 3);
         m_api->coordinator.setMembers(
             {{.isSelf = true, .problems = {{core::ProblemKind::FileBroken}}}});
-        const HttpReply reply = remove("?prefix=a");
-        QCOMPARE(reply.status, 503);
-        QVERIFY(!reply.body.contains("unknown"));
+        const HttpResponse response = remove("?prefix=a");
+        QCOMPARE(response.status, 503);
+        QVERIFY(!response.body.contains("unknown"));
         QCOMPARE(remove("?prefix=a&dry_run").body, "{\"count\":3}");
     }
 
@@ -190,7 +191,7 @@ private Q_SLOTS:
         fill("a", 3500);
         fill("b", 2);
         QCOMPARE(ask(Method::Post, "/v1/admin/compact").status, 202);
-        const HttpReply begun = remove("?prefix=a");
+        const HttpResponse begun = remove("?prefix=a");
         QCOMPARE(begun.status, 202);
         QVERIFY(headerOf(begun, "Location").startsWith("/v1/jobs/d1?node="));
         const QJsonObject first = objectOf(begun).value(QLatin1String("job")).toObject();
@@ -216,13 +217,13 @@ private Q_SLOTS:
     void laterWritesAreKept()
     {
         fill("a", 3000);
-        Answer answer = begin(Method::Delete, "/v1/keys?prefix=a");
+        HandlerResult answer = begin(Method::Delete, "/v1/keys?prefix=a");
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         // The job reaches these keys later. One was written before the request, the other after it.
         store("a998", outcomes.front().version.clock - 1);
         store("a999", outcomes.front().version.clock);
-        QCOMPARE(group.toReply(outcomes).status, 202);
+        QCOMPARE(group.toResponse(outcomes).status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("done"));
         QCOMPARE(job("d1").value(QLatin1String("records")).toInt(), 2999);
         QCOMPARE(liveKeys(), 1);
@@ -236,11 +237,11 @@ private Q_SLOTS:
         HttpRequest request = test::requestFor(Method::Delete, "/v1/keys?prefix=a");
         request.rights = std::make_shared<const security::Rights>(
             security::Rights{.id = 7, .writePrefixes = {"a"}});
-        Answer answer = route(request, m_api->context);
+        HandlerResult answer = route(request, m_api->context);
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         m_api->coordinator.setRevoked({{7, 0}});
-        QCOMPARE(group.toReply(outcomes).status, 202);
+        QCOMPARE(group.toResponse(outcomes).status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
         QCOMPARE(job("d1").value(QLatin1String("detail")).toString(),
                  QStringLiteral("the token was revoked"));
@@ -250,11 +251,11 @@ private Q_SLOTS:
     void stoppedJobLeavesTheRest()
     {
         fill("a", 4000);
-        Answer answer = begin(Method::Delete, "/v1/keys?prefix=a");
+        HandlerResult answer = begin(Method::Delete, "/v1/keys?prefix=a");
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         m_api->coordinator.hold();
-        QCOMPARE(group.toReply(outcomes).status, 202);
+        QCOMPARE(group.toResponse(outcomes).status, 202);
         QCOMPARE(ask(Method::Delete, "/v1/jobs/d1").status, 200);
         m_api->coordinator.release();
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
@@ -270,7 +271,7 @@ private Q_SLOTS:
         const auto stopWith = [this](const security::Rights &rights) {
             HttpRequest request = test::requestFor(Method::Delete, "/v1/jobs/d1");
             request.rights = std::make_shared<const security::Rights>(rights);
-            return std::get<HttpReply>(route(request, m_api->context)).status;
+            return std::get<HttpResponse>(route(request, m_api->context)).status;
         };
         QCOMPARE(stopWith({.writePrefixes = {"b"}}), 404);
         QCOMPARE(stopWith({.canMonitor = true}), 403);
@@ -287,7 +288,7 @@ private Q_SLOTS:
             const auto bodyFor = [&](const security::Rights &rights) {
                 HttpRequest request = test::requestFor(Method::Get, target);
                 request.rights = std::make_shared<const security::Rights>(rights);
-                return std::get<HttpReply>(route(request, m_api->context)).body;
+                return std::get<HttpResponse>(route(request, m_api->context)).body;
             };
             QVERIFY(bodyFor({.canMonitor = true}).contains("delete_prefix"));
             QVERIFY(!bodyFor({.canMonitor = true}).contains("secret"));
@@ -298,14 +299,14 @@ private Q_SLOTS:
     void failureIsReportedInAnswerOrJob()
     {
         fill("a", 3000);
-        Answer answer = begin(Method::Delete, "/v1/keys?prefix=a&w=quorum");
+        HandlerResult answer = begin(Method::Delete, "/v1/keys?prefix=a&w=quorum");
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         core::WriteOutcome full;
         full.status = core::WriteOutcome::Status::NoSpace;
         full.detail = "the disk is full";
         m_api->coordinator.answerWith(full);
-        QCOMPARE(group.toReply(outcomes).status, 202);
+        QCOMPARE(group.toResponse(outcomes).status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
         QVERIFY(job("d1")
                     .value(QLatin1String("detail"))
@@ -313,7 +314,7 @@ private Q_SLOTS:
                     .startsWith(QLatin1String("the disk is full")));
         QVERIFY(job("d1").value(QLatin1String("gave_up")).toBool());
         QCOMPARE(job("d1").value(QLatin1String("records")).toInt(), 1000);
-        const HttpReply refused = remove("?prefix=a");
+        const HttpResponse refused = remove("?prefix=a");
         QCOMPARE(refused.status, 503);
         QCOMPARE(objectOf(refused).value(QLatin1String("code")).toString(), QStringLiteral("full"));
     }
@@ -321,11 +322,11 @@ private Q_SLOTS:
     void stopDoesNotWaitForCoordinator()
     {
         fill("a", 3000);
-        Answer answer = begin(Method::Delete, "/v1/keys?prefix=a");
+        HandlerResult answer = begin(Method::Delete, "/v1/keys?prefix=a");
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         m_api->coordinator.hold();
-        QCOMPARE(group.toReply(outcomes).status, 202);
+        QCOMPARE(group.toResponse(outcomes).status, 202);
         QTRY_COMPARE(m_api->coordinator.submittedCount(), 2);
         m_api->deletions->stop();
         QCOMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));

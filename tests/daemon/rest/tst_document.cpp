@@ -73,11 +73,11 @@ private Q_SLOTS:
         HttpRequest request;
         request.rights = security::unlimitedRights();
         request.path = "/openapi.json";
-        const HttpReply reply = std::get<HttpReply>(route(request, api.context));
-        QCOMPARE(reply.status, 200);
-        QCOMPARE(reply.contentType, "application/json");
+        const HttpResponse response = std::get<HttpResponse>(route(request, api.context));
+        QCOMPARE(response.status, 200);
+        QCOMPARE(response.contentType, "application/json");
         QJsonParseError error;
-        m_document = QJsonDocument::fromJson(reply.body, &error).object();
+        m_document = QJsonDocument::fromJson(response.body, &error).object();
         QCOMPARE(error.errorString(), QStringLiteral("no error occurred"));
         QVERIFY(m_document.value(QLatin1String("openapi"))
                     .toString()
@@ -225,7 +225,8 @@ private Q_SLOTS:
                      .isEmpty());
     }
 
-    /// Without this test, an unsupported keyword would be found only if an answer has the property.
+    /// Without this test, an unsupported keyword would be found only if a response has the
+    /// property.
     void validatorSupportsAllSchemas()
     {
         const QJsonObject schemas = member(member(m_document, "components"), "schemas");

@@ -45,8 +45,8 @@ private Q_SLOTS:
     void nodeThatIsNotReadyAsksOthers();
 
 private:
-    Answer ask(const QByteArray &query, const QByteArray &atLeast = {});
-    HttpReply reply(const core::ReadOutcome &outcome, const QByteArray &query = "r=2");
+    HandlerResult ask(const QByteArray &query, const QByteArray &atLeast = {});
+    HttpResponse response(const core::ReadOutcome &outcome, const QByteArray &query = "r=2");
 
     std::unique_ptr<test::ApiFixture> m_api;
 };
@@ -57,7 +57,7 @@ void TestKeyReads::init()
     m_api->coordinator.setMembers({{1, "a:1", "a:2"}, {2, "b:1", "b:2"}, {3, "c:1", "c:2"}});
 }
 
-Answer TestKeyReads::ask(const QByteArray &query, const QByteArray &atLeast)
+HandlerResult TestKeyReads::ask(const QByteArray &query, const QByteArray &atLeast)
 {
     HttpRequest request;
     request.rights = security::unlimitedRights();
@@ -68,20 +68,20 @@ Answer TestKeyReads::ask(const QByteArray &query, const QByteArray &atLeast)
     return route(request, m_api->context);
 }
 
-HttpReply TestKeyReads::reply(const core::ReadOutcome &outcome, const QByteArray &query)
+HttpResponse TestKeyReads::response(const core::ReadOutcome &outcome, const QByteArray &query)
 {
-    const Answer answer = ask(query);
+    const HandlerResult answer = ask(query);
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
-    return read ? read->toReply(outcome) : HttpReply{-1};
+    return read ? read->toResponse(outcome) : HttpResponse{-1};
 }
 
 void TestKeyReads::readsOneReplicaFromTable()
 {
     m_api->table.apply(recordOf(1, "1"));
     for (const char *query : {"", "r=1", "timeout=5"}) {
-        const Answer answer = ask(query);
-        const auto *reply = std::get_if<HttpReply>(&answer);
-        QVERIFY(reply && reply->body == R"({"value":1})");
+        const HandlerResult answer = ask(query);
+        const auto *response = std::get_if<HttpResponse>(&answer);
+        QVERIFY(response && response->body == R"({"value":1})");
     }
 }
 
@@ -104,7 +104,7 @@ void TestKeyReads::asksCoordinatorForMoreReplicas()
     QFETCH(QByteArray, query);
     QFETCH(core::ReadRequest, expected);
     m_api->table.apply(recordOf(1, "1"));
-    const Answer answer = ask(query);
+    const HandlerResult answer = ask(query);
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
     QVERIFY(read);
     QVERIFY(read->request.memory);
@@ -122,10 +122,10 @@ void TestKeyReads::refusesInvalidReadConcern_data()
 void TestKeyReads::refusesInvalidReadConcern()
 {
     QFETCH(QByteArray, query);
-    const Answer answer = ask(query);
-    const auto *reply = std::get_if<HttpReply>(&answer);
-    QVERIFY(reply && reply->status == 400);
-    QCOMPARE(objectOf(*reply).value(QLatin1String("code")).toString(),
+    const HandlerResult answer = ask(query);
+    const auto *response = std::get_if<HttpResponse>(&answer);
+    QVERIFY(response && response->status == 400);
+    QCOMPARE(objectOf(*response).value(QLatin1String("code")).toString(),
              QLatin1String("bad_parameter"));
 }
 
@@ -133,21 +133,21 @@ void TestKeyReads::readsSeenVersionFromTable()
 {
     m_api->table.apply(recordOf(5, "1"));
     for (const core::Version version : {core::Version{4, 9}, core::Version{5, 2}}) {
-        const Answer answer = ask({}, version.toString());
-        const auto *reply = std::get_if<HttpReply>(&answer);
-        QVERIFY(reply && reply->status == 200);
+        const HandlerResult answer = ask({}, version.toString());
+        const auto *response = std::get_if<HttpResponse>(&answer);
+        QVERIFY(response && response->status == 200);
     }
     const core::Version later{5, 3};
-    const Answer answer = ask({}, later.toString());
+    const HandlerResult answer = ask({}, later.toString());
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
     QVERIFY(read);
     QCOMPARE(read->request, (core::ReadRequest{"k", {}, later, 3000, read->request.memory}));
     // A deletion has a version too.
     core::Record tombstone{"k", core::RecordKind::Tombstone, {6, 2}, 0, {}, {}, {}};
     m_api->table.apply(tombstone);
-    const Answer deleted = ask({}, later.toString());
-    const auto *reply = std::get_if<HttpReply>(&deleted);
-    QVERIFY(reply && reply->status == 404);
+    const HandlerResult deleted = ask({}, later.toString());
+    const auto *response = std::get_if<HttpResponse>(&deleted);
+    QVERIFY(response && response->status == 404);
 }
 
 void TestKeyReads::refusesMalformedVersion_data()
@@ -161,27 +161,27 @@ void TestKeyReads::refusesMalformedVersion_data()
 void TestKeyReads::refusesMalformedVersion()
 {
     QFETCH(QByteArray, version);
-    const Answer answer = ask({}, version);
-    const auto *reply = std::get_if<HttpReply>(&answer);
-    QVERIFY(reply && reply->status == 400);
+    const HandlerResult answer = ask({}, version);
+    const auto *response = std::get_if<HttpResponse>(&answer);
+    QVERIFY(response && response->status == 400);
 }
 
 void TestKeyReads::answersFinishedRead()
 {
-    const HttpReply found = reply({.record = recordOf(7, "[1]"), .acked = 2}, "r=2&meta");
+    const HttpResponse found = response({.record = recordOf(7, "[1]"), .acked = 2}, "r=2&meta");
     QCOMPARE(found.status, 200);
     QCOMPARE(objectOf(found).value(QLatin1String("version")).toString(),
              QLatin1String("0000000000000007-0000000000000002"));
-    QCOMPARE(reply({.acked = 2}).status, 404);
+    QCOMPARE(response({.acked = 2}).status, 404);
     core::Record expired = recordOf(7, "1");
     expired.expiresAtMs = kNowMs;
-    QCOMPARE(reply({.record = expired, .acked = 2}).status, 404);
+    QCOMPARE(response({.record = expired, .acked = 2}).status, 404);
 }
 
 void TestKeyReads::answersTooFewReplicas()
 {
-    const HttpReply answer =
-        reply({.status = Status::TooFewReplicas, .acked = 1, .required = 2, .detail = "why"});
+    const HttpResponse answer =
+        response({.status = Status::TooFewReplicas, .acked = 1, .required = 2, .detail = "why"});
     QCOMPARE(answer.status, 503);
     const QJsonObject problem = objectOf(answer);
     QCOMPARE(problem.value(QLatin1String("code")).toString(), QLatin1String("too_few_replicas"));
@@ -194,11 +194,11 @@ void TestKeyReads::answersTooFewReplicas()
 
 void TestKeyReads::answersUnreachedVersion()
 {
-    const HttpReply answer = reply({.status = Status::TooOld});
+    const HttpResponse answer = response({.status = Status::TooOld});
     QCOMPARE(answer.status, 503);
     QCOMPARE(objectOf(answer).value(QLatin1String("code")).toString(),
              QLatin1String("version_not_reached"));
-    QCOMPARE(objectOf(reply({.status = Status::NotReady, .detail = "busy"}))
+    QCOMPARE(objectOf(response({.status = Status::NotReady, .detail = "busy"}))
                  .value(QLatin1String("code"))
                  .toString(),
              QLatin1String("overload"));
@@ -208,14 +208,14 @@ void TestKeyReads::nodeThatIsNotReadyAsksOthers()
 {
     m_api->table.apply(recordOf(1, "1"));
     m_api->coordinator.setReadiness(core::Readiness::CatchingUp);
-    const Answer answer = ask({});
+    const HandlerResult answer = ask({});
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
     QVERIFY(read);
     QCOMPARE(read->request.concern, core::ReadConcern{});
-    QCOMPARE(read->toReply({.record = recordOf(2, "2"), .acked = 1}).body, R"({"value":2})");
-    const HttpReply alone = read->toReply({.status = Status::TooFewReplicas});
+    QCOMPARE(read->toResponse({.record = recordOf(2, "2"), .acked = 1}).body, R"({"value":2})");
+    const HttpResponse alone = read->toResponse({.status = Status::TooFewReplicas});
     QCOMPARE(objectOf(alone).value(QLatin1String("code")).toString(), QLatin1String("catching_up"));
-    const HttpReply some = read->toReply({.status = Status::TooFewReplicas, .acked = 1});
+    const HttpResponse some = read->toResponse({.status = Status::TooFewReplicas, .acked = 1});
     QCOMPARE(objectOf(some).value(QLatin1String("code")).toString(),
              QLatin1String("too_few_replicas"));
 }

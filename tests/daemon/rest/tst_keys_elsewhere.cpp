@@ -22,7 +22,7 @@ private:
         return line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " +
                QByteArray::number(body.size()) + "\r\n\r\n" + body;
     }
-    test::RawAnswer ask(const QByteArray &line, const QByteArray &body = {}) const
+    test::RawResponse ask(const QByteArray &line, const QByteArray &body = {}) const
     {
         return m_node->ask(request(line, body));
     }
@@ -67,7 +67,7 @@ private Q_SLOTS:
     {
         fill("a", 12);
         m_node->coordinator.setHeldUpTo(5); // It says nothing about the keys of others.
-        const test::RawAnswer page = ask("GET /v1/keys");
+        const test::RawResponse page = ask("GET /v1/keys");
         QCOMPARE(page.body.count("\"key\":"), 12);
         const auto id = rest::EventId::fromText(page.header("dynakv-event-id"));
         QVERIFY(id && id->boot == test::ServerFixture::kBoot && id->clock == 0);
@@ -109,8 +109,8 @@ private Q_SLOTS:
                  "{\"count\":3,\"estimated\":true}");
         QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 503);
         QCOMPARE(m_others->liveCount(), 3);
-        const auto isMarked = [](const auto &reply) {
-            return reply.header("dynakv-stale") == "true";
+        const auto isMarked = [](const auto &response) {
+            return response.header("dynakv-stale") == "true";
         };
         QVERIFY(isMarked(ask("GET /v1/keys")) && !isMarked(ask("GET /key/missing")));
         m_node->coordinator.answerReadsWith({.isStale = true});

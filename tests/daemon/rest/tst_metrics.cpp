@@ -35,8 +35,8 @@ class TestMetrics : public QObject
     Q_OBJECT
 
 private:
-    /// Sends \a bytes on a new connection. Returns the status of the answer, or 0 without an
-    /// answer.
+    /// Sends \a bytes on a new connection. Returns the status of the response, or 0 without a
+    /// response.
     static int ask(test::ServerFixture &fixture, const QByteArray &bytes)
     {
         RawClient client(fixture.server.port());

@@ -167,9 +167,9 @@ private Q_SLOTS:
             const auto route = std::ranges::find_if(routes(), [method](const Route &each) {
                 return each.method == method && each.fitsPath("/v1/jobs/d1");
             });
-            HttpReply reply;
-            reply.status = status;
-            return isAudited(*route, reply);
+            HttpResponse response;
+            response.status = status;
+            return isAudited(*route, response);
         };
         QVERIFY(isLogged(Method::Delete, 200));
         QVERIFY(!isLogged(Method::Delete, 404));

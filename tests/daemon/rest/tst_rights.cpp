@@ -7,8 +7,8 @@
 #include <map>
 
 using namespace dynakv;
-using http::HttpReply;
 using http::HttpRequest;
+using http::HttpResponse;
 using http::Method;
 using security::Rights;
 
@@ -107,8 +107,8 @@ private:
         HttpRequest request = test::requestFor(method, target);
         request.rights = rightsOf(who);
         const auto answer = rest::route(request, m_api->context);
-        const auto *const reply = std::get_if<HttpReply>(&answer);
-        return reply && reply->status == 403;
+        const auto *const response = std::get_if<HttpResponse>(&answer);
+        return response && response->status == 403;
     }
 };
 
@@ -144,14 +144,14 @@ void TestRights::nodeThatLeftRefusesOperators()
 {
     m_api->coordinator.setReadiness(core::Readiness::Left);
     for (const rest::Route &route : rest::routes()) {
-        if (route.need != rest::Need::Everything)
+        if (route.permission != rest::Permission::Everything)
             continue;
         const Row row = kTable.at(http::toText(route.method).toByteArray() + ' ' + route.path);
         HttpRequest request = test::requestFor(route.method, row.target);
         request.rights = security::unlimitedRights();
-        const rest::Answer answer = rest::route(request, m_api->context);
-        QVERIFY2(std::holds_alternative<HttpReply>(answer), route.path);
-        QCOMPARE(std::get<HttpReply>(answer).status, 503);
+        const rest::HandlerResult answer = rest::route(request, m_api->context);
+        QVERIFY2(std::holds_alternative<HttpResponse>(answer), route.path);
+        QCOMPARE(std::get<HttpResponse>(answer).status, 503);
     }
 }
 
@@ -164,8 +164,8 @@ void TestRights::batchLinesAreCheckedByKey()
         request.body = lines;
         request.rights = rightsOf(who);
         auto answer = rest::route(request, m_api->context);
-        auto *const reply = std::get_if<HttpReply>(&answer);
-        return reply ? reply->body : QByteArray("it writes");
+        auto *const response = std::get_if<HttpResponse>(&answer);
+        return response ? response->body : QByteArray("it writes");
     };
     const QByteArray put = R"({"op":"put","key":"a/1","value":1})";
     const QByteArray otherPut = R"({"op":"put","key":"b","value":1})";
@@ -185,11 +185,11 @@ void TestRights::refusalNamesAllowedKeys()
     HttpRequest request = test::requestFor(Method::Get, "/v1/keys");
     request.rights = std::make_shared<const Rights>(
         Rights{.readPrefixes = {"a/", "b/", "\xFF"}, .writePrefixes = {"b/"}});
-    QVERIFY(reply(request).body.contains("reading only keys that begin with b/ or a/ or %FF."));
+    QVERIFY(response(request).body.contains("reading only keys that begin with b/ or a/ or %FF."));
     request.method = Method::Delete;
-    QVERIFY(reply(request).body.contains("changing only keys that begin with b/."));
+    QVERIFY(response(request).body.contains("changing only keys that begin with b/."));
     request.rights = rightsOf('r');
-    QVERIFY(reply(request).body.contains("does not allow changing keys"));
+    QVERIFY(response(request).body.contains("does not allow changing keys"));
 }
 
 void TestRights::storedKeyIsChecked()

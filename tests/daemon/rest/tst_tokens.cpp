@@ -88,7 +88,7 @@ private Q_SLOTS:
     void slowClientsWithoutTokenAreDisconnected();
     void clientsWithoutTokenMustReadTheirResponses();
     void clientKeepsItsConnectionAmongUnauthenticatedOnes();
-    void newClientsStayWhileThereIsRoom();
+    void newClientsStayWhileThereIsSpace();
     void idleConnectionsOfTokenLockNobodyOut();
     void tokenGetsHalfOfAllConnections();
 };
@@ -245,7 +245,7 @@ void TestTokens::clientsWithoutTokenMustReadTheirResponses()
     for (int i = 0; i < 4; ++i) {
         intruders.push_back(std::make_unique<RawClient>(fixture.server.port()));
         intruders.back()->setReadBufferSize(1);
-        // The answers are larger than the socket buffers.
+        // The responses are larger than the socket buffers.
         intruders.back()->send(getRequest("/key/a").repeated(30'000));
         intruders.back()->closeWriting();
     }
@@ -272,7 +272,7 @@ void TestTokens::clientKeepsItsConnectionAmongUnauthenticatedOnes()
         QCOMPARE(client.ask(put).status, 200);
 }
 
-void TestTokens::newClientsStayWhileThereIsRoom()
+void TestTokens::newClientsStayWhileThereIsSpace()
 {
     std::atomic<int> checks = 0;
     ServerFixture fixture(withServer([&checks](auto &server) {

@@ -24,11 +24,11 @@ class TestDiskReserve : public QObject
 
 private Q_SLOTS:
     void init();
-    void valuesLeaveRoomForASecondCopy();
+    void valuesLeaveSpaceForASecondCopy();
     void nodeWithoutDataDoesNotAdviseDeleting();
     void fullDiskNeedsAGapToBeFreeAgain();
     void tooLargeValueFillsTheDiskUntilTheNextMeasurement();
-    void copiesLeaveRoomForDueCompaction();
+    void copiesLeaveSpaceForDueCompaction();
     void unknownDiskRefusesNothing();
     void spareFileCannotBeCompressed();
 
@@ -67,7 +67,7 @@ void TestDiskReserve::spareFileCannotBeCompressed()
     const QTemporaryDir directory;
     DiskReserve reserve(base::realFileSystem(), *m_table);
     reserve.start(directory.path());
-    reserve.makeRoomForStart();
+    reserve.makeSpaceForStart();
     QFile spare(directory.filePath(QStringLiteral("storage.db.spare")));
     QVERIFY(spare.open(QIODevice::ReadOnly));
     constexpr qsizetype kPieceBytes = 32 << 10;
@@ -79,34 +79,34 @@ void TestDiskReserve::spareFileCannotBeCompressed()
 }
 
 /// A returning node gets deletes and new values in turn. More deletes will not come.
-void TestDiskReserve::copiesLeaveRoomForDueCompaction()
+void TestDiskReserve::copiesLeaveSpaceForDueCompaction()
 {
     hold(5 * kMib);
     m_reserve->setFileBytes(9 * kMib);
     m_reserve->setCopied(0);
     const qint64 freeBytes = m_reserve->liveBytes() + kMib;
-    measure(freeBytes); // The running compaction leaves no room.
+    measure(freeBytes); // The running compaction leaves no space.
     qint64 taken = 0;
     while (m_reserve->take(kMib / 16, true))
         taken += kMib / 16;
     QVERIFY(taken > 0);
     m_reserve->setCopied({});       // It has failed.
-    measure(freeBytes - 2 * taken); // The values are in the file, and need room in the copy.
+    measure(freeBytes - 2 * taken); // The values are in the file, and need space in the copy.
     QVERIFY(m_reserve->checkCopy());
     QVERIFY(!m_reserve->take(kMib / 16, true));
     m_reserve->setFileBytes(5 * kMib); // Without dead bytes, a compaction would not help.
     QVERIFY(m_reserve->take(kMib / 16, true));
 }
 
-void TestDiskReserve::valuesLeaveRoomForASecondCopy()
+void TestDiskReserve::valuesLeaveSpaceForASecondCopy()
 {
     hold(4 * kMib);
     measure(8 * kMib); // 2 MiB more than the copy and the spare space need.
     QCOMPARE(m_reserve->usedPermille(), 875U);
-    QCOMPARE(m_reserve->roomBytes() / 1024, 1023);
-    m_reserve->setCopied(kMib); // A running compaction does not change the room.
+    QCOMPARE(m_reserve->freeBytes() / 1024, 1023);
+    m_reserve->setCopied(kMib); // A running compaction does not change the space.
     measure(7 * kMib);
-    QCOMPARE(m_reserve->roomBytes() / 1024, 1023);
+    QCOMPARE(m_reserve->freeBytes() / 1024, 1023);
     m_reserve->setCopied({});
     measure(8 * kMib);
     QVERIFY(m_reserve->checkCopy());

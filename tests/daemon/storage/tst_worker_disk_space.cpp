@@ -71,7 +71,7 @@ private Q_SLOTS:
         QVERIFY(bench.worker->commitAndWait(value));
     }
 
-    void valuesOfOtherMembersLeaveRoomForDeletesAndACompaction()
+    void valuesOfOtherMembersLeaveSpaceForDeletesAndACompaction()
     {
         Bench bench;
         bench.disk.setSpace({qint64{20} << 20, qint64{1} << 30});
@@ -92,7 +92,7 @@ private Q_SLOTS:
         QVERIFY(bench.worker->keeper().compact());
     }
 
-    void valuesOfOtherMembersGetLessRoomAfterDeletes()
+    void valuesOfOtherMembersGetLessSpaceAfterDeletes()
     {
         Bench bench;
         QVERIFY(bench.open());

@@ -58,7 +58,7 @@ void ClusterPageTest::lossesAndReturnsAreShown()
     m_cluster->node(2).killHard();
     COMPARE_SOON(label("clusterHeadline"), "1 node is down. All data is available");
     COMPARE_SOON(label("clusterCauses"),
-                 address(2) + " is down. Start it again, or forget it if it is lost for ever.");
+                 address(2) + " is down. Start it again, or forget it if it is lost permanently.");
     QCOMPARE(card(2).face().state, u"Down");
     QCOMPARE(count(Copies::Fewer), 256);
     QCOMPARE(badge(), Tone::Warning);

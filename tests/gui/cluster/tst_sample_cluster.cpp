@@ -72,13 +72,13 @@ void SampleClusterTest::failedStartIsExplained()
     const QTemporaryDir directory;
     QFile program(directory.filePath(QStringLiteral("dynakvd")));
     QVERIFY(program.open(QIODevice::WriteOnly));
-    program.write("#!/bin/sh\necho no room >&2\nexit 73\n");
+    program.write("#!/bin/sh\necho no space >&2\nexit 73\n");
     program.close();
     QVERIFY(program.setPermissions(QFile::ReadOwner | QFile::ExeOwner));
     qputenv("PATH", directory.path().toUtf8());
     WindowDriver driver;
     driver.press("startSample");
-    VERIFY_SOON(driver.find<QLabel>("connectMessage").text().endsWith(u"did not start: no room"));
+    VERIFY_SOON(driver.find<QLabel>("connectMessage").text().endsWith(u"did not start: no space"));
     QVERIFY(driver.find<QWidget>("startSample").isEnabled());
 }
 

@@ -9,7 +9,7 @@
 
 using namespace dynakv::admin;
 using dynakv::base::api::KeyPage;
-using dynakv::client::Answer;
+using dynakv::client::Result;
 using dynakv::test::FakeKeySource;
 
 namespace {
@@ -288,7 +288,7 @@ void KeyModelTest::emptyPageEndsListing()
         void fetchKeys(const dynakv::client::ListQuery &, QObject *,
                        dynakv::client::Callback<KeyPage> done) override
         {
-            Answer<KeyPage> answer;
+            Result<KeyPage> answer;
             answer.value = KeyPage{{}, 5, "again"};
             done(answer);
         }

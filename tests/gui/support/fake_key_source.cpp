@@ -24,7 +24,7 @@ bool FakeKeySource::answerOne(std::size_t which)
         return false;
     const Request request = m_waiting[which];
     m_waiting.erase(m_waiting.begin() + static_cast<std::ptrdiff_t>(which));
-    client::Answer<KeyPage> answer;
+    client::Result<KeyPage> answer;
     if (m_fails)
         answer.failure.message = "no node answers";
     else

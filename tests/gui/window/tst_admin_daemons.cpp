@@ -193,13 +193,13 @@ void AdminDaemonsTest::keysArePagedAndFiltered()
 {
     // Ten writes at a time, because each one waits for the disk.
     for (int i = 0; i < KeyModel::kPageRows + 50; i += 10) {
-        std::vector<Exchange> writes;
+        std::vector<Response> writes;
         for (int j = i; j < i + 10; ++j)
             writes.push_back(m_cluster->rest(0).begin(
                 "PUT", "/key/user:" + QByteArray::number(j).rightJustified(5, '0'),
                 R"({"value":1})"));
-        for (Exchange &exchange : writes)
-            QCOMPARE(exchange.finish().status, 200);
+        for (Response &response : writes)
+            QCOMPARE(response.finish().status, 200);
     }
     write("cart:1", "1");
     write("cart:2", "2");
@@ -495,7 +495,7 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
     QVERIFY(access);
     const QByteArray id = dynakv::security::tokenIdText(access->credentials->rights->id);
     const QByteArray until = QByteArray::number(access->credentials->rights->untilSeconds);
-    const HttpAnswer revoked =
+    const HttpResult revoked =
         cluster.rest(0).begin("POST", "/v1/admin/revoke?token=" + id + "&until=" + until).finish();
     QVERIFY2(revoked.status == 200, revoked.body.constData());
     QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("access file")), kWaitMs);

@@ -160,7 +160,7 @@ void MainWindowTest::restoredWindowFitsScreen()
     m_driver->window().close();
     MainWindow next;
     next.show();
-    // Qt 6.8 leaves no room for the borders below and at the sides.
+    // Qt 6.8 leaves no space for the borders below and at the sides.
     QVERIFY2((screen + QMargins(1, 0, 1, 1)).contains(next.frameGeometry()),
              qPrintable(QDebug::toString(next.frameGeometry())));
 }

@@ -10,7 +10,7 @@
 #include <utility>
 
 using namespace dynakv;
-using test::nodeAnswer;
+using test::nodeResponse;
 
 /// Tests what Ctrl-C does to the long commands of `dynakv`.
 class TestCtrlC : public QObject
@@ -37,9 +37,9 @@ void TestCtrlC::interruptedBackupLeavesNoFile()
 #endif
     const test::FakeNode silent([](const test::FakeRequest &request) {
         if (request.target == "/v1/revoked-tokens")
-            return nodeAnswer(200, R"({"tokens":[]})");
+            return nodeResponse(200, R"({"tokens":[]})");
         if (request.target == "/v1/admin/history")
-            return nodeAnswer(200, R"({"prefixes":[]})");
+            return nodeResponse(200, R"({"prefixes":[]})");
         return request.target.startsWith("/v1/keys")
                    ? QByteArray()
                    : test::nodeWith({.clusterId = "00000000000000c1", .state = "ready"})(request);
@@ -80,7 +80,7 @@ void TestCtrlC::ctrlCEndsTransferByItsSignal()
         if (!std::exchange(isSent, true))
             ::kill(static_cast<pid_t>(command->processId()), SIGINT);
         // An import waits for its open requests.
-        return request.target.startsWith("/v1/batch") ? nodeAnswer(400, "{}") : QByteArray();
+        return request.target.startsWith("/v1/batch") ? nodeResponse(400, "{}") : QByteArray();
     });
     command =
         test::startClient(QProcess::splitCommand(line)
@@ -119,11 +119,11 @@ void TestCtrlC::ctrlCStopsDeletion()
         if (request.target == "/v1/keys?all=true") // The first keys are being deleted.
             ::kill(static_cast<pid_t>(command->processId()), SIGINT);
         if (request.target.contains("dry_run"))
-            return nodeAnswer(200, R"({"count":3000})");
+            return nodeResponse(200, R"({"count":3000})");
         if (request.target.startsWith("/v1/keys"))
-            return nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})");
-        return nodeAnswer(200, request.method == "DELETE" ? R"({"state":"failed","records":2000})"
-                                                          : R"({"state":"running"})");
+            return nodeResponse(202, R"({"job":{"id":"d1","state":"running"}})");
+        return nodeResponse(200, request.method == "DELETE" ? R"({"state":"failed","records":2000})"
+                                                            : R"({"state":"running"})");
     });
     command =
         test::startClient(QProcess::splitCommand(QStringLiteral("delete --all --yes --node ") +
@@ -151,13 +151,13 @@ void TestCtrlC::deletionGoesToTheNextNodeUntilCtrlC()
     std::unique_ptr<QProcess> command;
     const test::FakeNode first([&](const test::FakeRequest &request) {
         if (request.target != "/v1/keys?all=true")
-            return nodeAnswer(200, R"({"count":1,"deleted":1})");
+            return nodeResponse(200, R"({"count":1,"deleted":1})");
         if (isInterrupted)
             ::kill(static_cast<pid_t>(command->processId()), SIGINT);
-        return nodeAnswer(503, "{}");
+        return nodeResponse(503, "{}");
     });
     const test::FakeNode second(
-        [](const test::FakeRequest &) { return nodeAnswer(200, R"({"count":1,"deleted":1})"); });
+        [](const test::FakeRequest &) { return nodeResponse(200, R"({"count":1,"deleted":1})"); });
     const QByteArray nodes = first.endpoint().toString() + ',' + second.endpoint().toString();
     command = test::startClient(
         QProcess::splitCommand(QString::fromLatin1("delete --all --yes --node " + nodes)),
@@ -174,10 +174,10 @@ void TestCtrlC::deletionIsNotSentTwice()
     const test::FakeNode silent([](const test::FakeRequest &request) {
         return request.target == "/v1/keys?all=true"
                    ? QByteArray()
-                   : nodeAnswer(200, R"({"count":1,"deleted":1})");
+                   : nodeResponse(200, R"({"count":1,"deleted":1})");
     });
     const test::FakeNode other(
-        [](const test::FakeRequest &) { return nodeAnswer(200, R"({"count":1,"deleted":1})"); });
+        [](const test::FakeRequest &) { return nodeResponse(200, R"({"count":1,"deleted":1})"); });
     const QByteArray nodes = silent.endpoint().toString() + ',' + other.endpoint().toString();
     const test::ExitResult result =
         test::runWithFakes("delete --all --yes --node " + nodes, m_directory.path());

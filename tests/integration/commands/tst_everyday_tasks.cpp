@@ -14,7 +14,7 @@
 using namespace dynakv;
 using console::ExitCode;
 using test::ExitResult;
-using test::nodeAnswer;
+using test::nodeResponse;
 using test::nodeWith;
 using test::runWithFakes;
 

@@ -12,7 +12,7 @@
 using namespace dynakv;
 using test::Cluster;
 using test::DocumentRequest;
-using test::HttpAnswer;
+using test::HttpResult;
 
 namespace {
 
@@ -37,8 +37,8 @@ private Q_SLOTS:
     void logLinesHaveRequestId();
 
 private:
-    static HttpAnswer ask(Cluster &cluster, const DocumentRequest &request);
-    void checkAnswer(const DocumentRequest &request, const HttpAnswer &answer);
+    static HttpResult ask(Cluster &cluster, const DocumentRequest &request);
+    void checkAnswer(const DocumentRequest &request, const HttpResult &answer);
     bool hasNoJobRunning();
 
     std::unique_ptr<Cluster> m_cluster;
@@ -50,16 +50,16 @@ void TestOperations::initTestCase()
     m_cluster = std::make_unique<Cluster>(2);
     m_cluster->node(0).setOptions({QStringLiteral("--log-format=json")});
     QVERIFY(m_cluster->start());
-    const HttpAnswer answer = m_cluster->rest(0).get("/openapi.json");
+    const HttpResult answer = m_cluster->rest(0).get("/openapi.json");
     QCOMPARE(answer.status, 200);
     m_document = answer.object();
     QVERIFY(!m_document.isEmpty());
 }
 
-HttpAnswer TestOperations::ask(Cluster &cluster, const DocumentRequest &request)
+HttpResult TestOperations::ask(Cluster &cluster, const DocumentRequest &request)
 {
     // A stream does not end, so ask only for its headers.
-    return test::Exchange(cluster.node(0).address(),
+    return test::Response(cluster.node(0).address(),
                           (request.isStream() ? "HEAD" : request.method) + ' ' + request.target +
                               " HTTP/1.1\r\n" + request.fields,
                           request.body)
@@ -67,7 +67,7 @@ HttpAnswer TestOperations::ask(Cluster &cluster, const DocumentRequest &request)
 }
 
 /// Checks that the document describes the status of the answer, and that the body matches it.
-void TestOperations::checkAnswer(const DocumentRequest &request, const HttpAnswer &answer)
+void TestOperations::checkAnswer(const DocumentRequest &request, const HttpResult &answer)
 {
     const test::JsonSchema schema(m_document);
     const QByteArray name = request.name();
@@ -115,7 +115,7 @@ void TestOperations::examplesOfApiDocumentWork()
         const bool isPlain = request.optional.isEmpty();
         // A running job would refuse the next one, and later examples need its result.
         QVERIFY(test::waitUntil([this] { return hasNoJobRunning(); }, 30'000));
-        const HttpAnswer answer = ask(*m_cluster, request);
+        const HttpResult answer = ask(*m_cluster, request);
         checkAnswer(request, answer);
         QVERIFY2(answer.status != 501, name.constData());
         if (!isPlain)
@@ -148,8 +148,8 @@ void TestOperations::metricsDescribeCluster()
     QVERIFY(
         becomes(R"(dynakv_cluster_members{state="alive"})", [](double each) { return each == 2; }));
     QVERIFY(becomes(R"(dynakv_writes_total{outcome="done"})", isPositive));
-    const HttpAnswer refused =
-        test::Exchange(m_cluster->node(0).address(),
+    const HttpResult refused =
+        test::Response(m_cluster->node(0).address(),
                        "DELETE /key/counted HTTP/1.1\r\nIf-Match: \"none\"\r\n", {})
             .finish();
     QCOMPARE(refused.status, 412);
@@ -187,7 +187,7 @@ void TestOperations::metricsDescribeCluster()
 void TestOperations::keyReplicasShowsAllCopies()
 {
     const auto replicas = [this](const QByteArray &query) {
-        const HttpAnswer answer = m_cluster->rest(0).get("/v1/key-replicas/shared" + query);
+        const HttpResult answer = m_cluster->rest(0).get("/v1/key-replicas/shared" + query);
         return answer.status == 200 ? answer.object() : QJsonObject();
     };
     const auto of = [](const QJsonObject &object, bool isSelf) {
@@ -233,7 +233,7 @@ void TestOperations::logLevelChangesAtRuntime()
     };
     QCOMPARE(post("/v1/admin/log-level?level=info").status, 200);
     QCOMPARE(m_cluster->rest(0).get("/key/unseen").status, 404);
-    HttpAnswer changed = post("/v1/admin/log-level?level=info,http.access=debug");
+    HttpResult changed = post("/v1/admin/log-level?level=info,http.access=debug");
     QCOMPARE(changed.status, 200);
     QCOMPARE(changed.object().value(QLatin1String("level")).toString(),
              QStringLiteral("info,http.access=debug"));
@@ -251,7 +251,7 @@ void TestOperations::logLevelChangesAtRuntime()
 void TestOperations::logLinesHaveRequestId()
 {
     m_cluster->rest(0).begin("POST", "/v1/admin/log-level?level=debug").finish();
-    const HttpAnswer missing = m_cluster->rest(0).get("/key/whose");
+    const HttpResult missing = m_cluster->rest(0).get("/key/whose");
     m_cluster->rest(0).begin("POST", "/v1/admin/log-level?level=info").finish();
     const QByteArray id = missing.headers.at("x-request-id");
     QCOMPARE(missing.object().value(QLatin1String("request_id")).toString().toUtf8(), id);

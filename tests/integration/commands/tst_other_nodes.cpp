@@ -8,7 +8,7 @@
 using namespace dynakv;
 using test::FakeNode;
 using test::FakeRequest;
-using test::nodeAnswer;
+using test::nodeResponse;
 
 namespace {
 
@@ -19,7 +19,7 @@ FakeNode::Handler nodeThatOnlyTellsStatus()
         const base::api::ClusterStatus status{.clusterId = "00000000000000c1", .state = "ready"};
         return request.target == "/v1/cluster"
                    ? test::nodeWith(status)(request)
-                   : nodeAnswer(503, R"({"code":"not_ready","detail":"it is not ready"})");
+                   : nodeResponse(503, R"({"code":"not_ready","detail":"it is not ready"})");
     };
 }
 
@@ -33,9 +33,9 @@ FakeNode::Handler cutOffNode(const QByteArray &body)
             .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
         return request.target == "/v1/cluster"
                    ? test::nodeWith(status)(request)
-                   : nodeAnswer(200, body,
-                                "DynaKV-Stale: true\r\n"
-                                "DynaKV-Durability: sync; replicas=1/3\r\n");
+                   : nodeResponse(200, body,
+                                  "DynaKV-Stale: true\r\n"
+                                  "DynaKV-Durability: sync; replicas=1/3\r\n");
     };
 }
 
@@ -83,7 +83,7 @@ void TestOtherNodes::commandNamesClusterOfFirstAnswer()
     QFETCH(QByteArray, command);
     const FakeNode first(nodeThatOnlyTellsStatus());
     const FakeNode next(
-        [](const FakeRequest &) { return nodeAnswer(403, R"({"code":"forbidden"})"); });
+        [](const FakeRequest &) { return nodeResponse(403, R"({"code":"forbidden"})"); });
     command.replace("NODES", first.endpoint().toString() + ',' + next.endpoint().toString());
     test::runWithFakes(command, m_directory.path());
     QVERIFY(!next.seen().empty());
@@ -128,13 +128,13 @@ void TestOtherNodes::deletionAvoidsNodeThatIsCutOff()
 {
     const FakeNode healthy([](const FakeRequest &request) {
         return request.target == "/v1/cluster" ? test::nodeWith({.nodeId = "b"})(request)
-                                               : nodeAnswer(200, R"({"count":7})");
+                                               : nodeResponse(200, R"({"count":7})");
     });
     base::api::ClusterStatus status{.members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
     const FakeNode cutOff([&status](const FakeRequest &request) {
         return request.target == "/v1/cluster"
                    ? test::nodeWith(status)(request)
-                   : nodeAnswer(200, R"({"count":0})", "DynaKV-Stale: true\r\n");
+                   : nodeResponse(200, R"({"count":0})", "DynaKV-Stale: true\r\n");
     });
     const QByteArray line = "delete --prefix a --dry-run --node " + cutOff.endpoint().toString();
     QVERIFY(test::runWithFakes(line, m_directory.path()).err.contains("stale"));
@@ -151,7 +151,7 @@ void TestOtherNodes::deleteIsNotRepeated()
         return QByteArray("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n");
     });
     const FakeNode next([](const FakeRequest &) {
-        return nodeAnswer(200, R"({"key":"k","version":"v","existed":false})");
+        return nodeResponse(200, R"({"key":"k","version":"v","existed":false})");
     });
     const test::ExitResult result = test::runWithFakes(
         "delete k --node " + first.endpoint().toString() + ',' + next.endpoint().toString(),
@@ -163,7 +163,7 @@ void TestOtherNodes::cutAnswerIsNotSaved()
 {
     const FakeNode cut([](const FakeRequest &) { return FakeNode::cutResponse(R"({"value":1})"); });
     const FakeNode next(
-        [](const FakeRequest &) { return nodeAnswer(403, R"({"code":"forbidden"})"); });
+        [](const FakeRequest &) { return nodeResponse(403, R"({"code":"forbidden"})"); });
     const QByteArray nodes = cut.endpoint().toString() + ',' + next.endpoint().toString();
     QCOMPARE(test::runWithFakes("get k --output short --node " + nodes, m_directory.path()).code,
              4);
@@ -174,7 +174,7 @@ void TestOtherNodes::veryLargeValueGetsMoreTime()
 {
     QFile large(m_directory.path() + QLatin1String("/large"));
     QVERIFY(large.open(QIODevice::WriteOnly) && large.resize(2'000'000));
-    const FakeNode node([](const FakeRequest &) { return nodeAnswer(400, "{}"); });
+    const FakeNode node([](const FakeRequest &) { return nodeResponse(400, "{}"); });
     test::runWithFakes("put k --file large --node " + node.endpoint().toString(),
                        m_directory.path());
     QVERIFY(!node.seen().empty());
@@ -203,8 +203,8 @@ void TestOtherNodes::revocationReachesBothSidesOfCut()
             status.nodeId = status.members[self].id;
             if (request.method == "GET")
                 return test::nodeWith(status)(request);
-            return nodeAnswer(200, R"({"members":1,"not_reached":["127.0.0.1:1",")" +
-                                       status.members[1 - self].address + "\"]}");
+            return nodeResponse(200, R"({"members":1,"not_reached":["127.0.0.1:1",")" +
+                                         status.members[1 - self].address + "\"]}");
         };
     };
     const FakeNode first(member(0));

@@ -7,7 +7,7 @@
 
 using namespace dynakv;
 using test::ExitResult;
-using test::nodeAnswer;
+using test::nodeResponse;
 using test::nodeWith;
 using test::runWithFakes;
 
@@ -133,15 +133,15 @@ void TestWatchAndEdit::watchEndsWhenAnotherMemberRefusesTheToken()
     const test::FakeNode member([&streams](const test::FakeRequest &request) {
         if (request.target == "/v1/cluster")
             return nodeWith({.state = "ready"})(request);
-        return ++streams == 1 ? nodeAnswer(200, "event: bookmark\nid: 1\ndata: {}\n\n")
-                              : nodeAnswer(401, "{}");
+        return ++streams == 1 ? nodeResponse(200, "event: bookmark\nid: 1\ndata: {}\n\n")
+                              : nodeResponse(401, "{}");
     });
     const auto listing =
         nodeWith({.state = "ready",
                   .members = {{.address = member.endpoint().toString(), .state = "alive"}}});
     bool isFirst = true;
     const test::FakeNode named([&](const test::FakeRequest &request) {
-        return std::exchange(isFirst, false) ? listing(request) : nodeAnswer(503, "{}");
+        return std::exchange(isFirst, false) ? listing(request) : nodeResponse(503, "{}");
     });
     const ExitResult result =
         runWithFakes("watch --node " + named.endpoint().toString(), m_cluster.directory());

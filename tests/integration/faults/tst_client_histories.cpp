@@ -12,7 +12,7 @@
 
 using namespace dynakv;
 using test::Cluster;
-using test::HttpAnswer;
+using test::HttpResult;
 using test::RestProbe;
 
 namespace {
@@ -57,8 +57,8 @@ private:
     enum class Kind { Put, Delete, Read, AnyRead };
 
     void begin(Cluster &cluster);
-    void handleAnswer(const HttpAnswer &answer);
-    void handleWriteAnswer(const HttpAnswer &answer);
+    void handleAnswer(const HttpResult &answer);
+    void handleWriteAnswer(const HttpResult &answer);
     void checkValue(const QByteArray &version, const QByteArray &value);
     void checkMissing();
     void fail(const QByteArray &what);
@@ -68,7 +68,7 @@ private:
     QByteArray m_prefix;
     QRandomGenerator &m_random;
     std::vector<Known> m_keys{kKeysOfAClient}; ///< Only the last kKeysOfAClient are in use.
-    std::optional<test::Exchange> m_request;
+    std::optional<test::Response> m_request;
     QElapsedTimer m_since;
     Kind m_kind = Kind::Put; ///< Kind of the current request.
     int m_index = 0;         ///< Key of the current request.
@@ -92,7 +92,7 @@ void Client::fail(const QByteArray &what)
 void Client::step(Cluster &cluster)
 {
     if (m_request && m_request->isOver()) {
-        const HttpAnswer answer = m_request->finish();
+        const HttpResult answer = m_request->finish();
         m_request.reset();
         handleAnswer(answer);
     } else if (m_request && m_since.hasExpired(kClientTimeoutMs)) {
@@ -141,7 +141,7 @@ void Client::begin(Cluster &cluster)
     }
 }
 
-void Client::handleAnswer(const HttpAnswer &answer)
+void Client::handleAnswer(const HttpResult &answer)
 {
     if (m_kind == Kind::Put || m_kind == Kind::Delete)
         return handleWriteAnswer(answer);
@@ -160,7 +160,7 @@ void Client::handleAnswer(const HttpAnswer &answer)
     checkValue(tag == answer.headers.end() ? QByteArray() : tag->second.mid(1).chopped(1), value);
 }
 
-void Client::handleWriteAnswer(const HttpAnswer &answer)
+void Client::handleWriteAnswer(const HttpResult &answer)
 {
     Known &each = known();
     const bool isPut = m_kind == Kind::Put;

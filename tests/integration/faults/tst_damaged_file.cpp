@@ -11,7 +11,7 @@
 using namespace dynakv;
 using test::Cluster;
 using test::ExitResult;
-using test::HttpAnswer;
+using test::HttpResult;
 using test::RestProbe;
 
 namespace {

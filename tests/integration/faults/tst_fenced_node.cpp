@@ -6,7 +6,7 @@
 
 using namespace dynakv;
 using test::Cluster;
-using test::HttpAnswer;
+using test::HttpResult;
 
 namespace {
 
@@ -19,13 +19,13 @@ QByteArray targetOf(int number)
     return "g" + QByteArray::number(number % 7) + "%2F%FF" + QByteArray::number(number);
 }
 
-QByteArray codeOf(const HttpAnswer &answer)
+QByteArray codeOf(const HttpResult &answer)
 {
     return answer.object().value(QLatin1String("code")).toString().toUtf8();
 }
 
 /// Returns the path of the next page; empty if there is none.
-QByteArray nextOf(const HttpAnswer &answer)
+QByteArray nextOf(const HttpResult &answer)
 {
     const auto link = answer.headers.find("link");
     if (link == answer.headers.end())
@@ -50,7 +50,7 @@ private Q_SLOTS:
     void withoutMembersReadsAreRefused();
 
 private:
-    HttpAnswer ask(int node, const QByteArray &method, const QByteArray &target,
+    HttpResult ask(int node, const QByteArray &method, const QByteArray &target,
                    const QByteArray &fields = {});
 
     std::unique_ptr<Cluster> m_cluster;
@@ -81,10 +81,10 @@ void TestFencedNode::initTestCase()
     QCOMPARE(m_cluster->rest(kFenced).get("/readyz").status, 503);
 }
 
-HttpAnswer TestFencedNode::ask(int node, const QByteArray &method, const QByteArray &target,
+HttpResult TestFencedNode::ask(int node, const QByteArray &method, const QByteArray &target,
                                const QByteArray &fields)
 {
-    return test::Exchange(m_cluster->node(node).address(),
+    return test::Response(m_cluster->node(node).address(),
                           method + ' ' + target + " HTTP/1.1\r\n" + fields, {})
         .finish();
 }
@@ -92,12 +92,12 @@ HttpAnswer TestFencedNode::ask(int node, const QByteArray &method, const QByteAr
 void TestFencedNode::readsAreForwardedToMember()
 {
     for (int i = 0; i < kKeys; ++i) {
-        const HttpAnswer own = ask(0, "GET", "/key/" + targetOf(i));
-        const HttpAnswer through = ask(kFenced, "GET", "/key/" + targetOf(i));
+        const HttpResult own = ask(0, "GET", "/key/" + targetOf(i));
+        const HttpResult through = ask(kFenced, "GET", "/key/" + targetOf(i));
         QCOMPARE(through.status, 200);
         QVERIFY(through.body == own.body);
         QCOMPARE(through.headers.at("etag"), own.headers.at("etag"));
-        const HttpAnswer head = ask(kFenced, "HEAD", "/key/" + targetOf(i));
+        const HttpResult head = ask(kFenced, "HEAD", "/key/" + targetOf(i));
         QCOMPARE(head.status, 200);
         QCOMPARE(head.headers.at("content-length"), own.headers.at("content-length"));
         const QByteArray tag = own.headers.at("etag");
@@ -132,8 +132,8 @@ void TestFencedNode::listingsAreForwardedToMember()
     int pages = 0;
     for (; !at.isEmpty(); ++pages) {
         QVERIFY(pages < 40);
-        const HttpAnswer own = ask(1, "GET", at);
-        const HttpAnswer through = ask(kFenced, "GET", at);
+        const HttpResult own = ask(1, "GET", at);
+        const HttpResult through = ask(kFenced, "GET", at);
         QCOMPARE(through.status, 200);
         QVERIFY2(through.body == own.body, through.body.left(500).constData());
         QVERIFY(!through.headers.at("dynakv-event-id").isEmpty());
@@ -153,7 +153,7 @@ void TestFencedNode::writesAreForwardedAndWatchesRefused()
     QCOMPARE(rest.del("/key/" + targetOf(kKeys - 1)).status, 200);
     QCOMPARE(m_cluster->rest(1).get("/key/" + targetOf(kKeys - 1)).status, 404);
     // This batch has several parts.
-    const HttpAnswer batch = rest.batch(
+    const HttpResult batch = rest.batch(
         R"({"op":"get","key_b64":")" + QByteArray::fromPercentEncoding(targetOf(9)).toBase64() +
         "\"}\n" + QByteArrayLiteral("{\"op\":\"delete\",\"key\":\"gone\"}\n").repeated(2500));
     QCOMPARE(batch.body.count("\"status\":200"), 2501);
@@ -167,14 +167,14 @@ void TestFencedNode::writesAreForwardedAndWatchesRefused()
 /// The two members answer in turns. Each of them may become silent.
 void TestFencedNode::silentMemberIsSkipped()
 {
-    const HttpAnswer before = ask(kFenced, "GET", "/v1/keys?limit=1000");
+    const HttpResult before = ask(kFenced, "GET", "/v1/keys?limit=1000");
     for (const int silent : {0, 1}) {
         // Wait until both members are available (again).
         QVERIFY(test::waitUntil(
             [this] { return ask(kFenced, "GET", "/key/never-there?r=2").status == 404; }, 30'000));
         m_cluster->node(silent).pause();
-        const HttpAnswer listing = ask(kFenced, "GET", "/v1/keys?limit=1000");
-        const HttpAnswer value = ask(kFenced, "GET", "/key/" + targetOf(silent));
+        const HttpResult listing = ask(kFenced, "GET", "/v1/keys?limit=1000");
+        const HttpResult value = ask(kFenced, "GET", "/key/" + targetOf(silent));
         m_cluster->node(silent).resume();
         QCOMPARE(listing.status, 200);
         QVERIFY(listing.body == before.body);
@@ -189,7 +189,7 @@ void TestFencedNode::withoutMembersReadsAreRefused()
     m_cluster->node(1).killHard();
     for (const QByteArray target :
          {"/key/gone", "/key/never", "/v1/keys", "/v1/keys?values=true"}) {
-        const HttpAnswer answer = ask(kFenced, "GET", target);
+        const HttpResult answer = ask(kFenced, "GET", target);
         QCOMPARE(answer.status, 503);
         // It stops waiting for its places when it notices that the members are down.
         QVERIFY(codeOf(answer) == "joining" || codeOf(answer) == "too_few_replicas");

@@ -8,7 +8,7 @@
 
 using namespace dynakv;
 using test::Cluster;
-using test::HttpAnswer;
+using test::HttpResult;
 
 namespace {
 
@@ -64,7 +64,7 @@ private:
     void fill();
     [[nodiscard]] bool isWritable() const;
     bool put(qsizetype bytes);
-    void expectDiskFull(const HttpAnswer &answer);
+    void expectDiskFull(const HttpResult &answer);
     /// Checks that the node has all acknowledged values and no other keys.
     void checkAllValues();
     /// Returns false if the node refuses requests because it has no space to save its state.
@@ -104,7 +104,7 @@ void TestFullDisk::cleanup()
 bool TestFullDisk::put(qsizetype bytes)
 {
     const int number = ++m_lastKey;
-    const HttpAnswer answer =
+    const HttpResult answer =
         rest().put("/key/" + keyOf(number), "{\"value\":\"" + valueOf(number, bytes) + "\"}");
     if (answer.status == 200) {
         m_acknowledged[number] = bytes;
@@ -115,7 +115,7 @@ bool TestFullDisk::put(qsizetype bytes)
     return false;
 }
 
-void TestFullDisk::expectDiskFull(const HttpAnswer &answer)
+void TestFullDisk::expectDiskFull(const HttpResult &answer)
 {
     QCOMPARE(answer.status, 503);
     QVERIFY(answer.headers.contains("retry-after"));
@@ -133,7 +133,7 @@ void TestFullDisk::fill()
     };
     const auto isFilled = [&, this] {
         for (const int bytes : {1000, 100, 10}) {
-            HttpAnswer deleted;
+            HttpResult deleted;
             do {
                 m_ballastBytes = m_disk->fillUp();
                 const QByteArray key = QByteArray::number(++m_lastKey).rightJustified(bytes, '0');
@@ -191,7 +191,7 @@ void TestFullDisk::deletesMakeWritesPossibleAgain()
     }
     QVERIFY(m_acknowledged.size() > 10);
     QVERIFY(test::waitUntil([this] { return !isWritable(); }, 20'000));
-    const HttpAnswer readiness = rest().get("/readyz");
+    const HttpResult readiness = rest().get("/readyz");
     QCOMPARE(readiness.status, 503);
     QCOMPARE(readiness.object().value(QLatin1String("code")).toString(),
              QStringLiteral("read_only"));
@@ -217,7 +217,7 @@ void TestFullDisk::acknowledgedWritesSurviveAndWritesResume()
     QVERIFY(m_acknowledged.size() > 20);
     // A tombstone is smaller than the smallest value, so one or two deletes may still succeed.
     constexpr int kDeletesMax = 10;
-    HttpAnswer deleted = rest().del("/key/" + keyOf(1));
+    HttpResult deleted = rest().del("/key/" + keyOf(1));
     for (int number = 1; deleted.status == 200 && number < kDeletesMax; ++number) {
         m_acknowledged.erase(number);
         deleted = rest().del("/key/" + keyOf(number + 1));
@@ -289,7 +289,7 @@ void TestFullDisk::nodeKilledOnFullDiskKeepsItsData()
             test::runDaemon({QStringLiteral("verify"), file()}, m_cluster->directory());
         QVERIFY2(verified.code == 0 || verified.code == 1, verified.out.constData());
     }
-    qInfo("%d starts found room", starts);
+    qInfo("%d starts found space", starts);
     QVERIFY(starts > 0 && starts < 100);
     QVERIFY(m_disk->setBallast(0));
     if (!node().isRunning())

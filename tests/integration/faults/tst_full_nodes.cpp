@@ -27,7 +27,7 @@ QByteArray bodyOf(qsizetype bytes)
     return "{\"value\":\"" + QByteArray(bytes, 'v') + "\"}";
 }
 
-QJsonObject objectIn(const test::HttpAnswer &answer)
+QJsonObject objectIn(const test::HttpResult &answer)
 {
     return QJsonDocument::fromJson(answer.body).object();
 }
@@ -64,7 +64,7 @@ void TestFullNodes::fullMemberBlocksWritesUntilKeysAreDeleted()
     cluster.node(1).setOptions({QStringLiteral("--max-memory"), QStringLiteral("1M")});
     QVERIFY(cluster.start());
     int stored = 0;
-    test::HttpAnswer answer;
+    test::HttpResult answer;
     for (; stored < 40; ++stored) {
         answer = cluster.rest(1).put("/key/" + keyOf(stored), bodyOf(50'000));
         if (answer.status != 200)
@@ -141,7 +141,7 @@ void TestFullNodes::fullDiskIsLoggedOnceAndWritesResume()
                        nullptr) == 0;
     };
     QVERIFY(bound(200'000));
-    test::HttpAnswer answer;
+    test::HttpResult answer;
     for (int i = 0; i < 10; ++i)
         answer = cluster.rest(0).put("/key/" + keyOf(i), bodyOf(50'000));
     QCOMPARE(answer.status, 503);

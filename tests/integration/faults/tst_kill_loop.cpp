@@ -11,7 +11,7 @@
 
 using namespace dynakv;
 using test::Cluster;
-using test::HttpAnswer;
+using test::HttpResult;
 using test::RestProbe;
 
 namespace {
@@ -68,7 +68,7 @@ private:
 
     QByteArray m_prefix;
     std::array<KeyState, kKeysOfAWriter> m_keys;
-    std::optional<test::Exchange> m_request;
+    std::optional<test::Response> m_request;
     KeyState *m_key = nullptr; ///< The key of the current request.
     int m_acknowledged = 0;
     int m_compared = 0;
@@ -109,14 +109,14 @@ void Writer::begin(const RestProbe &rest, int &lastNumber)
 
 /// Returns whether the outcome of a write is unknown. During a compaction, a commit can take too
 /// long.
-bool isUnsettled(const HttpAnswer &answer)
+bool isUnsettled(const HttpResult &answer)
 {
     return answer.object().value(QLatin1String("outcome")).toString() == QLatin1String("unknown");
 }
 
 void Writer::take()
 {
-    const HttpAnswer answer = m_request->finish();
+    const HttpResult answer = m_request->finish();
     m_request.reset();
     if (answer.status == 200) {
         m_key->held = *m_key->attempted;
@@ -212,7 +212,7 @@ private:
 
     std::unique_ptr<Cluster> m_cluster;
     std::vector<Writer> m_writers;
-    std::optional<test::Exchange> m_compaction;
+    std::optional<test::Response> m_compaction;
     int m_lastNumber = 0;
     bool m_isTorn = false;
     bool m_hasInterval = false;

@@ -71,7 +71,7 @@ void TestMemory::fill(int keys, const QByteArray &value)
         QByteArray lines;
         for (const int end = qMin(keys, key + kLines); key < end; ++key)
             lines += R"({"op":"put","key":")" + keyOf(key) + R"(","value":")" + value + "\"}\n";
-        const test::HttpAnswer answer = rest().batch(lines, "?durability=os", 60'000);
+        const test::HttpResult answer = rest().batch(lines, "?durability=os", 60'000);
         QCOMPARE(answer.status, 200);
         QVERIFY(!answer.body.contains("\"error\""));
     }

@@ -12,7 +12,7 @@
 #include <algorithm>
 
 using namespace dynakv;
-using test::HttpAnswer;
+using test::HttpResult;
 using test::NetworkCluster;
 
 namespace {
@@ -66,7 +66,7 @@ private:
         QByteArray text; ///< Empty if the key was deleted.
     };
 
-    bool take(const HttpAnswer &answer, const QByteArray &key, const QByteArray &text)
+    bool take(const HttpResult &answer, const QByteArray &key, const QByteArray &text)
     {
         if (answer.status != 200)
             return false;
@@ -142,7 +142,7 @@ bool TestNamespaces::othersListEachOther(int gone)
     return std::all_of(kAll.begin(), kAll.end(), [&](int asked) {
         if (asked == gone)
             return true;
-        const HttpAnswer answer = m_cluster->ask(asked, "GET", "/membership");
+        const HttpResult answer = m_cluster->ask(asked, "GET", "/membership");
         return std::all_of(kAll.begin(), kAll.end(), [&](int member) {
             return member == gone || answer.body.contains(NetworkCluster::addressOf(member));
         });
@@ -242,7 +242,7 @@ void TestNamespaces::partitionedClusterConverges()
     }
     for (int i = 0; i < kEach; ++i)
         QVERIFY(expected.remove(i % 3, keyOf("removedBoth", i), "?w=quorum"));
-    const HttpAnswer refused = m_cluster->ask(3, "DELETE", "/key/never-there?w=quorum&timeout=300");
+    const HttpResult refused = m_cluster->ask(3, "DELETE", "/key/never-there?w=quorum&timeout=300");
     QCOMPARE(refused.status, 503);
     QVERIFY2(refused.body.contains("nothing was changed"), refused.body.constData());
 
@@ -287,7 +287,7 @@ void TestNamespaces::disconnectedPairStaysInCluster()
     // Conditional writes go through another member, and every node says what is wrong.
     for (int i = 0; i < 20; ++i) {
         const test::LocalNetwork::OnMachine at(network(), i % 2);
-        const HttpAnswer created =
+        const HttpResult created =
             m_cluster->node(i % 2)
                 .rest()
                 .begin("PUT", "/key/" + keyOf("new", i), R"({"value":1})", "If-None-Match: *\r\n")
@@ -310,7 +310,7 @@ int TestNamespaces::createLargeValues()
     const test::LocalNetwork::OnMachine at(network(), 0);
     int created = 0;
     for (int i = 0; i < 20; ++i) {
-        const HttpAnswer answer =
+        const HttpResult answer =
             m_cluster->node(0)
                 .rest()
                 .begin("PUT", "/key/" + keyOf("large", i), body, "If-None-Match: *\r\n")

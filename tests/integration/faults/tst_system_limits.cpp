@@ -54,7 +54,7 @@ void TestSystemLimits::missingThreadIsReported()
     }
 
     // The node runs, but has no thread for a job.
-    const test::HttpAnswer answer = rest.begin("POST", "/v1/admin/compact").finish();
+    const test::HttpResult answer = rest.begin("POST", "/v1/admin/compact").finish();
     QCOMPARE(answer.status, 503);
     QVERIFY2(answer.body.contains("cannot start a thread"), answer.body.constData());
     QCOMPARE(rest.value("k"), QByteArray("1"));

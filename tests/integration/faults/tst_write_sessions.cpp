@@ -15,7 +15,7 @@
 #include <optional>
 
 using namespace dynakv;
-using test::HttpAnswer;
+using test::HttpResult;
 using test::NetworkCluster;
 
 namespace {
@@ -29,7 +29,7 @@ enum class Outcome { Acknowledged, Refused, Unknown };
 
 /// Returns what happened to a write: Refused if the node says that nothing was changed, unknown
 /// without an answer.
-Outcome outcomeOf(const HttpAnswer &answer)
+Outcome outcomeOf(const HttpResult &answer)
 {
     if (answer.status == 200)
         return Outcome::Acknowledged;
@@ -80,7 +80,7 @@ public:
     {
         for (const auto &[key, outcomes] : m_keys) {
             // A list could come from a member that has not got the write yet.
-            const HttpAnswer answer = m_cluster.ask(0, "GET", "/key/" + nameOf(key) + "?r=quorum");
+            const HttpResult answer = m_cluster.ask(0, "GET", "/key/" + nameOf(key) + "?r=quorum");
             if (answer.status != 200 && answer.status != 404)
                 return nameOf(key) + " cannot be read: " + answer.body;
             const int value = answer.object().value(QLatin1String("value")).toInt(-1);
@@ -121,7 +121,7 @@ private:
     QRandomGenerator &m_random;
     int m_key = 0;
     std::map<int, std::vector<Outcome>> m_keys;
-    std::optional<test::Exchange> m_request;
+    std::optional<test::Response> m_request;
     QElapsedTimer m_since;
 };
 

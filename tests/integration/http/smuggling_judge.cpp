@@ -82,17 +82,17 @@ QByteArray getRequest(const QByteArray &key, const QByteArray &id)
     return "GET /key/" + key + " HTTP/1.1\r\nHost: localhost\r\nX-Request-Id: " + id + "\r\n\r\n";
 }
 
-bool isAnswerTo(const WireAnswer &answer, const QByteArray &key, const QByteArray &id)
+bool isAnswerTo(const WireResponse &answer, const QByteArray &key, const QByteArray &id)
 {
     return answer.status == 200 && answer.requestId == id &&
            answer.body == R"({"value":")" + key + "\"}";
 }
 
-WireAnswer ask(quint16 port, const QByteArray &request)
+WireResponse ask(quint16 port, const QByteArray &request)
 {
     WireClient client(port);
     client.send(request);
-    return client.next(kAnswerMs).value_or(WireAnswer{});
+    return client.next(kAnswerMs).value_or(WireResponse{});
 }
 
 bool putKey(quint16 port, const QByteArray &key)
@@ -134,7 +134,7 @@ QByteArray verdict(const FrontProxy &proxy, const Backend &backend, const QByteA
     }
     case Manner::Pipelined:
         client->send(bytes + getRequest("mine", mine));
-        for (const WireAnswer &each : client->upTo(mine, kAnswerMs)) {
+        for (const WireResponse &each : client->upTo(mine, kAnswerMs)) {
             if (each.requestId == mine && !isAnswerTo(each, "mine", mine))
                 return "the client got the answer to something else";
         }

@@ -37,9 +37,9 @@ QByteArray nextId();
 /// Returns the request `GET /key/<key>` with the request id \a id.
 QByteArray getRequest(const QByteArray &key, const QByteArray &id);
 /// Returns whether \a answer is the answer to getRequest(). The expected value equals the key.
-bool isAnswerTo(const WireAnswer &answer, const QByteArray &key, const QByteArray &id);
+bool isAnswerTo(const WireResponse &answer, const QByteArray &key, const QByteArray &id);
 /// Sends one request over a new connection.
-WireAnswer ask(quint16 port, const QByteArray &request);
+WireResponse ask(quint16 port, const QByteArray &request);
 /// Stores the value that isAnswerTo() expects. verdict() needs the keys `mine` and `theirs`.
 bool putKey(quint16 port, const QByteArray &key);
 

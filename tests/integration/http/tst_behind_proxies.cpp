@@ -24,15 +24,15 @@ using test::isAnswerTo;
 using test::Manner;
 using test::NaiveBackend;
 using test::nextId;
-using test::WireAnswer;
 using test::WireClient;
+using test::WireResponse;
 
 namespace {
 
-QByteArray textOf(const std::vector<WireAnswer> &answers)
+QByteArray textOf(const std::vector<WireResponse> &answers)
 {
     QByteArrayList statuses;
-    for (const WireAnswer &each : answers)
+    for (const WireResponse &each : answers)
         statuses += QByteArray::number(each.status);
     return statuses.join(' ');
 }

@@ -36,7 +36,7 @@ void TestBatchCluster::batchReachesAllNodesAndSurvivesKill()
     QByteArray lines;
     for (int i = 0; i < keys; ++i)
         lines += putLine("k" + QByteArray::number(i % (keys - 1)), QByteArray::number(i));
-    const test::HttpAnswer answer = cluster.rest(0).batch(lines, "?timeout=60000", 70'000);
+    const test::HttpResult answer = cluster.rest(0).batch(lines, "?timeout=60000", 70'000);
     QCOMPARE(answer.status, 200);
     QCOMPARE(answer.body.count('\n'), keys);
     QCOMPARE(answer.body.count("\"status\":200"), keys);
@@ -81,16 +81,16 @@ void TestBatchCluster::batchWaitsForRequestedReplicas()
     QByteArray lines;
     for (int i = 0; i < 2000; ++i)
         lines += putLine("k" + QByteArray::number(i), '"' + QByteArray(500, 'v') + '"');
-    test::HttpAnswer all = cluster.rest(1).batch(lines, "?w=all&timeout=60000", 70'000);
+    test::HttpResult all = cluster.rest(1).batch(lines, "?w=all&timeout=60000", 70'000);
     QCOMPARE(all.body.count("\"status\":200"), 2000);
     QCOMPARE(all.headers["dynakv-durability"], "sync; replicas=3/3");
     for (int node = 0; node < 3; ++node)
         QCOMPARE(cluster.rest(node).value("k1999").size(), 502);
     cluster.node(2).pause();
     // Send this first. Once the paused node is down, the write would be refused.
-    const test::HttpAnswer late = cluster.rest(1).batch(
+    const test::HttpResult late = cluster.rest(1).batch(
         putLine("late", "1") + "{\"op\":\"get\",\"key\":\"k1\"}\n", "?w=all&timeout=300");
-    const test::HttpAnswer quorum = cluster.rest(1).batch(lines, "?w=quorum&timeout=60000", 70'000);
+    const test::HttpResult quorum = cluster.rest(1).batch(lines, "?w=quorum&timeout=60000", 70'000);
     QCOMPARE(quorum.body.count("\"status\":200"), 2000);
     cluster.node(2).resume();
     QCOMPARE(late.status, 200);
@@ -153,7 +153,7 @@ void TestBatchCluster::invalidLinesDoNotAffectOtherKeys()
                                "{\"op\":\"put\",\"key\":\"k\",\"value\":\"" +
                                QByteArray(3 << 20, 'v') + "\"}\n" + QByteArray(1 << 20, '[') +
                                "\n\n" + putLine("good", "4") + "{\"op\":\"put\",\"key\":\"k\",\"va";
-    const test::HttpAnswer answer = cluster.rest(0).batch(hostile);
+    const test::HttpResult answer = cluster.rest(0).batch(hostile);
     QCOMPARE(answer.status, 200);
     QByteArrayList statuses;
     for (const QByteArray &line : answer.body.split('\n'))

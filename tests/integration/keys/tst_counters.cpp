@@ -8,7 +8,7 @@
 
 using namespace dynakv;
 using test::ExitResult;
-using test::HttpAnswer;
+using test::HttpResult;
 
 /// Tests additions and merges with three real nodes, by REST and with `dynakv`.
 class TestCounters : public QObject
@@ -24,13 +24,13 @@ private Q_SLOTS:
 
 private:
     /// Sends \a count requests at once, through all nodes. \a send begins one of them.
-    std::vector<HttpAnswer> atOnce(int count, auto send)
+    std::vector<HttpResult> atOnce(int count, auto send)
     {
-        std::vector<test::Exchange> running;
+        std::vector<test::Response> running;
         for (int i = 0; i < count; ++i)
             running.push_back(send(m_cluster.rest(i % m_cluster.size()), i));
-        std::vector<HttpAnswer> answers;
-        for (test::Exchange &each : running)
+        std::vector<HttpResult> answers;
+        for (test::Response &each : running)
             answers.push_back(each.finish(60'000));
         return answers;
     }
@@ -51,7 +51,7 @@ void TestCounters::simultaneousClientsShareQuotaExactly()
              200);
     std::set<qint64> results;
     int rejected = 0;
-    for (const HttpAnswer &answer : atOnce(60, [](const test::RestProbe &node, int) {
+    for (const HttpResult &answer : atOnce(60, [](const test::RestProbe &node, int) {
              return node.begin("POST", "/key/quota?add=-1&min=0&timeout=30000");
          })) {
         if (answer.status == 200)
@@ -66,7 +66,7 @@ void TestCounters::simultaneousClientsShareQuotaExactly()
 void TestCounters::simultaneousMergesAllStay()
 {
     QVERIFY(m_cluster.rest(0).putValue("user", R"({"id":12345678901234567890})"));
-    for (const HttpAnswer &answer : atOnce(30, [](const test::RestProbe &node, int i) {
+    for (const HttpResult &answer : atOnce(30, [](const test::RestProbe &node, int i) {
              return node.begin("PATCH", "/key/user?timeout=30000",
                                "{\"m" + QByteArray::number(i) + "\":1}",
                                "Content-Type: application/merge-patch+json\r\n");
@@ -102,7 +102,7 @@ void TestCounters::mergePrintsTheResult()
 
 void TestCounters::commandsAreNotRepeatedAfterUnknownOutcome()
 {
-    const QByteArray unknown = test::nodeAnswer(
+    const QByteArray unknown = test::nodeResponse(
         503, R"({"status":503,"code":"too_few_replicas","detail":"late","outcome":"unknown"})");
     for (const QByteArray &answer :
          {unknown, test::FakeNode::response(502, "proxy"), QByteArray("cut\r\n")}) {

@@ -17,7 +17,7 @@ QByteArrayList walk(const test::RestProbe &rest, const QByteArray &parameters)
     QByteArrayList rows;
     QByteArray target = "/v1/keys?" + parameters;
     while (!target.isEmpty() && rows.size() < 10'000) {
-        test::HttpAnswer answer = rest.get(target);
+        test::HttpResult answer = rest.get(target);
         if (answer.status != 200)
             return {"status " + QByteArray::number(answer.status)};
         const QJsonObject page = answer.object();
@@ -102,7 +102,7 @@ void TestKeyRanges::smallPrefixIsDeletedImmediately()
     }
     QCOMPARE(cluster.rest(0).del("/v1/keys").status, 400);
     QCOMPARE(cluster.rest(0).del("/v1/keys?prefix=drop&dry_run=true").body, "{\"count\":20}");
-    const test::HttpAnswer answer = cluster.rest(0).del("/v1/keys?prefix=drop&w=all");
+    const test::HttpResult answer = cluster.rest(0).del("/v1/keys?prefix=drop&w=all");
     QCOMPARE(answer.status, 200);
     QCOMPARE(answer.body, "{\"deleted\":20}");
     // With w=all, the other node must have the deletes too.
@@ -126,7 +126,7 @@ void TestKeyRanges::largePrefixIsDeletedByJob()
     const auto filled = cluster.rest(0).batch(lines);
     QCOMPARE(filled.body.count("\"status\":200"), keys);
     QVERIFY(cluster.rest(0).putValue("keep", "1"));
-    test::HttpAnswer begun = cluster.rest(0).del("/v1/keys?prefix=drop&durability=sync");
+    test::HttpResult begun = cluster.rest(0).del("/v1/keys?prefix=drop&durability=sync");
     QCOMPARE(begun.status, 202);
     QVERIFY(cluster.rest(0).putValue("drop7", "\"written after the request\""));
     const QByteArray target = begun.headers["location"];

@@ -38,10 +38,10 @@ bool isDone(const test::RestProbe &node, const QByteArray &lines)
 }
 
 /// Returns the answer to a request, after repeating it for as long as that is 503.
-test::HttpAnswer served(const test::RestProbe &node, const QByteArray &method,
+test::HttpResult served(const test::RestProbe &node, const QByteArray &method,
                         const QByteArray &target)
 {
-    test::HttpAnswer answer;
+    test::HttpResult answer;
     test::waitUntil(
         [&] {
             answer = node.begin(method, target).finish(kWaitMs);
@@ -215,7 +215,7 @@ private Q_SLOTS:
         QVERIFY(watcher.stream.next(kWaitMs));
         // A deletion may fail on a busy machine. But once it reports success, no key may be left.
         const auto isDeleted = [&] {
-            const test::HttpAnswer answer = served(node, "DELETE", "/v1/keys?prefix=old/");
+            const test::HttpResult answer = served(node, "DELETE", "/v1/keys?prefix=old/");
             const QByteArray job = answer.object()
                                        .value(QLatin1String("job"))[QLatin1String("id")]
                                        .toString()

@@ -5,13 +5,13 @@
 
 using namespace dynakv;
 using test::Cluster;
-using test::HttpAnswer;
+using test::HttpResult;
 
 namespace {
 
 constexpr int kNodes = 3;
 
-QByteArray codeOf(const HttpAnswer &answer)
+QByteArray codeOf(const HttpResult &answer)
 {
     return answer.object().value(QLatin1String("code")).toString().toUtf8();
 }
@@ -33,7 +33,7 @@ private Q_SLOTS:
 private:
     /// Writes a value and returns its version; empty if the write failed.
     QByteArray put(int node, const QByteArray &target, const QByteArray &json);
-    HttpAnswer getAtLeast(int node, const QByteArray &key, const QByteArray &version,
+    HttpResult getAtLeast(int node, const QByteArray &key, const QByteArray &version,
                           const QByteArray &method = "GET");
 
     std::unique_ptr<Cluster> m_cluster;
@@ -53,14 +53,14 @@ void TestReplicaReads::initTestCase()
 
 QByteArray TestReplicaReads::put(int node, const QByteArray &target, const QByteArray &json)
 {
-    const HttpAnswer answer = m_cluster->rest(node).put(target, R"({"value":)" + json + '}');
+    const HttpResult answer = m_cluster->rest(node).put(target, R"({"value":)" + json + '}');
     return answer.object().value(QLatin1String("version")).toString().toLatin1();
 }
 
-HttpAnswer TestReplicaReads::getAtLeast(int node, const QByteArray &key, const QByteArray &version,
+HttpResult TestReplicaReads::getAtLeast(int node, const QByteArray &key, const QByteArray &version,
                                         const QByteArray &method)
 {
-    return test::Exchange(
+    return test::Response(
                m_cluster->node(node).address(),
                method + " /key/" + key + " HTTP/1.1\r\nDynaKV-At-Least: " + version + "\r\n", {})
         .finish();
@@ -73,13 +73,13 @@ void TestReplicaReads::renewedValueKeepsItsVersionEverywhere()
     const test::RestProbe rest = m_cluster->rest(1);
     QJsonObject before = rest.get("/key/lease?meta=true").object();
     QCOMPARE(rest.begin("PATCH", "/key/lease").finish().status, 400);
-    const HttpAnswer renewed =
+    const HttpResult renewed =
         rest.begin("PATCH", "/key/lease?ttl=3600&w=all&timeout=9000", {}, ifMatch).finish();
     QCOMPARE(renewed.status, 200);
     QJsonObject after = rest.get("/key/lease?meta=true").object();
     QVERIFY(after.take(QLatin1String("expires_at")).isString());
     QCOMPARE(after, before);
-    for (const HttpAnswer &answer :
+    for (const HttpResult &answer :
          {renewed, rest.get("/v1/keys?prefix=lease"), rest.get("/v1/keys?prefix=lease&values=true"),
           rest.batch(R"({"op":"get","key":"lease"})")})
         QVERIFY2(answer.body.contains(version), answer.body.constData());
@@ -90,8 +90,8 @@ void TestReplicaReads::quorumReadWorksWithSilentMember()
 {
     m_cluster->node(2).pause();
     QVERIFY(!put(0, "/key/k?w=quorum", "1").isEmpty());
-    const HttpAnswer quorum = m_cluster->rest(1).get("/key/k?r=quorum");
-    const HttpAnswer all = m_cluster->rest(1).get("/key/k?r=all&timeout=1500");
+    const HttpResult quorum = m_cluster->rest(1).get("/key/k?r=quorum");
+    const HttpResult all = m_cluster->rest(1).get("/key/k?r=all&timeout=1500");
     m_cluster->node(2).resume();
     QCOMPARE(quorum.status, 200);
     QCOMPARE(quorum.body, R"({"value":1})");
@@ -114,11 +114,11 @@ void TestReplicaReads::readAtLeastVersionWorksOnAllNodes()
         const QByteArray value = QByteArray::number(round);
         const QByteArray version = put(round % kNodes, "/key/own", value);
         QVERIFY(!version.isEmpty());
-        const HttpAnswer answer = getAtLeast((round + 1) % kNodes, "own", version);
+        const HttpResult answer = getAtLeast((round + 1) % kNodes, "own", version);
         QCOMPARE(answer.status, 200);
         QCOMPARE(answer.body, R"({"value":)" + value + '}');
     }
-    const HttpAnswer gone = m_cluster->rest(0).del("/key/own");
+    const HttpResult gone = m_cluster->rest(0).del("/key/own");
     const QByteArray version = gone.object().value(QLatin1String("version")).toString().toLatin1();
     QCOMPARE(getAtLeast(1, "own", version).status, 404);
 }
@@ -126,7 +126,7 @@ void TestReplicaReads::readAtLeastVersionWorksOnAllNodes()
 void TestReplicaReads::unknownVersionIsRefused()
 {
     QVERIFY(!put(0, "/key/k", "2").isEmpty());
-    const HttpAnswer future = getAtLeast(0, "k", "ffffffffffff0000-0000000000000001");
+    const HttpResult future = getAtLeast(0, "k", "ffffffffffff0000-0000000000000001");
     QCOMPARE(future.status, 503);
     QCOMPARE(codeOf(future), QByteArray("version_not_reached"));
     QCOMPARE(getAtLeast(0, "k", "tomorrow").status, 400);
@@ -135,7 +135,7 @@ void TestReplicaReads::unknownVersionIsRefused()
 void TestReplicaReads::headAcceptsSameParameters()
 {
     const QByteArray version = put(0, "/key/k", "3");
-    const HttpAnswer head = getAtLeast(1, "k", version, "HEAD");
+    const HttpResult head = getAtLeast(1, "k", version, "HEAD");
     QCOMPARE(head.status, 200);
     QVERIFY(head.body.isEmpty());
     QCOMPARE(head.headers.at("etag"), '"' + version + '"');

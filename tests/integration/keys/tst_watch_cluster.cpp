@@ -32,7 +32,7 @@ Listed list(const test::RestProbe &node)
     Listed listed;
     QByteArray after;
     do {
-        const test::HttpAnswer page =
+        const test::HttpResult page =
             node.get("/v1/keys?limit=7" + (after.isEmpty() ? QByteArray() : "&after=" + after));
         const auto id = page.headers.find("dynakv-event-id");
         if (page.status != 200 || id == page.headers.end())
@@ -133,7 +133,7 @@ QByteArray keyOf(int number)
 /// Sends puts and deletes to all nodes at once. Returns whether all were acknowledged.
 bool write(Cluster &cluster, int round)
 {
-    std::vector<test::Exchange> exchanges;
+    std::vector<test::Response> exchanges;
     for (int i = 0; i < 30; ++i) {
         const int number = round * 7 + i * 11;
         const test::RestProbe node = cluster.rest(i % kNodes);
@@ -143,7 +143,7 @@ bool write(Cluster &cluster, int round)
                                              "{\"value\":" + QByteArray::number(number) + '}'));
     }
     return std::all_of(exchanges.begin(), exchanges.end(),
-                       [](test::Exchange &each) { return each.finish().status == 200; });
+                       [](test::Response &each) { return each.finish().status == 200; });
 }
 
 } // namespace

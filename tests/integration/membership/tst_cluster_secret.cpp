@@ -429,8 +429,8 @@ void TestClusterSecret::revokedTokenIsRefused()
     const RestProbe lost(cluster.node(1).address(), tokenIn("lost.access"));
     const RestProbe kept(cluster.node(1).address(), tokenIn("kept.access"));
     QCOMPARE(lost.get("/v1/keys").status, 200);
-    test::Exchange lostWatch = lost.begin("GET", "/v1/watch");
-    test::Exchange keptWatch = kept.begin("GET", "/v1/watch");
+    test::Response lostWatch = lost.begin("GET", "/v1/watch");
+    test::Response keptWatch = kept.begin("GET", "/v1/watch");
     QVERIFY(test::waitUntil([&] { return lostWatch.hasBegun() && keptWatch.hasBegun(); }, 10'000));
 
     const ExitResult revoked = run({QStringLiteral("revoke"), QStringLiteral("lost.access")});
@@ -504,7 +504,7 @@ void TestClusterSecret::clientWithoutTokenLearnsNoClusterId()
     const auto ask = [](const RestProbe &probe) {
         return probe.begin("GET", "/livez", {}, "DynaKV-Cluster: 0000000000000001\r\n").finish();
     };
-    const test::HttpAnswer refusal = ask(RestProbe(cluster.node(0).address(), "no-token"));
+    const test::HttpResult refusal = ask(RestProbe(cluster.node(0).address(), "no-token"));
     QCOMPARE(refusal.status, 421);
     QVERIFY2(!refusal.body.contains(id), refusal.body.constData());
 }

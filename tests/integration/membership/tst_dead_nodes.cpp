@@ -27,7 +27,7 @@ std::vector<int> writeUntilKilled(test::DaemonProcess &victim, int first, std::s
     struct Flight
     {
         int number = 0;
-        test::Exchange exchange;
+        test::Response response;
     };
     std::deque<Flight> flights;
     std::vector<int> acked;
@@ -40,7 +40,7 @@ std::vector<int> writeUntilKilled(test::DaemonProcess &victim, int first, std::s
     while (acked.size() < ackedMin && next < first + 10'000) {
         while (flights.size() < 8)
             send();
-        if (flights.front().exchange.finish().status == 200)
+        if (flights.front().response.finish().status == 200)
             acked.push_back(flights.front().number);
         flights.pop_front();
     }
@@ -49,13 +49,13 @@ std::vector<int> writeUntilKilled(test::DaemonProcess &victim, int first, std::s
     victim.killHard();
     // An answer that was sent before the kill counts too.
     for (Flight &flight : flights) {
-        if (flight.exchange.finish().status == 200)
+        if (flight.response.finish().status == 200)
             acked.push_back(flight.number);
     }
     return acked;
 }
 
-QByteArray versionIn(const test::HttpAnswer &answer)
+QByteArray versionIn(const test::HttpResult &answer)
 {
     const QJsonObject object = QJsonDocument::fromJson(answer.body).object();
     return object.value(QLatin1String("version")).toString().toLatin1();
@@ -93,14 +93,14 @@ void TestDeadNodes::forgottenNodeIsNotCountedAndCannotReturn()
     QCOMPARE(forget(0, id).status, 409);
     cluster.node(2).killHard();
     QVERIFY(cluster.waitForMembers({0, 1}));
-    const test::HttpAnswer forgotten = forget(0, id);
+    const test::HttpResult forgotten = forget(0, id);
     QCOMPARE(forgotten.status, 200);
     QCOMPARE(forgotten.object().value(QLatin1String("forgotten")).toString().toLatin1(), id);
     // The other node learns this shortly after the answer.
     QVERIFY(test::waitUntil(
         [&] { return cluster.rest(1).get("/v1/cluster").body.contains("\"left\""); }, 30'000));
     // With the next layout, w=all waits for two nodes.
-    test::HttpAnswer all;
+    test::HttpResult all;
     QVERIFY(test::waitUntil(
         [&] { return (all = cluster.rest(1).put("/key/k?w=all", R"({"value":1})")).status == 200; },
         30'000));
@@ -124,13 +124,13 @@ void TestDeadNodes::leavingNodeHandsOverAndIsNotCounted()
             30'000);
     };
     QCOMPARE(cluster.rest(2).put("/key/k", R"({"value":1})").status, 200);
-    const test::HttpAnswer left = cluster.rest(2).leave();
+    const test::HttpResult left = cluster.rest(2).leave();
     QVERIFY2(left.status == 200, left.body.constData());
     QCOMPARE(left.object().value(QLatin1String("handed_to")).toInt(), 2);
     for (const int other : {0, 1})
         QVERIFY(cluster.rest(other).get("/key/k").body.contains("\"value\":1"));
     QVERIFY(isKnownTo(0, 1) && isKnownTo(1, 1));
-    const test::HttpAnswer all = cluster.rest(1).put("/key/k?w=all", R"({"value":2})");
+    const test::HttpResult all = cluster.rest(1).put("/key/k?w=all", R"({"value":2})");
     QCOMPARE(all.status, 200);
     QCOMPARE(all.headers.at("dynakv-durability"), "sync; replicas=2/2");
     QCOMPARE(cluster.rest(2).put("/key/k", R"({"value":3})").status, 503);
@@ -250,7 +250,7 @@ void TestDeadNodes::concurrentWritesToOneKeyConverge()
     std::vector<QByteArray> winners;
     for (int round = 0; round < rounds; ++round) {
         const QByteArray target = "/key/same-" + QByteArray::number(round);
-        std::vector<test::Exchange> writes;
+        std::vector<test::Response> writes;
         for (int node = 0; node < 3; ++node) {
             const QByteArray body = R"({"value":)" + QByteArray::number(node) + '}';
             writes.push_back(cluster.rest(node).begin("PUT", target, body));
@@ -258,7 +258,7 @@ void TestDeadNodes::concurrentWritesToOneKeyConverge()
         QByteArray newest;
         QByteArray winner;
         for (int node = 0; node < 3; ++node) {
-            const test::HttpAnswer answer = writes[static_cast<std::size_t>(node)].finish();
+            const test::HttpResult answer = writes[static_cast<std::size_t>(node)].finish();
             QCOMPARE(answer.status, 200);
             if (versionIn(answer) > newest) {
                 newest = versionIn(answer);

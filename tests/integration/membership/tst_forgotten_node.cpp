@@ -11,7 +11,7 @@
 using namespace dynakv;
 using test::Cluster;
 using test::ExitResult;
-using test::HttpAnswer;
+using test::HttpResult;
 
 namespace {
 
@@ -52,7 +52,7 @@ private Q_SLOTS:
 private:
     void start();
     [[nodiscard]] test::DaemonProcess &victim() { return m_cluster->node(kVictim); }
-    HttpAnswer post(int node, const QByteArray &target)
+    HttpResult post(int node, const QByteArray &target)
     {
         return m_cluster->rest(node).begin("POST", target).finish();
     }
@@ -137,7 +137,7 @@ void TestForgottenNode::forgetReportsLastComparison()
     const qint64 beforeMs = QDateTime::currentMSecsSinceEpoch();
     victim().killHard();
     QVERIFY(m_cluster->waitForMembers({0, 1}));
-    const HttpAnswer answer = post(0, "/v1/admin/forget?member=" + m_id);
+    const HttpResult answer = post(0, "/v1/admin/forget?member=" + m_id);
     QCOMPARE(answer.status, 200);
     const auto timeOf = [&](const char *name) {
         const QString text = answer.object().value(QLatin1String(name)).toString();
@@ -206,7 +206,7 @@ void TestForgottenNode::directoryReturnsAsNewNode()
         QCOMPARE(m_cluster->rest(node).get("/key/" + keyOf(3) + "?r=all").status, 404);
         QCOMPARE(m_cluster->rest(node).value(keyOf(4)), QByteArray("4"));
     }
-    const HttpAnswer all = m_cluster->rest(1).put("/key/k?w=all", R"({"value":1})");
+    const HttpResult all = m_cluster->rest(1).put("/key/k?w=all", R"({"value":1})");
     QCOMPARE(all.headers.at("dynakv-durability"), "sync; replicas=3/3");
 
     // The operator can read the old file and import keys that only this node had.
@@ -304,7 +304,7 @@ void TestForgottenNode::directoryOfNodeThatLeftCanBeSetAside()
 
     // At its next start, the node reports immediately that it has left.
     QVERIFY(victim().start({seed()}));
-    const HttpAnswer readiness = m_cluster->rest(kVictim).get("/readyz");
+    const HttpResult readiness = m_cluster->rest(kVictim).get("/readyz");
     QCOMPARE(readiness.object().value(QLatin1String("code")).toString(), QStringLiteral("left"));
     QTRY_VERIFY_WITH_TIMEOUT(victim().log().contains("this node was removed"), 30'000);
     QVERIFY(!victim().log().contains("is down"));

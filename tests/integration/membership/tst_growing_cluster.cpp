@@ -106,9 +106,9 @@ void TestGrowingCluster::leaveThroughLoadBalancerNeedsAnId()
         if (request.method == "GET")
             return test::nodeWith(status)(request);
         if (request.target.contains("node=") && !request.target.endsWith(status.nodeId))
-            return test::nodeAnswer(409, R"({"status":409,"code":"other_node"})");
+            return test::nodeResponse(409, R"({"status":409,"code":"other_node"})");
         left += status.nodeId;
-        return test::nodeAnswer(200, "{}");
+        return test::nodeResponse(200, "{}");
     });
     const auto leave = [&](const QByteArray &options) {
         return test::runWithFakes("leave --yes " + balancer.endpoint().toString() + options,
@@ -131,7 +131,7 @@ void TestGrowingCluster::forgetMeansTheMemberThatHasNotLeft()
         if (request.method == "GET")
             return test::nodeWith(status)(request);
         asked = request.target;
-        return test::nodeAnswer(200, "{}");
+        return test::nodeResponse(200, "{}");
     });
     test::runWithFakes("forget 10.0.0.2:6660 --yes --node " + node.endpoint().toString(),
                        directory.path());
@@ -145,10 +145,10 @@ void TestGrowingCluster::forgetDownGoesOnlyToTheNodeOfTheStatus()
         .nodeId = "a", .members = {{.address = "10.0.0.3:6660", .state = "down"}}};
     const test::FakeNode node([&](const test::FakeRequest &request) {
         return request.method == "GET" ? test::nodeWith(status)(request)
-                                       : test::nodeAnswer(503, R"({"status":503,"code":"full"})");
+                                       : test::nodeResponse(503, R"({"status":503,"code":"full"})");
     });
     const test::FakeNode cutOff(
-        [](const test::FakeRequest &) { return test::nodeAnswer(200, "{}"); });
+        [](const test::FakeRequest &) { return test::nodeResponse(200, "{}"); });
     const QByteArray nodes = node.endpoint().toString() + ',' + cutOff.endpoint().toString();
     QCOMPARE(test::runWithFakes("forget down --yes --force --node " + nodes, directory.path()).code,
              4);
@@ -163,7 +163,7 @@ void TestGrowingCluster::forgetDownSparesNodeThatFailsLater()
     const test::FakeNode node([&](const test::FakeRequest &request) {
         status.members.push_back(
             {.address = "n" + QByteArray::number(status.members.size()), .state = "down"});
-        return test::nodeAnswer(request.method == "GET" ? 200 : 500, toJson(status));
+        return test::nodeResponse(request.method == "GET" ? 200 : 500, toJson(status));
     });
     QCOMPARE(test::runWithFakes("forget down --yes --node " + node.endpoint().toString(),
                                 directory.path())

@@ -11,7 +11,7 @@ using namespace dynakv;
 using cluster::Frame;
 using cluster::MessageType;
 using test::Cluster;
-using test::HttpAnswer;
+using test::HttpResult;
 
 namespace {
 
@@ -170,7 +170,7 @@ void TestProtocolVersions::additionsOfNextVersionAreIgnored()
         QCOMPARE(create(other), 412);
         QCOMPARE(other.get(target + "?r=all").status, 200);
     }
-    const HttpAnswer copies = one.get("/v1/key-replicas/large");
+    const HttpResult copies = one.get("/v1/key-replicas/large");
     QCOMPARE(copies.status, 200);
     QVERIFY2(copies.body.contains(R"("equal":true)"), copies.body.constData());
 

@@ -10,7 +10,7 @@
 /// Runs `dynakv` with fake nodes.
 namespace dynakv::test {
 
-inline QByteArray nodeAnswer(int status, const QByteArray &body, const QByteArray &headers = {})
+inline QByteArray nodeResponse(int status, const QByteArray &body, const QByteArray &headers = {})
 {
     return FakeNode::response(status, body, "X-Request-Id: 1\r\n" + headers);
 }
@@ -30,7 +30,7 @@ inline FakeNode::Handler nodeWith(const base::api::ClusterStatus &status,
 {
     return [=](const FakeRequest &request) -> QByteArray {
         if (request.target.startsWith("/v1/cluster"))
-            return nodeAnswer(200, toJson(status));
+            return nodeResponse(200, toJson(status));
         return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nContent-Length: 9999\r\n\r\n" + stream;
     };
 }

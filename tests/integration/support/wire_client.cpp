@@ -48,7 +48,7 @@ bool WireClient::more(int timeoutMs)
     return !part.isEmpty();
 }
 
-std::optional<WireAnswer> WireClient::next(int timeoutMs)
+std::optional<WireResponse> WireClient::next(int timeoutMs)
 {
     qsizetype headEnd = 0;
     while ((headEnd = m_received.indexOf("\r\n\r\n")) < 0) {
@@ -57,7 +57,7 @@ std::optional<WireAnswer> WireClient::next(int timeoutMs)
     }
     const QByteArray head = m_received.first(headEnd);
     m_received.remove(0, headEnd + 4);
-    WireAnswer answer{head.mid(9, 3).toInt(), fieldOf(head, "x-request-id"), {}};
+    WireResponse answer{head.mid(9, 3).toInt(), fieldOf(head, "x-request-id"), {}};
     if (answer.status == 100)
         return next(timeoutMs);
     const qsizetype bytes = fieldOf(head, "content-length").toLongLong();
@@ -70,9 +70,9 @@ std::optional<WireAnswer> WireClient::next(int timeoutMs)
     return answer;
 }
 
-std::vector<WireAnswer> WireClient::upTo(const QByteArray &requestId, int timeoutMs)
+std::vector<WireResponse> WireClient::upTo(const QByteArray &requestId, int timeoutMs)
 {
-    std::vector<WireAnswer> answers;
+    std::vector<WireResponse> answers;
     while (const auto answer = next(timeoutMs)) {
         answers.push_back(*answer);
         if (answer->requestId == requestId)

@@ -9,7 +9,7 @@
 
 namespace dynakv::test {
 
-struct WireAnswer
+struct WireResponse
 {
     int status = 0;
     QByteArray requestId = {}; ///< Empty if the answer does not come from the daemon.
@@ -26,10 +26,10 @@ public:
     void send(const QByteArray &bytes);
     /// Returns the next final answer, or nullopt if the connection ends or \a timeoutMs passes
     /// first. Does not support answers to HEAD requests.
-    std::optional<WireAnswer> next(int timeoutMs);
+    std::optional<WireResponse> next(int timeoutMs);
     /// Returns all answers up to the one with this id. Stops earlier if the connection ends or no
     /// answer arrives for \a timeoutMs.
-    std::vector<WireAnswer> upTo(const QByteArray &requestId, int timeoutMs);
+    std::vector<WireResponse> upTo(const QByteArray &requestId, int timeoutMs);
     /// Returns whether the server closes the connection in time, without sending anything else.
     bool isEndedByServer(int timeoutMs);
 

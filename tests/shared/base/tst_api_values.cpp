@@ -79,7 +79,7 @@ ClusterStatus exampleStatus()
     status.takesWrites = false;
     status.members = {full, bare};
     status.purgedUpToMs = 1709210000000;
-    status.placement = {3, 7, 12, 5, 2, 900, 8000, PlacementStatus::Room{10, 20, false}};
+    status.placement = {3, 7, 12, 5, 2, 900, 8000, PlacementStatus::Capacity{10, 20, false}};
     return status;
 }
 

@@ -141,20 +141,20 @@ void DataSafetyTest::nextNodeMayStopOnlyWithAllCopies()
 void DataSafetyTest::roomSaysWhetherLossFits()
 {
     ClusterStatus status = clusterWithLayout();
-    QCOMPARE(roomText(status), "");
-    status.placement.room = PlacementStatus::Room{1024, 0, false};
-    QCOMPARE(roomText(status), "");
-    status.placement.room = PlacementStatus::Room{1024, 2048, true};
-    QVERIFY(roomText(status).endsWith("the others can take over its data."));
-    status.placement.room->survivesLoss = false;
-    QVERIFY(roomText(status).contains("the others have no room"));
+    QCOMPARE(capacityText(status), "");
+    status.placement.capacity = PlacementStatus::Capacity{1024, 0, false};
+    QCOMPARE(capacityText(status), "");
+    status.placement.capacity = PlacementStatus::Capacity{1024, 2048, true};
+    QVERIFY(capacityText(status).endsWith("the others can take over its data."));
+    status.placement.capacity->survivesLoss = false;
+    QVERIFY(capacityText(status).contains("the others have no space"));
     status.placement.full = 128;
-    QVERIFY(roomText(status).contains("No values fit into 128 of 256 partitions"));
+    QVERIFY(capacityText(status).contains("No values fit into 128 of 256 partitions"));
     status.placement.step = 0;
     status.members.resize(3);
-    QCOMPARE(roomText(status), "The data uses 50 % of 2.0 KiB.");
-    status.placement.room->maxBytes = 10;
-    QCOMPARE(roomText(status), "A member has no room for more data.");
+    QCOMPARE(capacityText(status), "The data uses 50 % of 2.0 KiB.");
+    status.placement.capacity->maxBytes = 10;
+    QCOMPARE(capacityText(status), "A member has no space for more data.");
 }
 
 void DataSafetyTest::movesNameWhomTheyWaitFor()
@@ -162,7 +162,7 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     ClusterStatus status = clusterWithLayout();
     QCOMPARE(movesText(status), "");
     status.members.back().partitions = 0;
-    QVERIFY(movesText(status).endsWith("no node has room for them: add one."));
+    QVERIFY(movesText(status).endsWith("no node has space for them: add one."));
     status.members.back().state = "joining";
     QCOMPARE(movesText(status), "Some copies are missing until f:1 has joined.");
     status.members.back().state = "alive";
@@ -176,7 +176,7 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     full.members.front().problems = {{"disk_full"}};
     QCOMPARE(movesText(full), movesText(status));
     full.members.back().problems = {{"memory_full"}};
-    QVERIFY(movesText(full).endsWith("delete keys or give the full nodes more room."));
+    QVERIFY(movesText(full).endsWith("delete keys or give the full nodes more space."));
     status.members.front().holdsMovesBack = false;
     status.placement.moving = 9;
     for (MemberStatus &member : status.members)

@@ -28,7 +28,7 @@ private Q_SLOTS:
         QVERIFY(second.take(48 * kStep));
     }
 
-    void smallRequestAlwaysHasRoom()
+    void smallRequestAlwaysHasSpace()
     {
         Reservation first(m_budget, 1);
         Reservation second(m_budget, 2);

@@ -4,7 +4,7 @@ dynakv_library(dynakv_fake_cluster
         fake_node.h fake_node.cpp
         fake_cluster.h fake_cluster.cpp
         fake_listing.h fake_listing.cpp
-        answer_waiter.h
+        result_waiter.h
     LINK dynakv_client Qt6::Network)
 
 dynakv_tests(client_tests

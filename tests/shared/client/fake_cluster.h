@@ -2,7 +2,7 @@
 #pragma once
 
 #include "shared/base/api/cluster_status.h"
-#include "shared/client/answer.h"
+#include "shared/client/result.h"
 #include "tests/shared/client/fake_listing.h"
 #include "tests/shared/client/fake_node.h"
 
@@ -43,7 +43,7 @@ public:
     enum class Home {
         Judges,         ///< It checks the condition and answers.
         IsGone,         ///< It cannot be reached, so conditional writes are refused.
-        ForgetsToAnswer ///< It stores the value, but its answer is lost.
+        ForgetsToAnswer ///< It stores the value, but its response is lost.
     };
     void setHome(Home home) { m_home = home; }
     /// Sets the version of a stored key, for example to an old one, as on a node that has not

@@ -32,7 +32,7 @@ class FakeNode final : public QObject
 {
     Q_OBJECT
 public:
-    /// Returns the bytes to send. If they are empty, the request gets no answer.
+    /// Returns the bytes to send. If they are empty, the request gets no response.
     using Handler = std::function<QByteArray(const FakeRequest &)>;
 
     explicit FakeNode(Handler handler, const QHostAddress &address = QHostAddress::LocalHost,
@@ -46,7 +46,7 @@ public:
     bool revive();
     /// While set, the node reads requests but does not handle or answer them.
     void setSilent(bool isSilent) { m_isSilent = isSilent; }
-    /// While set, the node handles requests but delays all answers until this is unset.
+    /// While set, the node handles requests but delays all responses until this is unset.
     void setHolding(bool isHolding);
     /// While set, the node closes the connection instead of answering.
     void setClosing(bool isClosing) { m_isClosing = isClosing; }
@@ -65,7 +65,7 @@ public:
     static QByteArray response(int status, const QByteArray &body,
                                const QByteArray &extraHeaders = {},
                                const QByteArray &contentType = "application/json");
-    /// Returns an answer that breaks off after \a part.
+    /// Returns a response that breaks off after \a part.
     static QByteArray cutResponse(const QByteArray &part);
 
 private:

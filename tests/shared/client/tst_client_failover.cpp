@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/call.h"
 #include "shared/client/watch.h"
-#include "tests/shared/client/answer_waiter.h"
+#include "tests/shared/client/result_waiter.h"
 #include "tests/shared/client/fake_cluster.h"
 
 #include <QSignalSpy>
@@ -64,17 +64,17 @@ private Q_SLOTS:
     void unknownOutcomeFromNodeIsReported();
 
 private:
-    Exchange ask(const Request &request);
+    Response ask(const Request &request);
 
     std::unique_ptr<FakeCluster> m_cluster;
     std::unique_ptr<RestClient> m_client;
 };
 
-Exchange ClientFailoverTest::ask(const Request &request)
+Response ClientFailoverTest::ask(const Request &request)
 {
-    std::optional<Exchange> result;
-    m_client->ask(request, this, [&](const Exchange &each) { result = each; });
-    return QTest::qWaitFor([&] { return result.has_value(); }, 60'000) ? *result : Exchange{};
+    std::optional<Response> result;
+    m_client->ask(request, this, [&](const Response &each) { result = each; });
+    return QTest::qWaitFor([&] { return result.has_value(); }, 60'000) ? *result : Response{};
 }
 
 void ClientFailoverTest::init()
@@ -132,7 +132,7 @@ void ClientFailoverTest::refusalIsRepeatedUntilTheDeadline()
     QCOMPARE(ask({.method = Method::Put, .target = "/key/k"}).status, 200);
     refusals = 1'000'000;
     m_client->setDeadlineMs(3000);
-    const Exchange refused = ask({.method = Method::Put, .target = "/key/k"});
+    const Response refused = ask({.method = Method::Put, .target = "/key/k"});
     QCOMPARE(refused.status, 503);
 }
 
@@ -166,10 +166,10 @@ void ClientFailoverTest::poorAnswerIsTheLastResort()
         return FakeNode::response(200, "{}", "DynaKV-Stale: true\r\n");
     });
     m_client = clientOf({cutOff.endpoint(), m_cluster->endpoint(0)});
-    const Request listing{.target = "/v1/keys", .isPoor = isStaleAnswer};
+    const Request listing{.target = "/v1/keys", .isPoor = isStaleResponse};
     QCOMPARE(ask(listing).node, m_cluster->endpoint(0));
     m_cluster->kill(0);
-    const Exchange poor = ask(listing);
+    const Response poor = ask(listing);
     QVERIFY(poor.status == 200 && poor.isStale && poor.failure.message.isEmpty());
 }
 
@@ -398,7 +398,7 @@ void ClientFailoverTest::answerToWriteIsChecked()
         });
     });
     m_client = clientOf({{"127.0.0.1", server.serverPort()}});
-    const Exchange got = ask({.method = Method::Delete, .target = "/key/k"});
+    const Response got = ask({.method = Method::Delete, .target = "/key/k"});
     QCOMPARE(got.failure.outcomeUnknown, !isValid);
     QCOMPARE(got.etag + got.body, QByteArray(isValid ? "\"v\"abc" : ""));
 }
@@ -495,7 +495,7 @@ void ClientFailoverTest::dryRunHasNoUnknownOutcome()
     FakeNode node([](const FakeRequest &) { return FakeNode::response(200, "{}"); });
     m_client = clientOf({node.endpoint()});
     node.closeAtNextRequest();
-    const Exchange broken = ask({.method = Method::Delete, .target = "/v1/keys", .isDryRun = true});
+    const Response broken = ask({.method = Method::Delete, .target = "/v1/keys", .isDryRun = true});
     QCOMPARE(node.seen().front().method, "DELETE");
     QVERIFY(!broken.failure.outcomeUnknown);
 }

@@ -8,14 +8,14 @@
 #include <mutex>
 
 using namespace dynakv;
-using client::Exchange;
 using client::Method;
 using client::Request;
+using client::Response;
 using test::FakeNode;
 
 namespace {
 
-/// The answer for every name.
+/// The response for every name.
 struct NameServer
 {
     std::mutex mutex;
@@ -46,7 +46,7 @@ private Q_SLOTS:
 
 private:
     void start(const base::Endpoint &node, const Request &request, client::Call::Done done);
-    Exchange ask(const base::Endpoint &node, const Request &request = {.target = "/"});
+    Response ask(const base::Endpoint &node, const Request &request = {.target = "/"});
     void setAddresses(const QList<QHostAddress> &addresses);
 
     const QHostAddress m_first{QHostAddress::LocalHost};
@@ -70,11 +70,11 @@ void ConnectionPoolTest::start(const base::Endpoint &node, const Request &reques
     (new client::Call(m_pool, request, {node}, 3'600'000, this))->start(std::move(done));
 }
 
-Exchange ConnectionPoolTest::ask(const base::Endpoint &node, const Request &request)
+Response ConnectionPoolTest::ask(const base::Endpoint &node, const Request &request)
 {
-    const auto result = std::make_shared<std::optional<Exchange>>();
-    start(node, request, [result](const Exchange &each) { *result = each; });
-    return QTest::qWaitFor([&] { return result->has_value(); }, 60'000) ? **result : Exchange{};
+    const auto result = std::make_shared<std::optional<Response>>();
+    start(node, request, [result](const Response &each) { *result = each; });
+    return QTest::qWaitFor([&] { return result->has_value(); }, 60'000) ? **result : Response{};
 }
 
 void ConnectionPoolTest::setAddresses(const QList<QHostAddress> &addresses)
@@ -104,7 +104,7 @@ void ConnectionPoolTest::connectionThatTheNodeHasClosedIsNotUsed()
     while (!net::hasInput(idle->socketDescriptor()))
         QVERIFY(!deadline.hasExpired());
     QVERIFY(node.revive());
-    const Exchange write = ask(node.endpoint(), {Method::Put, "/key/k", "1"});
+    const Response write = ask(node.endpoint(), {Method::Put, "/key/k", "1"});
     QVERIFY(write.status == 200);
 }
 
@@ -122,7 +122,7 @@ void ConnectionPoolTest::callbackMayWaitForAnotherRequest()
     const FakeNode node(answering(200, "a"));
     int status = -1;
     start(node.endpoint(), {.target = "/"},
-          [&](const Exchange &) { status = ask(node.endpoint()).status; });
+          [&](const Response &) { status = ask(node.endpoint()).status; });
     QTRY_COMPARE_WITH_TIMEOUT(status, 200, 120'000);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/node_job.h"
-#include "tests/shared/client/answer_waiter.h"
+#include "tests/shared/client/result_waiter.h"
 #include "tests/shared/client/fake_cluster.h"
 
 #include <QTest>
@@ -236,7 +236,7 @@ void RestClientTest::pageWithoutValuesIsRefused()
     RestClient client({node.endpoint()});
     Waiter<ValuePage> page;
     client.values({}, &page, page.callback());
-    QCOMPARE(page.wait().failure.kind, FailureKind::BadAnswer);
+    QCOMPARE(page.wait().failure.kind, FailureKind::BadResponse);
 }
 
 void RestClientTest::putSendsTtl()
@@ -325,7 +325,7 @@ void RestClientTest::failureHasMessageOfProblemDocument()
 {
     Waiter<Value> read;
     m_client->get("absent", &read, read.callback());
-    const Answer<Value> &answer = read.wait();
+    const Result<Value> &answer = read.wait();
     QVERIFY(answer.hasStatus(404));
     QCOMPARE(answer.failure.kind, FailureKind::Refused);
     QCOMPARE(answer.failure.message, QByteArray("the key does not exist"));
@@ -396,7 +396,7 @@ void RestClientTest::callbackDoesNotRunAfterContextIsDeleted()
 {
     auto gone = std::make_unique<Waiter<ClusterStatus>>();
     bool ran = false;
-    m_client->cluster(gone.get(), [&ran](const Answer<ClusterStatus> &) { ran = true; });
+    m_client->cluster(gone.get(), [&ran](const Result<ClusterStatus> &) { ran = true; });
     gone.reset();
     Waiter<ClusterStatus> later;
     m_client->cluster(&later, later.callback());
@@ -411,7 +411,7 @@ void RestClientTest::clientCanBeDeletedInCallback()
     m_client->cluster(&other, other.callback()); // Still running when the client is deleted.
     QObject context;
     bool ran = false;
-    m_client->cluster(&context, [this, &ran](const Answer<ClusterStatus> &) {
+    m_client->cluster(&context, [this, &ran](const Result<ClusterStatus> &) {
         ran = true;
         m_client.reset();
     });
@@ -438,7 +438,7 @@ void RestClientTest::jobIsStoppedOrReportedAsUnknown()
                               }};
         QByteArray message;
         runToEnd(client, request, &client,
-                 [&](const Exchange &end) { message = end.failure.message; });
+                 [&](const Response &end) { message = end.failure.message; });
         QTRY_VERIFY(node.seen().size() > 1);
         if (!isStopped) {
             node.kill();
@@ -460,7 +460,7 @@ void RestClientTest::abandonedRequestDoesNotSeekItsMember()
                 .target = "/v1/keys",
                 .member = "1",
                 .isAbandoned = [&] { return node.seen().size() >= 2; }},
-               &client, [&](const Exchange &end) { status = end.status; });
+               &client, [&](const Response &end) { status = end.status; });
     QTRY_COMPARE(status, 409);
     QCOMPARE(node.seen().size(), std::size_t{2});
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/event_reader.h"
-#include "tests/shared/client/answer_waiter.h"
+#include "tests/shared/client/result_waiter.h"
 #include "tests/shared/client/fake_node.h"
 
 #include <QTest>
 
 using namespace dynakv;
 using client::Event;
-using client::Exchange;
+using client::Response;
 using test::FakeNode;
 using test::FakeRequest;
 
@@ -27,7 +27,7 @@ private Q_SLOTS:
 
 private:
     /// Requests something from \a nodes and waits for the end. Adds the body to m_received.
-    Exchange ask(std::vector<base::Endpoint> nodes);
+    Response ask(std::vector<base::Endpoint> nodes);
 
     QByteArray m_received;
     qsizetype m_bytesMax = 0; ///< The sink ends the request after this many bytes.
@@ -41,19 +41,19 @@ void TestStreamedAnswers::init()
     m_onPiece = [] {};
 }
 
-Exchange TestStreamedAnswers::ask(std::vector<base::Endpoint> nodes)
+Response TestStreamedAnswers::ask(std::vector<base::Endpoint> nodes)
 {
     const auto client = test::clientOf(std::move(nodes));
     client::Request request;
     request.target = "/stream";
-    request.answerBytesMax = 100; // Only errors are limited.
+    request.responseBytesMax = 100; // Only errors are limited.
     request.sink = [this](const QByteArray &piece) {
         m_received += piece;
         m_onPiece();
         return m_received.size() < m_bytesMax;
     };
-    std::optional<Exchange> answer;
-    client->ask(request, this, [&answer](const Exchange &exchange) { answer = exchange; });
+    std::optional<Response> answer;
+    client->ask(request, this, [&answer](const Response &response) { answer = response; });
     if (!QTest::qWaitFor([&answer] { return answer.has_value(); }, 20'000))
         qFatal("no answer came");
     return *answer;
@@ -68,10 +68,10 @@ void TestStreamedAnswers::sinkGetsLargeAnswerInSmallPieces()
     m_onPiece = [&] {
         largest = std::max(largest, m_received.size() - std::exchange(before, m_received.size()));
     };
-    const Exchange exchange = ask({node.endpoint()});
-    QCOMPARE(exchange.status, 200);
-    QVERIFY(exchange.failure.message.isEmpty());
-    QVERIFY(exchange.body.isEmpty() && m_received == body);
+    const Response response = ask({node.endpoint()});
+    QCOMPARE(response.status, 200);
+    QVERIFY(response.failure.message.isEmpty());
+    QVERIFY(response.body.isEmpty() && m_received == body);
     QVERIFY(largest <= 64 << 10); // While a slow sink works on a piece, nothing is read.
 }
 
@@ -81,9 +81,9 @@ void TestStreamedAnswers::sinkCanEndTheRequest()
         return QByteArray("HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nbeginning");
     });
     m_bytesMax = 5;
-    const Exchange exchange = ask({node.endpoint()});
-    QCOMPARE(exchange.status, 200);
-    QVERIFY(exchange.failure.message.isEmpty());
+    const Response response = ask({node.endpoint()});
+    QCOMPARE(response.status, 200);
+    QVERIFY(response.failure.message.isEmpty());
     QCOMPARE(node.seen().size(), std::size_t{1});
 }
 
@@ -93,8 +93,8 @@ void TestStreamedAnswers::errorsDoNotReachTheSink()
         return FakeNode::response(409, R"({"status":409,"detail":"busy"})", {},
                                   "application/problem+json");
     });
-    const Exchange exchange = ask({node.endpoint()});
-    QCOMPARE(exchange.status, 409);
+    const Response response = ask({node.endpoint()});
+    QCOMPARE(response.status, 409);
     QVERIFY(m_received.isEmpty());
 }
 
@@ -105,9 +105,9 @@ void TestStreamedAnswers::cutAnswerIsNotStartedAgain()
     });
     const FakeNode second([](const FakeRequest &) { return FakeNode::response(200, "other"); });
     m_onPiece = [&] { QTimer::singleShot(0, &first, [&first] { first.kill(); }); };
-    const Exchange exchange = ask({first.endpoint(), second.endpoint()});
-    QCOMPARE(exchange.status, 0);
-    QVERIFY(!exchange.failure.message.isEmpty());
+    const Response response = ask({first.endpoint(), second.endpoint()});
+    QCOMPARE(response.status, 0);
+    QVERIFY(!response.failure.message.isEmpty());
     QCOMPARE(m_received, QByteArray("beginning"));
     QVERIFY(second.seen().empty());
 }

@@ -223,7 +223,7 @@ void TestStrictJson::keepsPartsOfObject()
     QCOMPARE(shownTo(1), QByteArray(R"(b="x\"y"()a=[ 1.0 ,{"c":[2]} , [] ,"z"]()=-1())"));
     QCOMPARE(shownTo(3), QByteArray(R"(b="x\"y"()a=[ 1.0 ,{"c":[2]} , [] ,"z"](=1.0()={"c":[2]})"
                                     R"((c=[2]())=[]()="z"())=-1())"));
-    // Each level leaves room for whole values.
+    // Each level leaves space for whole values.
     QVERIFY(text::parseJsonObject("{\"a\":[" + nested(64) + "]}", 2));
     QVERIFY(!text::parseJsonObject("{\"a\":[" + nested(64) + "]}", 1));
 }

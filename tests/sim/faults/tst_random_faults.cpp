@@ -20,7 +20,7 @@ constexpr int kOperations = 2000;
 constexpr int kRealPartsEvery = 5;     ///< One seed in five uses the daemon's own table and file.
 constexpr int kDisksLost = 2;          ///< A quorum of five survives the loss of two.
 constexpr qint64 kLeaveMsMax = 65'000; ///< A node that cannot leave gives up before this.
-/// A comparison that lost a message ends after kReplyMsMax and is then repeated.
+/// An anti-entropy session that lost a message ends after kReplyMsMax and is then repeated.
 constexpr qint64 kEqualMsMax = SyncSession::kReplyMsMax + 5000;
 /// A node with an empty disk waits until its predecessor has been down for a minute.
 constexpr qint64 kMembersMsMax = kEqualMsMax + 65'000;

@@ -136,7 +136,8 @@ void TestSlowMembers::slowMemberStaysBehindWhenWriterEnds_data()
     QTest::newRow("the writer loses its power") << false;
 }
 
-/// The disk of the member takes longer than a lost link counts, and longer than a comparison waits.
+/// The disk of the member takes longer than a lost link counts, and longer than an anti-entropy
+/// session waits.
 void TestSlowMembers::slowMemberStaysBehindWhenWriterEnds()
 {
     QFETCH(const bool, returns);
@@ -159,8 +160,8 @@ void TestSlowMembers::slowMemberStaysBehindWhenWriterEnds()
     QVERIFY(cluster.runUntil(5000, [&] { return !cluster.view(2).isBehind; }));
 }
 
-/// On a slow line, the answers for the member's own comparison wait behind the records of its
-/// peers.
+/// On a slow line, the answers for the member's own anti-entropy session wait behind the records of
+/// its peers.
 void TestSlowMembers::memberIsBehindWhilePeersGiveItRecords()
 {
     SimCluster cluster(9);
@@ -239,7 +240,7 @@ void TestSlowMembers::memberThatComesBackWaitsForComparison()
     QVERIFY(cluster.waitsForWrites(2));
 }
 
-/// A comparison with the third member cannot end, because that member stores nothing.
+/// An anti-entropy session with the third member cannot end, because that member stores nothing.
 void TestSlowMembers::memberThatMissedNothingIsNotBehind()
 {
     SimCluster cluster(10);
@@ -353,7 +354,7 @@ void TestSlowMembers::probeOfSlowDiskMissesRegularWrites()
     QVERIFY(disk.takeProbe(30'000 - 2 * kSyncMs));
 }
 
-/// As with a wrong MTU: a large message blocks its connection for ever, and then each new one.
+/// As with a wrong MTU: a large message blocks its connection permanently, and then each new one.
 void TestSlowMembers::updatesPassBadLine()
 {
     SimCluster cluster(5);

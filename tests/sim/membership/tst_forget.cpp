@@ -264,10 +264,10 @@ void TestForget::repairComparesWithConnectedMembers()
 {
     SimCluster cluster(7);
     QVERIFY(cluster.form(kNodes));
-    cluster.run(3000); // Time for the comparisons after joining.
+    cluster.run(3000); // Time for the anti-entropy sessions after joining.
     const auto completed = cluster.view(0).counts.syncs.completed;
     QCOMPARE(cluster.operate(0, {OperatorRequest::Kind::Repair, 0}).members, 2);
-    // The regular comparisons would take longer.
+    // The regular anti-entropy sessions would take longer.
     QVERIFY(cluster.runUntil(
         2000, [&] { return cluster.view(0).counts.syncs.completed >= completed + 2; }));
 }

@@ -11,7 +11,7 @@ namespace {
 
 constexpr int kKeys = 4000;
 /// Records that can be on their way to the disk of the joining node at once.
-constexpr int kInFlight = SyncSession::kPartitionsAtOnce * (kKeys / 256 + 1);
+constexpr int kInFlight = SyncSession::kOpenPartitionsMax * (kKeys / 256 + 1);
 
 /// Three members with data, and a fourth node that joins them.
 struct Joining : SimCluster
@@ -51,7 +51,7 @@ struct Joining : SimCluster
 
 } // namespace
 
-/// A new member gets its data by comparisons, so it never fetches a record twice.
+/// A new member gets its data by anti-entropy sessions, so it never fetches a record twice.
 class TestJoiningNode : public QObject
 {
     Q_OBJECT
@@ -76,7 +76,7 @@ void TestJoiningNode::joiningContinuesAfterRestart()
         QVERIFY(cluster.runBesideWrites(30'000, [&] { return isReady(cluster, cluster.joiner); }));
         QVERIFY(converges(cluster, 20'000));
         // Old keys arrive once, except those in flight at a crash. New ones arrive at most twice:
-        // by a push and by a comparison.
+        // by a push and by an anti-entropy session.
         const qint64 appended = cluster.recordsAppended(cluster.joiner);
         QVERIFY2(appended <= kKeys + 2 * cluster.written + 3 * kInFlight,
                  QByteArray::number(appended - kKeys).constData());
@@ -130,7 +130,7 @@ void TestJoiningNode::joiningLimitsDataInFlight()
     });
     QVERIFY(converges(cluster, 60'000));
     QVERIFY(requestsMax > 0);
-    QVERIFY(requestsMax <= SyncSession::kPartitionsAtOnce);
+    QVERIFY(requestsMax <= SyncSession::kOpenPartitionsMax);
     QVERIFY(bytesMax > valueBytes);
     QVERIFY(bytesMax <= kPushBytesTarget + valueBytes + 100);
 }

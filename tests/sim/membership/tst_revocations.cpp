@@ -155,7 +155,7 @@ void TestRevocations::listIsLimited()
     QCOMPARE(revoke(cluster, 0, {5, kFarFuture}).status, OperatorStatus::Done);
     QCOMPARE(revoke(cluster, 0, {~quint64{0}, kFarFuture}).status, OperatorStatus::Conflict);
     QCOMPARE(cluster.view(0).revokedTokens.size(), kRevokedTokensMax);
-    // An expired entry makes room.
+    // An expired entry makes space.
     cluster.crash(0);
     disk.state.revokedTokens.front().untilSeconds = 1;
     cluster.restoreDisk(0, disk);

@@ -275,7 +275,7 @@ void TestSingleNodes::nodeKeepsTheClusterThatAMemberNames()
     QCOMPARE(cluster.idOf(0), id);
 }
 
-/// The list names a machine that is lost for ever.
+/// The list names a machine that is lost permanently.
 void TestSingleNodes::lastMemberKeepsItsCluster()
 {
     for (quint64 seed = 0; seed < 10; ++seed) {

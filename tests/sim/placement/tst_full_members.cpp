@@ -54,13 +54,13 @@ private Q_SLOTS:
     void returningMemberStoresWhatFits();
     void quorumReadsAndRenewalsKeepTheLimit();
     void fullMemoryGetsFewValuesAgain();
-    void expiredValuesMakeRoomWhileMemberIsAway();
-    void valuesFromBeforeTheOutageMakeRoomToo();
+    void expiredValuesMakeSpaceWhileMemberIsAway();
+    void valuesFromBeforeTheOutageMakeSpaceToo();
     void returningMemberDropsExpiredValuesAtOnce();
-    void expiredValuesMakeRoomOnTheDisk();
-    void expiredValuesMakeRoomAfterRollingRestart();
+    void expiredValuesMakeSpaceOnTheDisk();
+    void expiredValuesMakeSpaceAfterRollingRestart();
     void tombstoneOfExpiredValueHasARealDate();
-    void expiredValuesMakeRoomBeforeNodeIsReady();
+    void expiredValuesMakeSpaceBeforeNodeIsReady();
     void smallMemberCatchesUpOnExpiredValues();
     void fullDiskLearnsThatReplacedValuesHaveExpired();
     void purgedValuesStayAwayAfterRestart();
@@ -72,7 +72,7 @@ private Q_SLOTS:
     void fullMemberStaysBehindWithoutHints();
 };
 
-/// The smallest member sets the limit, because a value needs room on every replica.
+/// The smallest member sets the limit, because a value needs space on every replica.
 void TestFullMembers::fullMemberStopsWritesOnAllNodes()
 {
     SimCluster cluster(41);
@@ -223,11 +223,11 @@ void TestFullMembers::fullMemoryGetsFewValuesAgain()
     });
     cluster.run(60'000);
     QCOMPARE_LT(values, 5 * kKeys);
-    putAll(1); // Smaller values of its keys still arrive, and make room.
+    putAll(1); // Smaller values of its keys still arrive, and make space.
     QVERIFY(converges(cluster, 60'000));
 }
 
-void TestFullMembers::expiredValuesMakeRoomWhileMemberIsAway()
+void TestFullMembers::expiredValuesMakeSpaceWhileMemberIsAway()
 {
     SimCluster cluster(45);
     cluster.setPurgeDelay(20'000);
@@ -253,7 +253,7 @@ void TestFullMembers::expiredValuesMakeRoomWhileMemberIsAway()
     QCOMPARE(cluster.violation(), "");
 }
 
-void TestFullMembers::valuesFromBeforeTheOutageMakeRoomToo()
+void TestFullMembers::valuesFromBeforeTheOutageMakeSpaceToo()
 {
     SimCluster cluster(47);
     cluster.setPurgeDelay(20'000);
@@ -293,7 +293,7 @@ void TestFullMembers::returningMemberDropsExpiredValuesAtOnce()
     QVERIFY(cluster.records(2).byteCount() < 56'000);
 }
 
-void TestFullMembers::expiredValuesMakeRoomAfterRollingRestart()
+void TestFullMembers::expiredValuesMakeSpaceAfterRollingRestart()
 {
     SimCluster cluster(48);
     QVERIFY(formWithMemory(cluster, 100'000));
@@ -327,7 +327,7 @@ void TestFullMembers::tombstoneOfExpiredValueHasARealDate()
     QCOMPARE(updatedAtMsOf(*cluster.records(0).find("k")), writtenMs);
 }
 
-void TestFullMembers::expiredValuesMakeRoomOnTheDisk()
+void TestFullMembers::expiredValuesMakeSpaceOnTheDisk()
 {
     SimCluster cluster(52);
     cluster.setPurgeDelay(20'000);
@@ -342,7 +342,7 @@ void TestFullMembers::expiredValuesMakeRoomOnTheDisk()
     QVERIFY(cluster.records(0).byteCount() < 2000);
 }
 
-void TestFullMembers::expiredValuesMakeRoomBeforeNodeIsReady()
+void TestFullMembers::expiredValuesMakeSpaceBeforeNodeIsReady()
 {
     SimCluster cluster(53);
     cluster.setPurgeDelay(20'000);
@@ -352,11 +352,12 @@ void TestFullMembers::expiredValuesMakeRoomBeforeNodeIsReady()
     cluster.run(1000);
     cluster.crash(2);
     QVERIFY(succeeds(cluster, cluster.put(0, "missed", "1")));
-    // Without comparisons it does not become ready, and gets no tombstones from the others.
+    // Without anti-entropy sessions it does not become ready, and gets no tombstones from the
+    // others.
     cluster.setDelay([](int, int, const Message &message) {
         return std::holds_alternative<RootsRequest>(message) ? std::nullopt : std::optional(0);
     });
-    cluster.keepRoomForState(2);
+    cluster.keepSpaceForState(2);
     cluster.setDiskFull(2, true);
     cluster.setDiskUsed(2, 1000);
     cluster.start(2);
@@ -388,7 +389,7 @@ void TestFullMembers::fullDiskLearnsThatReplacedValuesHaveExpired()
     cluster.setPurgeDelay(20'000);
     QVERIFY(cluster.form(3));
     QCOMPARE(writeSessions(cluster, "old", 3'600'000), 30);
-    cluster.keepRoomForState(2);
+    cluster.keepSpaceForState(2);
     cluster.setDiskFull(2, true);
     QCOMPARE(writeSessions(cluster, "old", 1000), 30);
     addTombstone(cluster);

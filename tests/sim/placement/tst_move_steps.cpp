@@ -145,12 +145,12 @@ private Q_SLOTS:
     {
         Move move;
         QVERIFY(move.begin());
-        move.keepRoomForState(move.staying);
+        move.keepSpaceForState(move.staying);
         move.setDiskFull(move.staying, true);
         move.losePushesTo(move.incoming);
         QVERIFY(succeeds(move, move.put(move.outgoing, move.key, "new", kQuorum)));
         QVERIFY(move.step(move.incoming));
-        move.keepRoomForState(move.incoming);
+        move.keepSpaceForState(move.incoming);
         move.setDiskFull(move.incoming, true);
         move.setDelay({});
         ++move.lastStep;
@@ -195,7 +195,7 @@ private Q_SLOTS:
         QVERIFY(move.begin() && move.step(move.outgoing));
         move.run(3000);
         for (int node = 0; node < move.count(); ++node) {
-            move.keepRoomForState(node);
+            move.keepSpaceForState(node);
             move.setDiskFull(node, node != move.outgoing);
         }
         Record newer = *move.records(move.outgoing).find(move.key);
@@ -247,7 +247,7 @@ private Q_SLOTS:
         QByteArray key = keyOf(kKeys);
         while (!cluster.groupOf(key).isVoter(cluster.idOf(3)))
             key += 'x';
-        cluster.keepRoomForState(3);
+        cluster.keepSpaceForState(3);
         cluster.setDiskFull(3, true);
         cluster.put(3, key, "v"); // The members learn that the disk is full.
         cluster.run(1000);
@@ -279,7 +279,8 @@ private Q_SLOTS:
         QCOMPARE(move.valueAt(move.outgoing, move.key), "new");
     }
 
-    /// A full member has a gap all the time. Its slow comparisons must still give the records.
+    /// A full member has a gap all the time. Its slow anti-entropy sessions must still give the
+    /// records.
     void fullMemberGivesLastCopy()
     {
         Move move;

@@ -130,7 +130,8 @@ private:
     void losePushes(int percent)
     {
         m_cluster.setDelay([=, this](int, int, const Message &message) -> std::optional<int> {
-            // The pushes of a comparison are not lost, because it would wait ten seconds for them.
+            // The pushes of an anti-entropy session are not lost, because it would wait ten seconds
+            // for them.
             const auto *const push = std::get_if<Push>(&message);
             if (push != nullptr && push->records.size() == 1 && !push->records[0].isCopy &&
                 m_isFresh.contains(push->records[0].value) && random(100) < percent)

@@ -68,7 +68,8 @@ struct HintingCluster : SimCluster
 
 } // namespace
 
-/// A member that was away gets the writes that it missed, by hinted handoff or by a comparison.
+/// A member that was away gets the writes that it missed, by hinted handoff or by an anti-entropy
+/// session.
 class TestMissedWrites : public QObject
 {
     Q_OBJECT
@@ -89,7 +90,7 @@ private Q_SLOTS:
     void forgottenMemberHasNoHints();
 };
 
-/// Hints are enough: no comparison has to look for differences.
+/// Hints are enough: no anti-entropy session has to look for differences.
 void TestMissedWrites::restartedNodeGetsHintedWrites()
 {
     for (quint64 seed = 1; seed <= 10; ++seed) {
@@ -265,7 +266,7 @@ void TestMissedWrites::restartedNodeWithFullDiskGivesItsWrites()
     }
     cluster.run(500);
     cluster.crash(2);
-    cluster.keepRoomForState(2);
+    cluster.keepSpaceForState(2);
     cluster.setDiskFull(2, true);
     cluster.healAll();
     cluster.resetCounts();
@@ -275,7 +276,7 @@ void TestMissedWrites::restartedNodeWithFullDiskGivesItsWrites()
     };
     QVERIFY(cluster.runUntil(20'000, [&] { return hasAll(0) && hasAll(1); }));
     QVERIFY(cluster.view(2).isBehind && !cluster.view(2).takesWrites());
-    // A comparison stops fetching after the first records that the disk refuses.
+    // An anti-entropy session stops fetching after the first records that the disk refuses.
     QCOMPARE_LT(cluster.sent<FetchRequest>(), kPartitionCount);
     cluster.setDiskFull(2, false);
     QVERIFY(converges(cluster, 30'000));
@@ -294,7 +295,7 @@ void TestMissedWrites::fullDiskGetsFewValuesAgain()
         cluster.run(30'000);
     };
     putAll("1");
-    cluster.keepRoomForState(2);
+    cluster.keepSpaceForState(2);
     cluster.setDiskFull(2, true);
     putAll("2");
     qint64 values = 0;
@@ -306,7 +307,7 @@ void TestMissedWrites::fullDiskGetsFewValuesAgain()
         return qint64{0};
     });
     cluster.run(60'000);
-    QCOMPARE_LT(values, 5 * kKeys); // About 18 comparisons have run.
+    QCOMPARE_LT(values, 5 * kKeys); // About 18 anti-entropy sessions have run.
     cluster.setDiskFull(2, false);
     QVERIFY(converges(cluster, 30'000));
 }

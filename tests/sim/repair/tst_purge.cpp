@@ -59,7 +59,7 @@ void form(SimCluster &cluster, int nodes = 3)
     QVERIFY(cluster.form(nodes));
 }
 
-/// Node 2 has room for about 90 tombstones of longKey().
+/// Node 2 has space for about 90 tombstones of longKey().
 void formWithSmallMember(SimCluster &cluster)
 {
     cluster.setPurgeDelay(kDelayMs);

@@ -296,7 +296,8 @@ QByteArray Run::check()
             replace();
     }
     recover();
-    // Purging needs a comparison with each member and then a heartbeat. Allows time for two rounds.
+    // Purging needs an anti-entropy session with each member and then a heartbeat. Allows time for
+    // two rounds.
     const bool isPurged = m_cluster.runUntil(300'000, [&] {
         if (!m_cluster.allReady() || !m_cluster.membershipsAgree() || !m_cluster.recordsAgree())
             return false;

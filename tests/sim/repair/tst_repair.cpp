@@ -68,7 +68,7 @@ void TestRepair::differenceIsRepairedInTime()
         QVERIFY(cluster.formFromDisks(nodes));
         for (int i = 0; i < 100; ++i)
             cluster.put(i % nodes, keyOf(i), "1");
-        // The comparisons that follow new links are over then.
+        // The anti-entropy sessions that follow new links are over then.
         cluster.run(30'000 + cluster.randomBelow(10'000));
         const int one = cluster.randomBelow(nodes);
         // Above the watermark, or the members would refuse the records.
@@ -140,7 +140,8 @@ void TestRepair::newClusterComparesWithEachMemberInTurn()
     }
 }
 
-/// After a cut, three comparisons can bring the same records to one member over one slow line.
+/// After a cut, three anti-entropy sessions can bring the same records to one member over one slow
+/// line.
 void TestRepair::comparisonsAtOneTimeShareTheWork()
 {
     SimCluster cluster(9);

@@ -268,7 +268,7 @@ void TestQuorumReads::truncatedNodeDoesNotCountForQuorum()
     cluster.run(200);
     for (const size_t each : reads)
         QCOMPARE(cluster.readResult(each).outcome.status, ReadStatus::TooFewReplicas);
-    // A comparison with node 2 is not enough, because node 2 does not have the write.
+    // An anti-entropy session with node 2 is not enough, because node 2 does not have the write.
     QVERIFY(!isReady(cluster, 1));
     QVERIFY(cluster.view(1).detail.contains("does not reach these members"));
     QCOMPARE(write(cluster, 2, "other", "1").status, WriteStatus::NotReady);

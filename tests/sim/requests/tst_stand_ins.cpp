@@ -12,7 +12,8 @@ namespace {
 constexpr int kJoiner = 3;
 const WriteCondition kIsNew{.ifNoneMatch = VersionSet{true}};
 
-/// Three members, and a fourth node that stays joining, because no comparison of it begins.
+/// Three members, and a fourth node that stays joining, because no anti-entropy session of it
+/// begins.
 struct Joining : SimCluster
 {
     std::function<bool(int from, int to, const Message &)> isLost = {};

@@ -285,14 +285,14 @@ size_t SimCluster::write(int node, const core::WriteRequest &request)
 
 core::WriteGroup::Outcome SimCluster::outcomesOf(int node, const core::WriteGroup &group)
 {
-    deliver(node, m_nodes[at(node)].boot, core::Asked<core::WriteGroup>{0, group});
+    deliver(node, m_nodes[at(node)].boot, core::Requested<core::WriteGroup>{0, group});
     runUntil(5000, [this] { return !m_groupWritten.empty(); });
     return std::exchange(m_groupWritten, {});
 }
 
 core::ReadGroup::Outcome SimCluster::outcomesOf(int node, const core::ReadGroup &group)
 {
-    deliver(node, m_nodes[at(node)].boot, core::Asked<core::ReadGroup>{0, group});
+    deliver(node, m_nodes[at(node)].boot, core::Requested<core::ReadGroup>{0, group});
     runUntil(5000, [this] { return !m_groupRead.empty(); });
     return std::exchange(m_groupRead, {});
 }
@@ -306,7 +306,7 @@ size_t SimCluster::beginOperation(int node, const core::OperatorRequest &request
 {
     const size_t index = m_operations.size();
     m_operations.emplace_back();
-    deliver(node, m_nodes[at(node)].boot, core::Asked<core::OperatorRequest>{index, request});
+    deliver(node, m_nodes[at(node)].boot, core::Requested<core::OperatorRequest>{index, request});
     return index;
 }
 
@@ -315,13 +315,13 @@ size_t SimCluster::read(int node, const core::ReadRequest &request)
     const size_t index = m_reads.size();
     m_reads.emplace_back();
     if (isRunning(node))
-        deliver(node, m_nodes[at(node)].boot, core::Asked<core::ReadRequest>{index, request});
+        deliver(node, m_nodes[at(node)].boot, core::Requested<core::ReadRequest>{index, request});
     return index;
 }
 
 bool SimCluster::waitsForWrites(int node)
 {
-    deliver(node, m_nodes[at(node)].boot, core::Asked<core::WaitForWrites>{0, {}});
+    deliver(node, m_nodes[at(node)].boot, core::Requested<core::WaitForWrites>{0, {}});
     for (int ms = 0; ms < 5000 && !m_hasWrites; ++ms)
         run(1);
     return std::exchange(m_hasWrites, {}).value_or(false);
@@ -332,7 +332,8 @@ size_t SimCluster::list(int node, const core::ListingRequest &request)
     const size_t index = m_listingResults.size();
     m_listingResults.emplace_back();
     if (isRunning(node))
-        deliver(node, m_nodes[at(node)].boot, core::Asked<core::ListingRequest>{index, request});
+        deliver(node, m_nodes[at(node)].boot,
+                core::Requested<core::ListingRequest>{index, request});
     return index;
 }
 
@@ -400,7 +401,7 @@ void SimCluster::tick(int node, quint64 boot)
         deliver(node, boot,
                 core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
                             .broken = m_nodes[at(node)].isDiskBroken ? "I/O error" : "",
-                            .roomBytes = m_nodes[at(node)].diskRoomBytes,
+                            .freeBytes = m_nodes[at(node)].diskFreeBytes,
                             .heldBytes = m_nodes[at(node)].diskHeldBytes}});
         tick(node, boot);
     });

@@ -107,9 +107,9 @@ public:
     /// Makes a machine's clocks too fast, by \a ppm millionths. Call it before the first start().
     void setDrift(int node, qint64 ppm) { m_nodes[at(node)].driftPpm = ppm; }
     /// See core::DiskUse.
-    void setDiskRoom(int node, qint64 bytes, qint64 heldBytes = -1)
+    void setDiskSpace(int node, qint64 bytes, qint64 heldBytes = -1)
     {
-        m_nodes[at(node)].diskRoomBytes = bytes;
+        m_nodes[at(node)].diskFreeBytes = bytes;
         m_nodes[at(node)].diskHeldBytes = heldBytes;
     }
     void setDiskUsed(int node, quint32 permille) { m_nodes[at(node)].diskUsedPermille = permille; }
@@ -118,7 +118,7 @@ public:
     /// While the disk is full, every write to it fails.
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
     /// Even while its disk is full, \a node can store its state and deletes, and drop partitions.
-    void keepRoomForState(int node) { m_nodes[at(node)].hasRoomForState = true; }
+    void keepSpaceForState(int node) { m_nodes[at(node)].hasSpaceForState = true; }
     /// Each write to the disk takes \a ms from now on. 0: 1 to 5 ms.
     void setSyncMs(int node, qint64 ms) { m_nodes[at(node)].syncMs = ms; }
     /// Encodes and decodes a message. Nothing means an error, which becomes a violation().
@@ -355,8 +355,8 @@ private:
         bool isHostUp = true;
         bool isDiskFull = false;
         bool isDiskBroken = false;
-        bool hasRoomForState = false;
-        qint64 diskRoomBytes = -1;    ///< What the node is told. Writes do not change it.
+        bool hasSpaceForState = false;
+        qint64 diskFreeBytes = -1;    ///< What the node is told. Writes do not change it.
         qint64 diskHeldBytes = -1;    ///< The same.
         quint32 diskUsedPermille = 0; ///< The same.
         qint64 wallOffsetMs = 0;
@@ -436,7 +436,7 @@ private:
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;
     int m_gatherMs = 0;
-    std::map<std::pair<int, quint64>, core::AskedTogether> m_gathered; ///< By node and boot.
+    std::map<std::pair<int, quint64>, core::RequestedTogether> m_gathered; ///< By node and boot.
     std::vector<ReadResult> m_reads;
     core::WriteGroup::Outcome m_groupWritten;
     core::ReadGroup::Outcome m_groupRead;

@@ -256,7 +256,7 @@ inline bool isApart(const SimCluster &cluster, int node)
 inline void fillDisks(SimCluster &cluster, const std::set<int> &full)
 {
     for (int node = 0; node < cluster.count(); ++node) {
-        cluster.keepRoomForState(node);
+        cluster.keepSpaceForState(node);
         cluster.setDiskFull(node, full.contains(node));
     }
 }

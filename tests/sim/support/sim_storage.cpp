@@ -195,7 +195,7 @@ void SimCluster::append(Machine &machine, core::Append append)
                 core::Committed{append.ticket, core::Committed::Result::Failed, {}, "I/O error"});
         const bool hasValues =
             std::ranges::count(append.records, core::RecordKind::Value, &core::Record::kind) > 0;
-        const bool isFull = on.isDiskFull && (hasValues || !on.hasRoomForState);
+        const bool isFull = on.isDiskFull && (hasValues || !on.hasSpaceForState);
         if (isFull || (on.store && !on.store->commit(append.records, append.dropped))) {
             deliver(node, boot, core::Committed{append.ticket, core::Committed::Result::NoSpace});
             return;
@@ -264,7 +264,7 @@ void SimCluster::save(Machine &machine, core::SaveState save)
                  Machine &on = m_nodes[at(node)];
                  if (on.boot != boot)
                      return;
-                 const bool isFull = on.isDiskFull && !on.hasRoomForState;
+                 const bool isFull = on.isDiskFull && !on.hasSpaceForState;
                  if (!isFull && on.store)
                      on.store->save(save.state);
                  if (!isFull)

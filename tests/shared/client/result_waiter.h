@@ -11,19 +11,19 @@
 
 namespace dynakv::test {
 
-/// Receives one answer and lets the test wait for it.
+/// Receives one response and lets the test wait for it.
 template <typename T>
 class Waiter : public QObject
 {
 public:
     client::Callback<T> callback()
     {
-        return [this](const client::Answer<T> &answer) {
+        return [this](const client::Result<T> &answer) {
             ++m_calls;
             m_answer = answer;
         };
     }
-    const client::Answer<T> &wait()
+    const client::Result<T> &wait()
     {
         if (!QTest::qWaitFor([this] { return m_calls > 0; }, 20'000))
             qFatal("no answer came");
@@ -33,7 +33,7 @@ public:
 
 private:
     int m_calls = 0;
-    std::optional<client::Answer<T>> m_answer;
+    std::optional<client::Result<T>> m_answer;
 };
 
 /// Returns a client with a long deadline, so that a short halt of the test machine causes no

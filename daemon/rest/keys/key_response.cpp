@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_response.h"
 
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
@@ -25,7 +25,7 @@ QByteArray safeType(const core::Record &record)
 
 /// Returns the value as raw bytes. The headers prevent a stored web page from running scripts in
 /// the origin of this API.
-HttpReply bytesReply(const core::Record &record)
+HttpResponse bytesResponse(const core::Record &record)
 {
     return {200,
             safeType(record),
@@ -35,7 +35,7 @@ HttpReply bytesReply(const core::Record &record)
              {"Content-Disposition", "attachment"}}};
 }
 
-HttpReply jsonViewReply(const core::Record &record, bool withMeta)
+HttpResponse jsonViewResponse(const core::Record &record, bool withMeta)
 {
     JsonWriter json(record.value.size() + (withMeta ? 256 : 64));
     writeValue(json.beginObject(), record);
@@ -49,78 +49,82 @@ HttpReply jsonViewReply(const core::Record &record, bool withMeta)
     return {200, QByteArrayLiteral("application/json"), json.endObject().take(), {}};
 }
 
-std::optional<HttpReply> conditionReply(const HttpRequest &request, const core::Record *record)
+std::optional<HttpResponse> conditionResponse(const HttpRequest &request,
+                                              const core::Record *record)
 {
     const auto condition = conditionOf(request);
     if (!condition)
-        return problemReply(400, "bad_condition", condition.error().message);
+        return problemResponse(400, "bad_condition", condition.error().message);
     const auto live = record ? std::optional(tagOf(*record)) : std::nullopt;
     if (condition->ifMatch && !condition->ifMatch->contains(live)) {
         if (live && hasWeakMatch(request))
-            return conditionFailedReply(live, kWeakMatch);
-        return conditionFailedReply(live, live ? "The value has another version."
-                                               : "There is no value under this key.");
+            return conditionFailedResponse(live, kWeakMatch);
+        return conditionFailedResponse(live, live ? "The value has another version."
+                                                  : "There is no value under this key.");
     }
     if (condition->ifNoneMatch && condition->ifNoneMatch->contains(live))
-        return HttpReply{304, {}, {}, {}};
+        return HttpResponse{304, {}, {}, {}};
     return std::nullopt;
 }
 
-HttpReply doneReply(QByteArray body, const core::WriteOutcome &outcome)
+HttpResponse doneResponse(QByteArray body, const core::WriteOutcome &outcome)
 {
-    HttpReply reply{200, QByteArrayLiteral("application/json"), std::move(body), {}};
-    reply.headers.reserve(2);
-    addDurability(reply, outcome);
-    return reply;
+    HttpResponse response{200, QByteArrayLiteral("application/json"), std::move(body), {}};
+    response.headers.reserve(2);
+    addDurability(response, outcome);
+    return response;
 }
 
 } // namespace
 
-HttpReply conditionFailedReply(const std::optional<core::Version> &version,
-                               const QByteArray &detail)
+HttpResponse conditionFailedResponse(const std::optional<core::Version> &version,
+                                     const QByteArray &detail)
 {
     const QByteArray text = version ? version->toString() : QByteArray();
-    HttpReply reply = problemReply(412, "precondition_failed", detail, [&](JsonWriter &json) {
-        if (version)
-            json.text("version", text);
-        else
-            json.null("version");
-    });
+    HttpResponse response =
+        problemResponse(412, "precondition_failed", detail, [&](JsonWriter &json) {
+            if (version)
+                json.text("version", text);
+            else
+                json.null("version");
+        });
     if (version)
-        reply.headers.emplace_back("ETag", '"' + text + '"');
-    return reply;
+        response.headers.emplace_back("ETag", '"' + text + '"');
+    return response;
 }
 
-HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyViewOptions options,
-                   qint64 wallMs)
+HttpResponse keyResponse(const HttpRequest &request, const core::Record *record,
+                         KeyViewOptions options, qint64 wallMs)
 {
-    auto reply = conditionReply(request, record);
-    if (reply && reply->status != 304)
-        return *std::move(reply);
+    auto response = conditionResponse(request, record);
+    if (response && response->status != 304)
+        return *std::move(response);
     if (!record)
-        return problemReply(404, "not_found", "There is no value under this key.");
+        return problemResponse(404, "not_found", "There is no value under this key.");
     // With Accept, bytes have the URL and the ETag of the JSON form. A cache would mix the two up,
     // so it must not store the bytes, and gets no 304 for them.
     const bool isByAccept = !options.isRaw && prefersBytes(request.accept);
     if (isByAccept)
-        reply = bytesReply(*record);
-    else if (!reply)
-        reply = options.isRaw ? bytesReply(*record) : jsonViewReply(*record, options.withMeta);
-    reply->headers.reserve(reply->headers.size() + 4);
-    reply->headers.emplace_back(QByteArrayLiteral("ETag"), '"' + tagOf(*record).toString() + '"');
+        response = bytesResponse(*record);
+    else if (!response)
+        response =
+            options.isRaw ? bytesResponse(*record) : jsonViewResponse(*record, options.withMeta);
+    response->headers.reserve(response->headers.size() + 4);
+    response->headers.emplace_back(QByteArrayLiteral("ETag"),
+                                   '"' + tagOf(*record).toString() + '"');
     // It must not be after Date, which comes from the same clock (RFC 9110, 8.8.2.1).
     const qint64 modified =
         std::min<qint64>(core::updatedAtMsOf(*record) / 1000, std::time(nullptr));
-    reply->headers.emplace_back(QByteArrayLiteral("Last-Modified"), http::toHttpDate(modified));
-    reply->headers.emplace_back(QByteArrayLiteral("Cache-Control"),
-                                isByAccept ? QByteArrayLiteral("no-store")
-                                           : QByteArrayLiteral("no-cache"));
-    reply->headers.emplace_back(QByteArrayLiteral("Vary"), QByteArrayLiteral("Accept"));
+    response->headers.emplace_back(QByteArrayLiteral("Last-Modified"), http::toHttpDate(modified));
+    response->headers.emplace_back(QByteArrayLiteral("Cache-Control"),
+                                   isByAccept ? QByteArrayLiteral("no-store")
+                                              : QByteArrayLiteral("no-cache"));
+    response->headers.emplace_back(QByteArrayLiteral("Vary"), QByteArrayLiteral("Accept"));
     if (record->expiresAtMs != 0) {
         const qint64 leftMs = std::max<qint64>(record->expiresAtMs - wallMs, 1);
-        reply->headers.emplace_back("DynaKV-TTL", QByteArray::number((leftMs - 1) / 1000 + 1));
+        response->headers.emplace_back("DynaKV-TTL", QByteArray::number((leftMs - 1) / 1000 + 1));
     }
-    return *std::move(reply);
+    return *std::move(response);
 }
 
 void writeValue(JsonWriter &json, const core::Record &record)
@@ -209,24 +213,25 @@ bool isUnknown(const core::WriteOutcome &outcome)
     return outcome.status == Status::TooFewReplicas || outcome.status == Status::Failed;
 }
 
-HttpReply failureReply(const core::WriteOutcome &outcome, core::Readiness readiness)
+HttpResponse failureResponse(const core::WriteOutcome &outcome, core::Readiness readiness)
 {
     const Failure failure = failureOf(outcome, readiness);
     if (outcome.status == Status::ConditionFailed)
-        return conditionFailedReply(outcome.existed ? std::optional(etagOf(outcome)) : std::nullopt,
-                                    failure.detail);
+        return conditionFailedResponse(
+            outcome.existed ? std::optional(etagOf(outcome)) : std::nullopt, failure.detail);
     if (outcome.status == Status::Rejected)
-        return problemReply(failure.status, failure.code, failure.detail);
+        return problemResponse(failure.status, failure.code, failure.detail);
     if (!isUnknown(outcome))
-        return unavailableReply(failure.code, failure.detail);
+        return unavailableResponse(failure.code, failure.detail);
     if (outcome.status == Status::Failed)
-        return http::unknownOutcomeReply(failure.code, failure.detail);
-    HttpReply reply = unavailableReply(failure.code, failure.detail, [&](JsonWriter &json) {
-        json.text("outcome", "unknown");
-        json.integer("acked", outcome.acked).integer("required", outcome.required);
-    });
-    addDurability(reply, outcome);
-    return reply;
+        return http::unknownOutcomeResponse(failure.code, failure.detail);
+    HttpResponse response =
+        unavailableResponse(failure.code, failure.detail, [&](JsonWriter &json) {
+            json.text("outcome", "unknown");
+            json.integer("acked", outcome.acked).integer("required", outcome.required);
+        });
+    addDurability(response, outcome);
+    return response;
 }
 
 std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> &outcomes)
@@ -243,39 +248,40 @@ std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> 
     return weakest;
 }
 
-void addDurability(HttpReply &reply, const core::WriteOutcome &outcome)
+void addDurability(HttpResponse &response, const core::WriteOutcome &outcome)
 {
     QByteArray text;
     text.reserve(48);
     text.append(core::toText(outcome.durability)).append("; replicas=");
     text.append(QByteArray::number(outcome.acked)).append('/');
     text.append(QByteArray::number(outcome.replicas));
-    reply.headers.emplace_back(QByteArrayLiteral("DynaKV-Durability"), std::move(text));
+    response.headers.emplace_back(QByteArrayLiteral("DynaKV-Durability"), std::move(text));
 }
 
-HttpReply putReply(const QByteArray &key, const core::WriteOutcome &outcome,
-                   core::Readiness readiness)
+HttpResponse putResponse(const QByteArray &key, const core::WriteOutcome &outcome,
+                         core::Readiness readiness)
 {
     if (outcome.status != Status::Done)
-        return failureReply(outcome, readiness);
+        return failureResponse(outcome, readiness);
     const QByteArray version = etagOf(outcome).toString();
     JsonWriter json;
     json.beginObject().bytes("key", key).text("version", version);
     if (!outcome.reply.isEmpty())
         json.raw("value", outcome.reply);
-    HttpReply reply = doneReply(json.endObject().take(), outcome);
-    reply.headers.emplace_back(QByteArrayLiteral("ETag"), '"' + version + '"');
-    return reply;
+    HttpResponse response = doneResponse(json.endObject().take(), outcome);
+    response.headers.emplace_back(QByteArrayLiteral("ETag"), '"' + version + '"');
+    return response;
 }
 
-HttpReply deleteReply(const QByteArray &key, const core::WriteOutcome &outcome,
-                      core::Readiness readiness)
+HttpResponse deleteResponse(const QByteArray &key, const core::WriteOutcome &outcome,
+                            core::Readiness readiness)
 {
     if (outcome.status != Status::Done)
-        return failureReply(outcome, readiness);
+        return failureResponse(outcome, readiness);
     JsonWriter json;
     json.beginObject().flag("existed", outcome.existed).bytes("key", key);
-    return doneReply(json.text("version", outcome.version.toString()).endObject().take(), outcome);
+    return doneResponse(json.text("version", outcome.version.toString()).endObject().take(),
+                        outcome);
 }
 
 } // namespace dynakv::rest

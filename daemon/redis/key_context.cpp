@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/slot.h"
+#include "daemon/redis/key_context.h"
 
 #include "daemon/redis/key_space.h"
 #include "shared/text/strict_json.h"
@@ -16,8 +16,8 @@ bool isStoredAsJson(const QByteArray &value)
 
 } // namespace
 
-Slot::Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax,
-           core::Effort effort)
+KeyContext::KeyContext(QByteArrayView key, const core::Record *live, qint64 wallMs,
+                       qsizetype valueBytesMax, core::Effort effort)
     : isLongRun(effort == core::Effort::Long)
     , budget(isLongRun ? ScriptBudget::forLongRun(valueBytesMax) : ScriptBudget::forShortRun())
     , m_key(key)
@@ -35,23 +35,23 @@ Slot::Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetyp
 }
 
 /// Uses the version, because a change of only the expiry keeps the tag.
-QByteArray Slot::stateOf(const core::Record *live)
+QByteArray KeyContext::stateOf(const core::Record *live)
 {
     return live ? live->version.toString() : "none";
 }
 
-bool Slot::isNamed(QByteArrayView name) const
+bool KeyContext::isNamed(QByteArrayView name) const
 {
     return m_key != kNoKey && nameOf(m_key) == name;
 }
 
-QByteArray &Slot::edit()
+QByteArray &KeyContext::edit()
 {
     m_exists = m_hasNewValue = true;
     return m_value;
 }
 
-void Slot::expireAt(qint64 atMs)
+void KeyContext::expireAt(qint64 atMs)
 {
     if (atMs <= m_wallMs)
         return remove();
@@ -59,19 +59,19 @@ void Slot::expireAt(qint64 atMs)
     m_hasNewExpiry = true;
 }
 
-void Slot::persist()
+void KeyContext::persist()
 {
     m_hasNewExpiry |= std::exchange(m_expiresAtMs, 0) != 0;
 }
 
-void Slot::remove()
+void KeyContext::remove()
 {
     m_exists = false;
     m_value.clear();
     m_expiresAtMs = 0;
 }
 
-core::Change Slot::change() const
+core::Change KeyContext::change() const
 {
     using Kind = core::Change::Kind;
     if (!m_exists)

@@ -10,12 +10,12 @@ namespace dynakv::redis {
 ///
 /// A value is stored as JSON if it is valid JSON, no string, and has no outer white space. All
 /// others are stored as raw bytes. So REST can read counters and objects, and no byte changes.
-class Slot
+class KeyContext
 {
 public:
-    /// \a key and \a live must outlive the slot. \a live is null if the key has no value.
-    Slot(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax,
-         core::Effort effort = core::Effort::Short);
+    /// \a key and \a live must outlive this object. \a live is null if the key has no value.
+    KeyContext(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax,
+               core::Effort effort = core::Effort::Short);
 
     /// Returns a text that is different after each change of a key.
     static QByteArray stateOf(const core::Record *live);
@@ -53,7 +53,7 @@ public:
     bool needsMoreEffort = false;
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
-    ScriptBudget budget; ///< All scripts that run on this slot share this budget.
+    ScriptBudget budget; ///< All scripts that run on this key share this budget.
 
 private:
     QByteArrayView m_key;

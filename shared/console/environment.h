@@ -12,13 +12,13 @@
 namespace dynakv::console {
 
 /// The environment and file access of a program, so that tests can replace them.
-struct Surroundings
+struct Environment
 {
-    std::map<QByteArray, QByteArray> environment = {}; ///< The `DYNAKV_` variables.
+    std::map<QByteArray, QByteArray> variables = {}; ///< The `DYNAKV_` variables.
     std::function<base::Result<QByteArray>(const QByteArray &path)> readFile = {};
 };
 /// Returns the environment and files of this process.
-Surroundings realSurroundings();
+Environment realEnvironment();
 
 /// Returns the arguments of main() without the program's name, in UTF-8.
 std::vector<QByteArray> realArguments(int argc, char **argv);

@@ -10,18 +10,19 @@ namespace dynakv::core {
 
 /// Says how much data fits into the memory and on the disks of this node and the linked members, at
 /// the time of its construction. If one of them has no memory limit, everything fits.
-class Room
+class Capacity
 {
 public:
-    explicit Room(const NodeContext &node);
+    explicit Capacity(const NodeContext &node);
 
-    /// Returns whether the members, except \a without, have room for \a copies of all data. Members
-    /// that leave do not count. With fewer members than that, each must have room for everything.
+    /// Returns whether the members, except \a without, have space for \a copies of all data.
+    /// Members that leave do not count. With fewer members than that, each must have space for
+    /// everything.
     [[nodiscard]] bool fits(int copies, NodeId without = 0) const;
     /// Returns how many partitions of the average size fit into \a member, at least 1.
     [[nodiscard]] int placesMax(NodeId member) const;
     /// Returns the numbers for an operator. Nothing if there is no limit.
-    [[nodiscard]] std::optional<PlacementView::Room> summary(int copies) const;
+    [[nodiscard]] std::optional<PlacementView::Capacity> summary(int copies) const;
 
 private:
     struct Member

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "shared/client/answer_reader.h"
+#include "shared/client/result_reader.h"
 
 #include "shared/base/api/json_reader.h"
 #include "shared/base/api/key_text.h"
@@ -24,17 +24,17 @@ QByteArrayView unquoted(QByteArrayView text)
     return isQuoted ? text.sliced(1, text.size() - 2) : text;
 }
 
-base::Error unexpectedAnswer(const char *expected)
+base::Error unexpectedResponse(const char *expected)
 {
     return {base::ErrorCode::Invalid, QByteArray("the answer is not ") + expected};
 }
 
-/// Reads the value in the members of an object such as the answer of `GET /key/<key>?meta=true`.
+/// Reads the value in the members of an object such as the response of `GET /key/<key>?meta=true`.
 base::Result<Value> valueFrom(const std::vector<text::JsonMember> &members)
 {
     const text::JsonMember *const json = text::findMember(members, "value");
     if (!json)
-        return unexpectedAnswer("a value document");
+        return unexpectedResponse("a value document");
     Value value;
     if (!text::findMember(members, "encoding")) {
         value.bytes = json->text.toByteArray();
@@ -42,10 +42,10 @@ base::Result<Value> valueFrom(const std::vector<text::JsonMember> &members)
     }
     const auto base64 = text::fromJsonString(json->text);
     if (!base64 || text::stringMember(members, "encoding") != "base64")
-        return unexpectedAnswer("a raw value in base64");
+        return unexpectedResponse("a raw value in base64");
     auto decoded = QByteArray::fromBase64Encoding(*base64, QByteArray::AbortOnBase64DecodingErrors);
     if (!decoded)
-        return unexpectedAnswer("a raw value in base64");
+        return unexpectedResponse("a raw value in base64");
     value.isRaw = true;
     value.bytes = std::move(*decoded);
     value.contentType = text::stringMember(members, "content_type");
@@ -71,44 +71,44 @@ QByteArray withoutValues(QByteArrayView body, const std::vector<text::JsonMember
 
 } // namespace
 
-QJsonObject objectOf(const Exchange &exchange)
+QJsonObject objectOf(const Response &response)
 {
-    return QJsonDocument::fromJson(exchange.body).object();
+    return QJsonDocument::fromJson(response.body).object();
 }
 
-base::Result<ClusterStatus> readCluster(const Exchange &exchange)
+base::Result<ClusterStatus> readCluster(const Response &response)
 {
-    return base::api::clusterStatusFromJson(objectOf(exchange));
+    return base::api::clusterStatusFromJson(objectOf(response));
 }
 
-base::Result<KeyPage> readPage(const Exchange &exchange)
+base::Result<KeyPage> readPage(const Response &response)
 {
-    return base::api::keyPageFromJson(objectOf(exchange));
+    return base::api::keyPageFromJson(objectOf(response));
 }
 
-base::Result<Value> readValue(const Exchange &exchange)
+base::Result<Value> readValue(const Response &response)
 {
-    const auto members = text::parseJsonObject(exchange.body);
+    const auto members = text::parseJsonObject(response.body);
     if (!members)
-        return unexpectedAnswer("a value document");
+        return unexpectedResponse("a value document");
     auto value = valueFrom(*members);
     if (!value)
         return value;
-    const QByteArrayView etag(exchange.etag);
+    const QByteArrayView etag(response.etag);
     value->version = unquoted(etag.startsWith("W/") ? etag.sliced(2) : etag).toByteArray();
     if (const auto at = base::api::timestampFromText(text::stringMember(*members, "updated_at")))
         value->updatedAtMs = *at;
-    value->ttlSeconds = std::clamp<qint64>(exchange.ttlSeconds, 0, base::limits::kTtlMsMax / 1000);
+    value->ttlSeconds = std::clamp<qint64>(response.ttlSeconds, 0, base::limits::kTtlMsMax / 1000);
     return value;
 }
 
-base::Result<ValuePage> readValuePage(const Exchange &exchange)
+base::Result<ValuePage> readValuePage(const Response &response)
 {
-    const auto members = text::parseJsonObject(exchange.body, 3);
+    const auto members = text::parseJsonObject(response.body, 3);
     const text::JsonMember *const keys = members ? text::findMember(*members, "keys") : nullptr;
     if (!keys)
-        return unexpectedAnswer("a page of keys");
-    const QByteArray keysOnly = withoutValues(exchange.body, keys->parts);
+        return unexpectedResponse("a page of keys");
+    const QByteArray keysOnly = withoutValues(response.body, keys->parts);
     const QJsonDocument document = QJsonDocument::fromJson(keysOnly);
     auto page = base::api::keyPageFromJson(document.object());
     if (!page)
@@ -129,17 +129,17 @@ base::Result<ValuePage> readValuePage(const Exchange &exchange)
     return result;
 }
 
-base::Result<HistoryPage> readHistoryPage(const Exchange &exchange)
+base::Result<HistoryPage> readHistoryPage(const Response &response)
 {
-    const auto members = text::parseJsonObject(exchange.body, 3);
+    const auto members = text::parseJsonObject(response.body, 3);
     const text::JsonMember *const rows = members ? text::findMember(*members, "entries") : nullptr;
     if (!rows)
-        return unexpectedAnswer("a history");
+        return unexpectedResponse("a history");
     const QJsonDocument document =
-        QJsonDocument::fromJson(withoutValues(exchange.body, rows->parts));
+        QJsonDocument::fromJson(withoutValues(response.body, rows->parts));
     const QJsonArray objects = document[u"entries"].toArray();
     if (objects.size() != std::ssize(rows->parts))
-        return unexpectedAnswer("a history");
+        return unexpectedResponse("a history");
     HistoryPage page{document[u"keep"].toInt(), {}, document[u"next"].toString().toUtf8()};
     for (const text::JsonMember &row : rows->parts) {
         const QJsonObject object = objects[std::ssize(page.entries)].toObject();
@@ -147,7 +147,7 @@ base::Result<HistoryPage> readHistoryPage(const Exchange &exchange)
         const auto key = base::api::takeKey(object);
         const auto time = base::api::timestampFromText(textOf("updated_at"));
         if (!key || !time)
-            return unexpectedAnswer("a history");
+            return unexpectedResponse("a history");
         HistoryEntry entry{*key,
                            textOf("version"),
                            *time,
@@ -167,11 +167,11 @@ base::Result<HistoryPage> readHistoryPage(const Exchange &exchange)
     return page;
 }
 
-base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Exchange &exchange)
+base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Response &response)
 {
-    const QJsonValue prefixes = objectOf(exchange).value(u"prefixes");
+    const QJsonValue prefixes = objectOf(response).value(u"prefixes");
     if (!prefixes.isArray())
-        return unexpectedAnswer("a list of prefixes");
+        return unexpectedResponse("a list of prefixes");
     std::map<QByteArray, qint64> rules;
     for (const QJsonValue &rule : prefixes.toArray()) {
         const auto prefix = base::api::takeBytes(rule.toObject(), QLatin1String("prefix"));
@@ -182,37 +182,37 @@ base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Exchange &exch
     return rules;
 }
 
-base::Result<ErasedPage> readErasedPage(const Exchange &exchange)
+base::Result<ErasedPage> readErasedPage(const Response &response)
 {
-    base::api::JsonReader fields(objectOf(exchange), "erased history");
+    base::api::JsonReader fields(objectOf(response), "erased history");
     return fields.result(ErasedPage{fields.integer("erased"), fields.optionalText("next")});
 }
 
-base::Result<Receipt> readReceipt(const Exchange &exchange)
+base::Result<Receipt> readReceipt(const Response &response)
 {
-    const QJsonObject object = objectOf(exchange);
+    const QJsonObject object = objectOf(response);
     const QJsonValue version = object.value(QLatin1String("version"));
     if (!version.isString())
-        return unexpectedAnswer("a receipt with a version");
+        return unexpectedResponse("a receipt with a version");
     return Receipt{version.toString().toUtf8(), object.value(QLatin1String("existed")).toBool(),
-                   exchange.durability};
+                   response.durability};
 }
 
-base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange)
+base::Result<std::vector<LineResult>> readLines(const Response &response)
 {
-    std::vector<LineAnswer> answers;
-    for (const QByteArray &line : exchange.body.split('\n')) {
+    std::vector<LineResult> answers;
+    for (const QByteArray &line : response.body.split('\n')) {
         if (line.isEmpty())
             continue;
         const QJsonObject object = QJsonDocument::fromJson(line).object();
         const QJsonValue error = object.value(QLatin1String("error"));
-        const LineAnswer &answer = answers.emplace_back(
-            LineAnswer{object.value(QLatin1String("status")).toInt(),
+        const LineResult &answer = answers.emplace_back(
+            LineResult{object.value(QLatin1String("status")).toInt(),
                        object.value(QLatin1String("version")).toString().toUtf8(),
                        error[QLatin1String("detail")].toString().toUtf8(),
-                       object.contains(QLatin1String("outcome")), exchange.durability});
+                       object.contains(QLatin1String("outcome")), response.durability});
         if (answer.status == 0)
-            return unexpectedAnswer("a list of results, one per line");
+            return unexpectedResponse("a list of results, one per line");
     }
     return answers;
 }

@@ -6,8 +6,8 @@
 using namespace dynakv::sim;
 using namespace dynakv::sim::split;
 
-/// Partitions go where memory and disk have room for them.
-class TestRoom : public QObject
+/// Partitions go where memory and disk have space for them.
+class TestSpace : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
@@ -24,8 +24,8 @@ private Q_SLOTS:
         QVERIFY(becomesBalanced(move, 40'000));
     }
 
-    /// A regular comparison with that member can be minutes away in a large cluster.
-    void memberIsNotBehindAfterItHasRoomAgain()
+    /// A regular anti-entropy session with that member can be minutes away in a large cluster.
+    void memberIsNotBehindAfterItHasSpaceAgain()
     {
         Split cluster;
         QVERIFY(cluster.begin(10));
@@ -69,7 +69,7 @@ private Q_SLOTS:
         constexpr qint64 kLimit = 200'000;
         Split cluster;
         QVERIFY(cluster.begin(8, kLimit));
-        const PlacementView::Room empty = cluster.view(0).placement.room.value();
+        const PlacementView::Capacity empty = cluster.view(0).placement.capacity.value();
         QCOMPARE(empty.maxBytes, kLimit * 95 / 100 * 8 / 3);
         QVERIFY(empty.survivesLoss);
 
@@ -113,7 +113,7 @@ private Q_SLOTS:
         QVERIFY(cluster.view(2).ownProblem(ProblemKind::CopiesMissing));
     }
 
-    void lostCopiesWaitForRoom()
+    void lostCopiesWaitForSpace()
     {
         Split cluster;
         QVERIFY(cluster.begin(4, 1'000'000));
@@ -240,50 +240,50 @@ private Q_SLOTS:
         QVERIFY(cluster.recordsInAll() > 3 * 1800);
     }
 
-    void smallDisksLimitTheRoom()
+    void smallDisksLimitTheSpace()
     {
         Split cluster;
         QVERIFY(cluster.begin(5, 100'000'000));
         QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
         for (int node = 0; node < 5; ++node)
-            cluster.setDiskRoom(node, 100'000);
+            cluster.setDiskSpace(node, 100'000);
         cluster.run(2000);
-        const PlacementView::Room room = cluster.view(0).placement.room.value();
-        QVERIFY(room.maxBytes < 2 * room.usedBytes && !room.survivesLoss);
+        const PlacementView::Capacity capacity = cluster.view(0).placement.capacity.value();
+        QVERIFY(capacity.maxBytes < 2 * capacity.usedBytes && !capacity.survivesLoss);
         QVERIFY(cluster.operate(0, {OperatorRequest::Kind::Leave}).detail.contains("disk"));
     }
 
     /// The limit of memory is so large that its per mille say nothing about the data. And the
-    /// storage has reported its room only before the move.
+    /// storage has reported its space only before the move.
     void newMemberFillsAtMost93PercentOfItsDisk()
     {
         constexpr qint64 kMemoryBytes = 10'000'000'000;
-        constexpr qint64 kRoomBytes = 400'000;
+        constexpr qint64 kSpaceBytes = 400'000;
         Split cluster;
         QVERIFY(cluster.begin(4, kMemoryBytes));
         QCOMPARE(cluster.fill(4000, QByteArray(1000, 'x')), 4000);
         const int small = cluster.addNode({0});
         cluster.setMemoryMax(small, kMemoryBytes);
-        cluster.setDiskRoom(small, kRoomBytes, 0);
+        cluster.setDiskSpace(small, kSpaceBytes, 0);
         cluster.start(small);
         cluster.run(30'000);
-        const int placesMax = static_cast<int>(kRoomBytes * 256 / (4000 * 1000) * 93 / 100);
+        const int placesMax = static_cast<int>(kSpaceBytes * 256 / (4000 * 1000) * 93 / 100);
         QCOMPARE_GT(cluster.placesOf(small), placesMax / 2);
         QCOMPARE_LE(cluster.placesOf(small), placesMax);
     }
 
-    void fullDiskGivesPartitionsToMembersWithRoom()
+    void fullDiskGivesPartitionsToMembersWithSpace()
     {
         Split cluster;
         QVERIFY(cluster.begin(4, 100'000'000));
         QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
         const int places = cluster.placesOf(3);
-        cluster.keepRoomForState(3);
-        cluster.setDiskRoom(3, 0);
+        cluster.keepSpaceForState(3);
+        cluster.setDiskSpace(3, 0);
         cluster.setDiskFull(3, true);
         cluster.fill(20); // A write finds that the disk is full.
         QVERIFY(cluster.runUntil(60'000, [&] { return cluster.placesOf(3) < places * 95 / 100; }));
-        cluster.setDiskRoom(3, -1);
+        cluster.setDiskSpace(3, -1);
         cluster.setDiskFull(3, false);
         QVERIFY(becomesBalanced(cluster, 60'000));
         QCOMPARE(cluster.recordsInAll(), 3000);
@@ -294,8 +294,8 @@ private Q_SLOTS:
         Split cluster;
         QVERIFY(cluster.begin(4, 1'000'000));
         QCOMPARE(cluster.fill(1000, QByteArray(950, 'x')), 1000);
-        cluster.keepRoomForState(3);
-        cluster.setDiskRoom(3, 0);
+        cluster.keepSpaceForState(3);
+        cluster.setDiskSpace(3, 0);
         cluster.setDiskFull(3, true);
         cluster.fill(20);
         cluster.run(60'000);
@@ -308,9 +308,9 @@ private Q_SLOTS:
         QVERIFY(cluster.begin(4, 1'000'000));
         QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
         cluster.run(2000);
-        const PlacementView::Room room = cluster.view(0).placement.room.value();
-        QVERIFY(std::abs(room.usedBytes - 1'052'000) < 5000);
-        QVERIFY(!room.survivesLoss);
+        const PlacementView::Capacity capacity = cluster.view(0).placement.capacity.value();
+        QVERIFY(std::abs(capacity.usedBytes - 1'052'000) < 5000);
+        QVERIFY(!capacity.survivesLoss);
         QVERIFY(cluster.operate(0, {OperatorRequest::Kind::Leave}).detail.contains("memory"));
         QVERIFY(cluster.operate(0, settingCopies(4)).detail.contains("memory"));
     }
@@ -373,8 +373,8 @@ private Q_SLOTS:
         QCOMPARE(cluster.recordsInAll(), std::min(nodes - left, 3) * kKeys);
     }
 
-    /// Each leave finds enough room, because it does not know of the others yet.
-    void copiesStayWhileTheLastMemberHasNoRoom()
+    /// Each leave finds enough space, because it does not know of the others yet.
+    void copiesStayWhileTheLastMemberHasNoSpace()
     {
         Split cluster;
         QVERIFY(cluster.begin(4, 10'000'000));
@@ -477,7 +477,7 @@ private Q_SLOTS:
         Split cluster;
         cluster.setCodec([](LinkId, Message message) {
             if (auto *const beat = std::get_if<Heartbeat>(&message))
-                beat->problems &= ~kNeedsRoom;
+                beat->problems &= ~kNeedsSpace;
             return message;
         });
         QVERIFY(missWritesOfFourCopies(cluster, {1, 2, 3}));
@@ -502,5 +502,5 @@ private:
     }
 };
 
-QTEST_APPLESS_MAIN(TestRoom)
-#include "tst_room.moc"
+QTEST_APPLESS_MAIN(TestSpace)
+#include "tst_capacity.moc"

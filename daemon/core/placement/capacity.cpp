@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/placement/room.h"
+#include "daemon/core/placement/capacity.h"
 
 #include "daemon/core/placement/planner.h"
 
@@ -7,7 +7,7 @@
 
 namespace dynakv::core {
 
-Room::Room(const NodeContext &node)
+Capacity::Capacity(const NodeContext &node)
 {
     double usedBytes = 0;
     double allPlaces = 0;
@@ -31,11 +31,12 @@ Room::Room(const NodeContext &node)
                                     static_cast<double>(std::max<qint64>(link->last.keys, 0)))
                  : static_cast<double>(node.records.memoryBytes());
         usedBytes += used;
-        const qint64 diskRoom =
-            link ? link->last.diskRoomBytes : node.disk.roomBytes(node.records.byteCount());
+        const qint64 diskSpace =
+            link ? link->last.diskFreeBytes : node.disk.freeBytes(node.records.byteCount());
         double full = limit * OwnMemory::kFullPermille / 1000;
-        if (diskRoom >= 0) { // A small disk acts like a smaller limit, but refuses only at its end.
-            limit = std::min(limit, used + static_cast<double>(diskRoom));
+        if (diskSpace >=
+            0) { // A small disk acts like a smaller limit, but refuses only at its end.
+            limit = std::min(limit, used + static_cast<double>(diskSpace));
             full = std::min(full, limit);
         }
         const auto places =
@@ -47,7 +48,7 @@ Room::Room(const NodeContext &node)
     m_dataBytes = usedBytes * kPartitionCount / std::max(allPlaces, 1.0);
 }
 
-bool Room::fits(int copies, NodeId without) const
+bool Capacity::fits(int copies, NodeId without) const
 {
     double spare = 0;
     for (const Member &member : m_members) {
@@ -58,7 +59,7 @@ bool Room::fits(int copies, NodeId without) const
     return spare > -1;
 }
 
-int Room::placesMax(NodeId member) const
+int Capacity::placesMax(NodeId member) const
 {
     const auto found = std::ranges::find(m_members, member, &Member::id);
     if (found == m_members.end())
@@ -68,7 +69,7 @@ int Room::placesMax(NodeId member) const
     return static_cast<int>(std::clamp<double>(places, 1, kAmplePlaces));
 }
 
-std::optional<PlacementView::Room> Room::summary(int copies) const
+std::optional<PlacementView::Capacity> Capacity::summary(int copies) const
 {
     if (std::ranges::all_of(m_members, [](const Member &each) { return each.places < 1; }))
         return std::nullopt;
@@ -79,8 +80,8 @@ std::optional<PlacementView::Room> Room::summary(int copies) const
             maxBytes = std::min(maxBytes, member.fullBytes * kPartitionCount / member.places);
     }
     const NodeId largest = std::ranges::max_element(m_members, {}, &Member::limitBytes)->id;
-    return PlacementView::Room{static_cast<qint64>(std::min(m_dataBytes, kBytesMax)),
-                               static_cast<qint64>(maxBytes), fits(copies, largest)};
+    return PlacementView::Capacity{static_cast<qint64>(std::min(m_dataBytes, kBytesMax)),
+                                   static_cast<qint64>(maxBytes), fits(copies, largest)};
 }
 
 } // namespace dynakv::core

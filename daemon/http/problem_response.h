@@ -15,17 +15,17 @@ using base::api::JsonWriter;
 
 /// Returns an error as an RFC 9457 problem document, which must not be cached. It contains the
 /// request id of base::RequestScope, and the \a extra members.
-HttpReply problemReply(int status, const QByteArray &code, const QByteArray &detail,
-                       const JsonMembers &extra = {});
+HttpResponse problemResponse(int status, const QByteArray &code, const QByteArray &detail,
+                             const JsonMembers &extra = {});
 /// Returns 503 with Retry-After.
-HttpReply unavailableReply(const QByteArray &code, const QByteArray &detail,
-                           const JsonMembers &extra = {});
+HttpResponse unavailableResponse(const QByteArray &code, const QByteArray &detail,
+                                 const JsonMembers &extra = {});
 /// The same for a request that may have changed something.
-HttpReply unknownOutcomeReply(const QByteArray &code, const QByteArray &detail);
-HttpReply refusalReply(const Refusal &refusal);
+HttpResponse unknownOutcomeResponse(const QByteArray &code, const QByteArray &detail);
+HttpResponse refusalResponse(const Refusal &refusal);
 
-HttpReply jsonReply(const QByteArray &body);
+HttpResponse jsonResponse(const QByteArray &body);
 /// Returns an object with the \a members.
-HttpReply jsonReply(const JsonMembers &members);
+HttpResponse jsonResponse(const JsonMembers &members);
 
 } // namespace dynakv::http

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "shared/console/surroundings.h"
+#include "shared/console/environment.h"
 
 #include "shared/console/command_line.h"
 #include "shared/console/config_file.h"
@@ -13,15 +13,15 @@ namespace dynakv::console {
 using base::ErrorCode;
 using base::Result;
 
-Surroundings realSurroundings()
+Environment realEnvironment()
 {
-    Surroundings surroundings;
-    const QProcessEnvironment environment = QProcessEnvironment::systemEnvironment();
-    for (const QString &name : environment.keys()) {
+    Environment environment;
+    const QProcessEnvironment process = QProcessEnvironment::systemEnvironment();
+    for (const QString &name : process.keys()) {
         if (name.startsWith(QLatin1String("DYNAKV_")))
-            surroundings.environment.emplace(name.toUtf8(), environment.value(name).toUtf8());
+            environment.variables.emplace(name.toUtf8(), process.value(name).toUtf8());
     }
-    surroundings.readFile = [](const QByteArray &path) -> Result<QByteArray> {
+    environment.readFile = [](const QByteArray &path) -> Result<QByteArray> {
         const auto name = asPath(path);
         if (!name)
             return name.error();
@@ -33,7 +33,7 @@ Surroundings realSurroundings()
             return {ErrorCode::Io, path + ": " + file.errorString().toUtf8()};
         return text;
     };
-    return surroundings;
+    return environment;
 }
 
 std::vector<QByteArray> realArguments([[maybe_unused]] int argc, [[maybe_unused]] char **argv)

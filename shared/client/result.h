@@ -15,11 +15,11 @@
 namespace dynakv::client {
 
 enum class FailureKind : quint8 {
-    Unreachable, ///< No connection, or it was closed before the answer.
+    Unreachable, ///< No connection, or it was closed before the response.
     TimedOut,    ///< A node accepted the request and did not answer in time.
     Refused,     ///< A node answered with an error; `problem` has the details.
-    BadAnswer,   ///< The answer does not follow this API. Perhaps it is not a DynaKV node.
-    TooLarge,    ///< The answer is larger than Request::answerBytesMax.
+    BadResponse, ///< The response does not follow this API. Perhaps it is not a DynaKV node.
+    TooLarge,    ///< The response is larger than Request::responseBytesMax.
 };
 
 /// Describes why a request failed.
@@ -36,7 +36,7 @@ struct Failure
 
 /// The result of a request: a value, or a failure.
 template <typename T>
-struct Answer
+struct Result
 {
     std::optional<T> value = {};
     Failure failure = {};
@@ -51,7 +51,7 @@ struct Answer
 };
 
 template <typename T>
-using Callback = std::function<void(const Answer<T> &)>;
+using Callback = std::function<void(const Result<T> &)>;
 
 /// A stored value, byte for byte.
 struct Value
@@ -112,14 +112,14 @@ struct Receipt
 };
 
 /// The result of one line of a batch.
-struct LineAnswer
+struct LineResult
 {
     int status = 0; ///< The HTTP status that a separate request would have got.
     QByteArray version = {};
     QByteArray detail = {};      ///< Why it failed, for people.
     bool outcomeUnknown = false; ///< The line may have been stored.
     QByteArray durability = {};  ///< The `DynaKV-Durability` header of the whole batch.
-    bool operator==(const LineAnswer &) const = default;
+    bool operator==(const LineResult &) const = default;
 };
 
 } // namespace dynakv::client
