@@ -15,7 +15,7 @@ public:
 
     Chart(qint64 spanMs, QWidget *parent);
 
-    /// The x of a point is its age in ms, and the oldest comes first. No y is negative.
+    /// Shows the \a points, oldest first. The x of a point is its age in ms. No y is negative.
     void setPoints(const QString &title, const QList<QPointF> &points);
     /// Returns the parts of the line between its gaps.
     [[nodiscard]] QList<QPolygonF> runs() const;

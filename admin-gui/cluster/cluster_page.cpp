@@ -95,7 +95,7 @@ QLayout *ClusterPage::newTools()
 QWidget *ClusterPage::newTimeline()
 {
     auto *frame = setRole(new QFrame(this), "card");
-    m_timeline = newList("timeline", {tr("Since this window connected"), {}}, frame);
+    m_timeline = newList("timeline", {tr("Events"), {}}, frame);
     m_timeline->setHeaderHidden(true);
     m_timeline->setColumnWidth(1, 84);
     m_timeline->setSizePolicy(QSizePolicy::Preferred, QSizePolicy::Ignored);

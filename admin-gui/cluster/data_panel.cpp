@@ -66,8 +66,8 @@ DataPanel::DataPanel(Session &session, QWidget *parent)
     m_field->setClearButtonEnabled(true);
     m_field->addAction(icon("locate", Tone::Muted), QLineEdit::LeadingPosition);
     fillBox(new QVBoxLayout(setRole(this, "card")), QMargins() + space::kMedium, space::kSmall,
-            {newHelpLabel(tr("Where the data lies: 256 partitions"), this, "field"), m_map,
-             m_safety, m_details, spring(1), m_field});
+            {newHelpLabel(tr("Partitions"), this, "field"), m_map, m_safety, m_details, spring(1),
+             m_field});
     connect(m_field, &QLineEdit::returnPressed, this,
             [this] { locate(keyFromDisplay(m_field->text()).value_or(m_field->text().toUtf8())); });
     connect(m_field, &QLineEdit::textEdited, this, [this](const QString &text) {

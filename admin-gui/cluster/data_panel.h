@@ -18,7 +18,7 @@ namespace dynakv::admin {
 class PartitionMap;
 class Session;
 
-/// Shows where the data lies: the map of the partitions, and the copies of one key.
+/// Shows the map of the partitions, and the copies of one key.
 class DataPanel final : public QFrame
 {
     Q_OBJECT

@@ -69,9 +69,9 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
     , m_model(values.base, values.theirs, values.mine, values.isText)
     , m_table(new RowTable(kRowHeight, this))
     , m_position(named(new QLabel(this), "comparePosition", "muted"))
-    , m_theirs(named(new QPushButton(tr("S&tored for this one"), this), "compareTheirs"))
-    , m_mine(named(new QPushButton(tr("&Mine for this one"), this), "compareMine"))
-    , m_save(named(new QPushButton(tr("&Save the green lines"), this), "compareSave", "primary"))
+    , m_theirs(named(new QPushButton(tr("Keep &theirs"), this), "compareTheirs"))
+    , m_mine(named(new QPushButton(tr("Keep &mine"), this), "compareMine"))
+    , m_save(named(new QPushButton(tr("&Save merged"), this), "compareSave", "primary"))
 {
     setObjectName(QStringLiteral("compareDialog"));
     setWindowTitle(tr("Compare"));

@@ -36,7 +36,7 @@ void KeyJob::proceed(const QByteArray &error)
         });
     };
     if (m_count > 0)
-        setLabelText(tr("%1: %2 done").arg(windowTitle(), displayCount(m_count)));
+        setLabelText(tr("%1: %2 so far").arg(windowTitle(), displayKeyCount(m_count)));
     const bool mayGoOn = error.isEmpty() && isVisible();
     if (mayGoOn && isStep)
         return m_step(m_items.front(), next);

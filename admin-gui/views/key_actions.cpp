@@ -45,6 +45,12 @@ auto endStep(const Next &next, const QByteArray &conflict = kChanged)
     };
 }
 
+/// Returns a function that puts a number of keys into \a text.
+auto withKeyCount(const QString &text)
+{
+    return [text](qint64 count) { return text.arg(displayKeyCount(count)); };
+}
+
 /// Quotes \a bytes for a shell. Unreadable bytes need the form `$'\xHH'` of bash and zsh.
 QString shellWord(const QByteArray &bytes)
 {
@@ -126,17 +132,17 @@ void KeyActions::copyValue(const QByteArray &key)
     });
 }
 
-void KeyActions::change(const QString &title, KeyJob::Source source, KeyJob::Step step,
-                        const QByteArray &newKey)
+void KeyActions::change(const QString &title, Summary summary, KeyJob::Source source,
+                        KeyJob::Step step, const QByteArray &newKey)
 {
-    m_job = new KeyJob(
-        m_page, title, std::move(source), std::move(step),
-        [=, this](qint64 count, bool isComplete) {
-            if (isComplete)
-                Q_EMIT statusMessage(
-                    (count > 0 ? tr("%1: done") : tr("%1: no key was found")).arg(title));
-            Q_EMIT keysChanged(isComplete && count > 0 ? newKey : QByteArray());
-        });
+    m_job =
+        new KeyJob(m_page, title, std::move(source), std::move(step),
+                   [=, this](qint64 count, bool isComplete) {
+                       if (isComplete)
+                           Q_EMIT statusMessage(count > 0 ? summary(count)
+                                                          : tr("%1: no key was found").arg(title));
+                       Q_EMIT keysChanged(isComplete && count > 0 ? newKey : QByteArray());
+                   });
 }
 
 client::Value KeyActions::withExpiry(const Item &item) const
@@ -260,7 +266,8 @@ void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray 
                     next(now.hasStatus(404) ? QByteArray() : now.failure.message);
             });
         };
-        change(verb, KeyJob::valuesOf(m_session, {range}), step,
+        const QString summary = isMove ? tr("Renamed %1") : tr("Duplicated %1");
+        change(verb, withKeyCount(summary), KeyJob::valuesOf(m_session, {range}), step,
                range.isFolder() ? QByteArray() : newName());
     });
 }
@@ -284,7 +291,8 @@ void KeyActions::changeExpiry(const Ranges &ranges)
             m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
                                         endStep(next));
         };
-        change(tr("Change expiry"), KeyJob::valuesOf(m_session, ranges), step);
+        change(tr("Change expiry"), withKeyCount(tr("Changed the expiry of %1")),
+               KeyJob::valuesOf(m_session, ranges), step);
     });
 }
 
@@ -326,12 +334,26 @@ void KeyActions::remove(const Ranges &ranges)
         next({});
         return true;
     };
-    const auto step = [this](const Item &item, const Next &next) {
-        if (!item.entry.version.isEmpty())
+    // One step deletes a whole folder, and the node says how many keys that were.
+    const auto deleted = std::make_shared<qint64>(0);
+    const auto step = [=, this](const Item &item, const Next &next) {
+        if (!item.entry.version.isEmpty()) {
+            ++*deleted;
             return removeKey(item.entry, false, next);
+        }
         client::Request request = client::deletePrefixRequest(item.entry.key);
         request.isAbandoned = [job = m_job] { return !job || !job->isVisible(); };
-        runToEnd(*m_session.client(), request, this, endStep(next));
+        const auto done = [=](const client::Response &response) {
+            *deleted += resultOf(response, client::readDeletedCount).value.value_or(0);
+            endStep(next)(response);
+        };
+        runToEnd(*m_session.client(), request, this, done,
+                 [deleted, before = *deleted](const client::Job &job) {
+                     *deleted = before + job.records;
+                 });
+    };
+    const auto summary = [deleted](qint64) {
+        return tr("Deleted %1").arg(displayKeyCount(*deleted));
     };
     const Question question{Tone::Bad,
                             tr("Delete %1?").arg(displayRanges(ranges)),
@@ -340,7 +362,7 @@ void KeyActions::remove(const Ranges &ranges)
                                      "This cannot be undone.")
                                 : tr("This happens in the whole cluster and cannot be undone."),
                             {{tr("Delete"), Question::Kind::Destructive}}};
-    confirm(m_page, question, [=, this] { change(tr("Delete"), source, step); });
+    confirm(m_page, question, [=, this] { change(tr("Delete"), summary, source, step); });
 }
 
 void KeyActions::exportTo(const Ranges &ranges, const QString &path)

@@ -32,7 +32,10 @@ Q_SIGNALS:
     void keysChanged(const QByteArray &newKey);
 
 private:
-    void change(const QString &title, KeyJob::Source source, KeyJob::Step step,
+    /// Returns the message after so many steps have succeeded.
+    using Summary = std::function<QString(qint64 steps)>;
+
+    void change(const QString &title, Summary summary, KeyJob::Source source, KeyJob::Step step,
                 const QByteArray &newKey = {});
     void findKey(const QByteArray &key, QObject *context,
                  std::function<void(bool exists, const QByteArray &error)> done);

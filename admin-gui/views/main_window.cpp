@@ -152,14 +152,13 @@ void MainWindow::showUnreachable(const QString &why, int status)
         status == client::kOtherCluster ? tr("Another cluster runs at this address now, perhaps a "
                                              "restored one. Connect again to use it.")
         : status == 401 ? tr("Your access file has expired or was revoked. Save a new one as "
-                             "%1. What you see and typed stays.")
+                             "%1. Your edits are kept.")
                               .arg(m_connection.accessFile)
         : m_session.isRefused()
             ? tr("Your access file does not match the nodes. If their secret has changed, save a "
-                 "new file as %1. What you see and typed stays.")
+                 "new file as %1. Your edits are kept.")
                   .arg(m_connection.accessFile)
-            : tr("No node of the cluster answers. What you see and typed stays; trying again "
-                 "by itself.");
+            : tr("No node of the cluster answers. Reconnecting. Your edits are kept.");
     m_banner->showMessage(Tone::Bad, text, {tr("Try now"), [this] { m_session.pollNow(); }}, 0,
                           why);
 }

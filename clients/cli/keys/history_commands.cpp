@@ -249,7 +249,8 @@ ExitCode runRevert(Session &session, RevertOptions options)
         put.ifNoneMatch = "*";
     const Response written = session.ask(put);
     if (written.status == 412)
-        return fail(ExitCode::Conflict, key + " was changed meanwhile; nothing was reverted");
+        return fail(ExitCode::Conflict,
+                    key + " was changed by another client; nothing was reverted");
     if (!isDone(written))
         return fail(written);
     if (current && current->ttlSeconds > 0)
@@ -306,9 +307,10 @@ Command revertCommand()
     const auto options = std::make_shared<RevertOptions>();
     return {.name = "revert",
             .summary = "give a key an earlier value, or bring a deleted key back",
-            .details = "Prints the difference, and asks if it runs in a terminal. If somebody else "
-                       "changes the key\nmeanwhile, nothing is reverted. The key keeps its expiry. "
-                       "A deleted key returns without one.",
+            .details =
+                "Prints the difference, and asks if it runs in a terminal. If another client "
+                "changes the key\nfirst, nothing is reverted. The key keeps its expiry. "
+                "A deleted key returns without one.",
             .options = {keyOption(options->key),
                         {.name = "to",
                          .form = Option::Word,

@@ -319,8 +319,8 @@ Command editCommand()
     const auto key = std::make_shared<QByteArray>();
     return {.name = "edit",
             .summary = "change a value in your editor",
-            .details = "Uses the program in VISUAL or EDITOR. If somebody else changes the key "
-                       "meanwhile, your change\nis refused.",
+            .details = "Uses the program in VISUAL or EDITOR. If another client changes the key "
+                       "first, your change\nis refused.",
             .options = {keyOption(*key)},
             .examples = {{"edit user/1", "open a value in the editor"}},
             .synonyms = {"modify", "change", "vi"},

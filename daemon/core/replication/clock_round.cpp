@@ -88,7 +88,7 @@ std::vector<Job<WriteGroup>> ClockRound::release(const Ended &question, const Tu
             return true;
         }
         if (each.question == question.number)
-            refuse(each, "too few of the members that have this key can be asked", turn);
+            refuse(each, "too few of the nodes with this key are reachable", turn);
         return each.question == question.number;
     });
     return joinNeighbours(std::move(ready));

@@ -304,9 +304,8 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
             return;
         if (!areEnough)
             return fail(at, ReadOutcome::Status::TooFewReplicas,
-                        "too few of the members that have this key can be asked");
-        return fail(at, ReadOutcome::Status::TooOld,
-                    "no replica that can be asked has that version");
+                        "too few of the nodes with this key are reachable");
+        return fail(at, ReadOutcome::Status::TooOld, "no reachable node has that version");
     }
     if (open.read.announced && newest->second.copy.stamp.version < *open.read.announced) {
         askSpares(at, turn);

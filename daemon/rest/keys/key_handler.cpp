@@ -69,8 +69,7 @@ HttpResponse readResponse(const HttpRequest &request, KeyViewOptions view,
         if (outcome.acked == 0 && !isReady)
             break;
         return unavailableResponse(
-            "too_few_replicas", "This read needs more members: " + outcome.detail + '.',
-            [&](JsonWriter &json) {
+            "too_few_replicas", "The read failed: " + outcome.detail + '.', [&](JsonWriter &json) {
                 json.integer("acked", outcome.acked).integer("required", outcome.required);
             });
     case core::ReadOutcome::Status::TooOld:

@@ -153,7 +153,11 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
         safety.headline = "Some keys may be on fewer than " + countText(target, "node") + '.';
     } else {
         safety.level = DataSafety::Level::Safe;
-        safety.headline = "All keys are on " + shareText(target, nodes) + '.';
+        safety.headline =
+            target < nodes
+                ? QByteArray(QByteArray::number(target) + " copies of each key, across " +
+                             countText(nodes, "node") + '.')
+                : QByteArray("All keys are on " + shareText(target, nodes) + '.');
     }
     if (isOneMachine(status, self))
         safety.reasons.push_back(oneMachineReason());

@@ -284,7 +284,8 @@ void AdminDaemonsTest::clusterPageShowsLayout()
     const auto shows = [this](const char *label, const char *text) {
         return m_driver->find<QLabel>(label).text().contains(QLatin1String(text));
     };
-    QTRY_VERIFY_WITH_TIMEOUT(shows("safetyHeadline", "All keys are on 3 of 4 nodes."), 3 * kWaitMs);
+    QTRY_VERIFY_WITH_TIMEOUT(shows("safetyHeadline", "3 copies of each key, across 4 nodes."),
+                             3 * kWaitMs);
     QVERIFY(!table.isColumnHidden(MemberModel::PartitionsColumn));
     QVERIFY(!table.isColumnHidden(MemberModel::ZoneColumn));
 }

@@ -43,12 +43,12 @@ void TestGrowingCluster::copiesAndZonesDecideThePlaces()
             120'000);
     };
     QCOMPARE(run("copies").out, "The cluster keeps each key on 3 nodes.\n");
-    QVERIFY(shows("All keys are on 3 of 4 nodes.",
+    QVERIFY(shows("3 copies of each key, across 4 nodes.",
                   "has 192 of 256 partitions. Zones: east (2 nodes), west (2 nodes)."));
     QVERIFY(run("copies 1").err.contains("2 to 1024"));
 
     QCOMPARE(run("copies 2", 3).code, 0);
-    QVERIFY(shows("All keys are on 2 of 4 nodes.", "has 128 of 256 partitions."));
+    QVERIFY(shows("2 copies of each key, across 4 nodes.", "has 128 of 256 partitions."));
     QVERIFY(test::waitUntil(
         [&] { return cluster.node(3).log().contains("POST /v1/admin/copies?count=2: 200"); },
         30'000));

@@ -95,9 +95,9 @@ void DataSafetyTest::layoutCountsCopiesOfPartitions()
 {
     ClusterStatus status = clusterWithLayout();
     QCOMPARE(dataSafetyOf(status).level, Level::Safe);
-    QCOMPARE(dataSafetyOf(status).headline, "All keys are on 3 of 6 nodes.");
+    QCOMPARE(dataSafetyOf(status).headline, "3 copies of each key, across 6 nodes.");
     status.members.push_back({.address = "g:1", .state = "joining"}); // It has no partition yet.
-    QCOMPARE(dataSafetyOf(status).headline, "All keys are on 3 of 7 nodes.");
+    QCOMPARE(dataSafetyOf(status).headline, "3 copies of each key, across 7 nodes.");
 
     status.members[0].problems = {{"disk_full"}};
     QCOMPARE(dataSafetyOf(status).level, Level::AtRisk);
