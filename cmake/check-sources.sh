@@ -136,6 +136,9 @@ rule "only one file of the daemon uses QtHttpServer" \
     "$(search_outside '#include <QHttpServer|VirtualSocket' '^daemon/http/qt_router.cpp' 'daemon/*')"
 rule "the command line does not include the daemon" \
     "$(search '#include "daemon/' 'clients/cli/*')"
+rule "the command line and the window get their paths from shared/client" \
+    "$(search '"/v1/' 'clients/cli/*' 'admin-gui/*')"
+rule "the daemon writes JSON only with JsonWriter" "$(search 'QJson' 'daemon/*')"
 rule "no nested event loop in a node" \
     "$(search '(#include <QEventLoop>|processEvents\(|waitFor(ReadyRead|BytesWritten|Connected)\()' \
         'daemon/*.h' 'daemon/*.cpp')"

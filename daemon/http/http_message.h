@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-/// Requests and answers as plain values, without sockets or Qt's HTTP server, and answers as text.
+/// Requests and responses as plain values, without sockets or Qt's HTTP server.
 namespace dynakv::http {
 
 enum class Method : quint8 { Get, Head, Put, Post, Delete, Patch, Options };
@@ -74,7 +74,7 @@ struct ResponseFrame
 };
 
 /// Appends \a response to \a wire, with Date, X-Request-Id, Connection and the framing that its
-/// status needs. Appends only the head of an endless answer.
+/// status needs. Appends only the head of an endless response.
 void appendResponse(QByteArray &wire, const HttpResponse &response, const ResponseFrame &frame);
 
 /// Returns an IMF-fixdate (RFC 9110, 5.6.7), for example `Sun, 06 Nov 1994 08:49:37 GMT`.

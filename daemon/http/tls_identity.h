@@ -28,7 +28,7 @@ using TlsContext = std::shared_ptr<ssl_ctx_st>;
 class CertificateFiles
 {
 public:
-    static constexpr int kCheckMs = 10'000; ///< Time between two looks at the files.
+    static constexpr int kCheckMs = 10'000; ///< Interval between two checks of the files.
 
     CertificateFiles(const QString &certificate, const QString &key, int checkMs = kCheckMs);
     ~CertificateFiles();
@@ -51,10 +51,11 @@ private:
     std::thread m_thread;
 };
 
-/// The certificates that a node shows to its clients. One is issued by the authority of the
-/// cluster. It is replaced after 30 days, and when the node gets another address, for new
-/// connections. The operator may add another one: it
-/// is for clients that ask for a host name. `dynakv` and DynaKV Admin ask for security::kNodeName,
+/// The certificates that a node shows to its clients. The authority of the cluster issues one.
+/// New connections get a fresh one after 30 days, or when the node has another address.
+///
+/// The operator may add a second certificate, for clients that ask for a host name. `dynakv` and
+/// DynaKV Admin ask for security::kNodeName,
 /// and clients that know an IP address ask for none.
 ///
 /// Thread: any.

@@ -50,7 +50,7 @@ public:
         static constexpr char kChanged[] = "changed";
 
         QByteArray key = {};
-        QByteArray state = {}; ///< See Slot::stateOf().
+        QByteArray state = {}; ///< See KeyContext::stateOf().
         bool hasSeveralKeys = false;
     };
     /// What RESET sets back.

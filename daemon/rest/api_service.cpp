@@ -108,9 +108,9 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     m_context.metrics->waitingRequests.add();
     if (!trace.audit.isEmpty())
         m_openOperations.append(trace.audit);
-    auto response = [service = weak_from_this(), client = QPointer<http::Connection>(&client),
-                     trace = std::move(trace),
-                     toResponse = std::move(pending.toResponse)](const Outcome &outcome) {
+    auto finish = [service = weak_from_this(), client = QPointer<http::Connection>(&client),
+                   trace = std::move(trace),
+                   toResponse = std::move(pending.toResponse)](const Outcome &outcome) {
         if (const auto self = service.lock()) {
             self->m_context.metrics->waitingRequests.add(-1);
             if (!trace.audit.isEmpty())
@@ -119,10 +119,9 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
             self->carryOut(toResponse(outcome), client, trace);
         }
     };
-    // Another thread calls this, and only carries `reply` back to this thread.
-    auto done = [path = m_returnPath, response = std::move(response)](Outcome outcome) mutable {
-        path->post(
-            [response = std::move(response), outcome = std::move(outcome)] { response(outcome); });
+    // Another thread calls this, and only carries `finish` back to this thread.
+    auto done = [path = m_returnPath, finish = std::move(finish)](Outcome outcome) mutable {
+        path->post([finish = std::move(finish), outcome = std::move(outcome)] { finish(outcome); });
     };
     if constexpr (std::same_as<Request, FileWork>)
         runOnThread(m_fileThread, pending.request, std::move(done));

@@ -13,8 +13,8 @@
 
 namespace dynakv::rest {
 
-/// The REST API on one HTTP thread. Calls the handler of each request and carries out its response:
-/// sends the reply, begins a stream, or submits a request to the node thread. The Coordinator
+/// The REST API on one HTTP thread. Calls the handler of each request and carries out its result:
+/// sends the response, begins a stream, or submits a request to the node thread. The Coordinator
 /// limits how many requests wait.
 class ApiService final : public http::Service, public std::enable_shared_from_this<ApiService>
 {

@@ -22,7 +22,7 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query);
 
 // Many keys.
 Handler getKeys;    ///< Keys in byte order, page by page.
-Handler deleteKeys; ///< Deletes the first thousand keys of a prefix at the same time, the rest as a
+Handler deleteKeys; ///< Deletes the first thousand keys of a prefix in the request, the rest as a
                     ///< job.
 Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
 Handler getWatch;   ///< The changes of this node as server-sent events.

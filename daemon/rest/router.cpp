@@ -202,10 +202,10 @@ std::span<const Route> routes()
     return kRoutes;
 }
 
-bool isAudited(const Route &route, const HandlerResult &answer)
+bool isAudited(const Route &route, const HandlerResult &result)
 {
     if (route.handler == deleteJob) { // Any token may try, and must not fill the log that way.
-        const auto *const response = std::get_if<HttpResponse>(&answer);
+        const auto *const response = std::get_if<HttpResponse>(&result);
         return response != nullptr && response->status == 200;
     }
     return route.permission == Permission::Everything ||

@@ -43,8 +43,8 @@ std::span<const Route> routes();
 
 /// Calls the handler of \a route. Without a route it answers 404, 405 with Allow, or OPTIONS.
 HandlerResult answerBy(const Route *route, const HttpRequest &request, const ApiContext &context);
-/// Whether a request for \a route that got \a response belongs into the audit log.
-bool isAudited(const Route &route, const HandlerResult &answer);
+/// Whether a request for \a route that got \a result belongs into the audit log.
+bool isAudited(const Route &route, const HandlerResult &result);
 /// Finds the route as QHttpServer does for a client, and answers by it. For tests.
 HandlerResult route(const HttpRequest &request, const ApiContext &context);
 

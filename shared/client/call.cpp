@@ -13,8 +13,8 @@ namespace {
 constexpr std::size_t kNamedFailuresMax = 6;
 /// The slowest line on which a large value still arrives: 64 kbit/s.
 constexpr qint64 kBytesPerMsMin = 8;
-/// Time is counted in steps. If this process is blocked or suspended, for example by a full pipe,
-/// that counts as one step only, and no node is blamed for it.
+/// A call counts its time in timer ticks. If this process is blocked or suspended, for example by a
+/// full pipe, that counts as one tick only, and causes no time-out.
 constexpr int kDeadlineSteps = 12;
 constexpr int kPauseMsMin = 10;
 constexpr int kPauseMsMax = 500;

@@ -10,7 +10,7 @@
 
 namespace dynakv::security {
 
-/// The secret that all nodes of a cluster share: 256 random bits. Whoever knows it controls the
+/// The secret that all nodes of a cluster share: 256 random bits. Anyone who knows it controls the
 /// cluster. The other keys of the cluster and the root token are derived from it, so it needs no
 /// other setup.
 class ClusterSecret

@@ -34,7 +34,7 @@ public:
     base::Result<std::optional<QByteArrayView>> next();
     /// Returns whether next() has to read from the source.
     [[nodiscard]] bool mayBlock() { return !scan(); }
-    /// The line in which the object of the last next() began, or that of its error.
+    /// Returns the line in which the last object of next() began, or the line of its error.
     [[nodiscard]] qint64 line() const { return m_objectLine; }
 
 private:

@@ -19,11 +19,11 @@ public:
     {
     }
 
-    /// Computes the correction again. \a members includes this node. 0: it is alone, and must not
-    /// confirm its own clock.
+    /// Computes the correction again. \a members counts this node too. Pass 0 if the node is alone,
+    /// and so must not confirm its own clock.
     void update(int members);
-    /// This node's clock was set, or the machine was suspended. After a large step, earlier results
-    /// no longer count.
+    /// Records that this node's clock was set, or the machine was suspended. After a large step,
+    /// earlier results no longer count.
     void clockWasSet(qint64 stepMs, int members, qint64 nowMs);
 
     /// Returns what has to be added to this node's clock, in ms.
@@ -37,8 +37,8 @@ public:
     [[nodiscard]] bool isOff() const;
 
 private:
-    /// Returns the link to a peer whose clock is confirmed, or null. \a isOff: whether that clock
-    /// is far from this node's.
+    /// Returns the link to a peer whose clock is confirmed, or null. \a isOff chooses between
+    /// a clock that is far from this node's and one that is near.
     [[nodiscard]] const Link *confirmedPeer(bool isOff) const;
 
     const Links &m_links;
