@@ -21,7 +21,8 @@ struct Program
     bool isResp3 = false;
     qsizetype valueBytesMax = 0;
     bool isTransaction = false;
-    QByteArray watched = {}; ///< A transaction runs only in this Slot::stateOf(). Empty: in any.
+    QByteArray watched =
+        {}; ///< A transaction runs only in this KeyContext::stateOf(). Empty: in any.
     core::Effort effort = core::Effort::Light;
     /// The memory that is reserved for the replies. If they need more, the update is rejected, and
     /// its reply is the least size that they need, in decimal digits.

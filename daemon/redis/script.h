@@ -17,7 +17,7 @@ QByteArray shaOf(QByteArrayView source);
 /// or if that takes more than a short run.
 QByteArray compileFault(const QByteArray &source);
 /// Runs a Lua script with Redis's functions and conversions. As in Redis, changes before an error
-/// of the script stay. If it reaches a limit or another key, Slot::fault is set.
+/// of the script stay. If it reaches a limit or another key, KeyContext::fault is set.
 void runScript(const QByteArray &source, std::span<const QByteArray> keys,
                std::span<const QByteArray> arguments, KeyContext &keyContext, Reply &reply);
 

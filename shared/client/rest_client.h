@@ -28,7 +28,7 @@ class ConnectionPool;
 /// deleted first. The client ignores the system's proxy settings.
 ///
 ///     auto *client = new RestClient({address}, this);
-///     client->cluster(this, [](const Answer<ClusterStatus> &answer) { ... });
+///     client->cluster(this, [](const Result<ClusterStatus> &result) { ... });
 class RestClient final : public QObject
 {
     Q_OBJECT

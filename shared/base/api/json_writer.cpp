@@ -13,6 +13,15 @@ namespace dynakv::base::api {
 
 constexpr std::size_t kUsualDepth = 4;
 
+/// Returns whether \a text is ASCII that needs no escape.
+static bool isPlainAscii(QByteArrayView text)
+{
+    quint8 isSpecial = 0; // Without an early exit, the compiler can vectorize the loop.
+    for (const char c : text)
+        isSpecial |= quint8(static_cast<qint8>(c) < ' ') | quint8(c == '"') | quint8(c == '\\');
+    return isSpecial == 0;
+}
+
 void JsonWriter::Output::grow(qsizetype neededBytes)
 {
     constexpr qsizetype spare = 256; // For the members that follow a large value.
@@ -31,6 +40,7 @@ void JsonWriter::Output::append(QByteArrayView text)
 
 JsonWriter::JsonWriter(qsizetype expectedBytes)
     : m_output{QByteArray(std::max<qsizetype>(expectedBytes, 1), Qt::Uninitialized), {}, {}}
+    , m_allocator(m_stack, sizeof(m_stack))
     , m_writer(m_output, &m_allocator, kUsualDepth)
 {
     m_output.next = m_output.bytes.data();
@@ -82,10 +92,15 @@ JsonWriter &JsonWriter::endArray()
 
 JsonWriter &JsonWriter::text(QByteArrayView value)
 {
-    if (!value.isValidUtf8())
-        return text(QString::fromUtf8(value).toUtf8());
-    m_writer.String(value.isEmpty() ? "" : value.data(),
-                    static_cast<rapidjson::SizeType>(value.size()));
+    if (isPlainAscii(value)) { // Versions, times and most keys can be copied in one piece.
+        m_writer.RawValue("\"", 1, rapidjson::kStringType);
+        m_output.append(value);
+        m_output.Put('"');
+    } else if (value.isValidUtf8()) {
+        m_writer.String(value.data(), static_cast<rapidjson::SizeType>(value.size()));
+    } else {
+        text(QString::fromUtf8(value).toUtf8());
+    }
     return *this;
 }
 

@@ -5,6 +5,7 @@
 
 #include <rapidjson/writer.h>
 
+#include <cstddef>
 #include <functional>
 
 namespace dynakv::base::api {
@@ -90,8 +91,10 @@ private:
     void writeName(QByteArrayView name);
 
     Output m_output;
-    rapidjson::CrtAllocator m_allocator;
-    rapidjson::Writer<Output> m_writer;
+    /// The writer's stack of open brackets fits in here, so that a small response allocates once.
+    alignas(std::max_align_t) char m_stack[256];
+    rapidjson::MemoryPoolAllocator<> m_allocator;
+    rapidjson::Writer<Output, rapidjson::UTF8<>, rapidjson::UTF8<>, decltype(m_allocator)> m_writer;
 };
 
 /// Adds members to the open object of a writer.
