@@ -69,7 +69,7 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
     , m_model(values.base, values.theirs, values.mine, values.isText)
     , m_table(new RowTable(kRowHeight, this))
     , m_position(named(new QLabel(this), "comparePosition", "muted"))
-    , m_theirs(named(new QPushButton(tr("Keep &theirs"), this), "compareTheirs"))
+    , m_theirs(named(new QPushButton(tr("Keep s&tored"), this), "compareTheirs"))
     , m_mine(named(new QPushButton(tr("Keep &mine"), this), "compareMine"))
     , m_save(named(new QPushButton(tr("&Save merged"), this), "compareSave", "primary"))
 {

@@ -66,7 +66,7 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         return {Status::Conflict,
                 loss + "this node reaches only " + QByteArray::number(reached) + " of " +
                     QByteArray::number(members) +
-                    " members. The others may still serve, and would stop forever. Ask one of "
+                    " members. The others may still serve, and would stop permanently. Ask one of "
                     "them. If they are lost, use `dynakv forget --force`"};
     }
     if (!loss.isEmpty() && !request.isForced) {

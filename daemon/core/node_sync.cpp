@@ -39,7 +39,7 @@ void Node::Impl::scheduleNeeded()
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         const bool isUnderWay = m_sync.isPlanned(peer) || m_sync.isRunningWith(peer);
         if (link->unstoredId != 0 && !isUnderWay)
-            scheduleSync(peer, AntiEntropy::kPeriodMs); // Space does not appear immediately.
+            scheduleSync(peer, AntiEntropy::kPeriodMs); // Freeing space takes time.
         const auto id = std::max(neededSync(peer), m_mover.neededSync(peer));
         if (id && link->last.caughtUp && m_leases.isReachable(peer, m_now.monoMs) &&
             (std::exchange(link->plannedId, *id) != *id || !isUnderWay))
@@ -128,7 +128,7 @@ void Node::Impl::finishSync()
             m_catchUp.compared(peer, session.theirs().caughtUp);
             updateReadiness();
         }
-        return scheduleSync(peer, AntiEntropy::kPeriodMs); // Space does not appear immediately.
+        return scheduleSync(peer, AntiEntropy::kPeriodMs); // Freeing space takes time.
     }
     if (session.state() != SyncSession::State::Complete) {
         info("comparing with " + toHex16(peer) + " broke off; it is tried again");

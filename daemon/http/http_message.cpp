@@ -16,7 +16,7 @@ bool hasBody(int status)
     return status != 204 && status != 304;
 }
 
-/// Collects texts, and appends them at the same time. QByteArray::append() takes 150 instructions
+/// Collects texts, and appends them in one step. QByteArray::append() takes 150 instructions
 /// for each.
 class Pieces
 {

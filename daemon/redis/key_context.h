@@ -53,7 +53,7 @@ public:
     bool needsMoreEffort = false;
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
-    ScriptBudget budget; ///< All scripts that run on this key share this budget.
+    ScriptBudget budget; ///< All scripts that run in this context share this budget.
 
 private:
     QByteArrayView m_key;

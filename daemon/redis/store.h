@@ -8,7 +8,7 @@ namespace dynakv::redis {
 
 /// The keys of the cluster, as one connection sees them. It turns failures into errors of Redis:
 /// `TRYAGAIN` and `OOM` if nothing was changed, `ERR outcome unknown` otherwise. Where REST would
-/// mark a reply as stale, that is an error too.
+/// mark a response as stale, that is an error too.
 ///
 /// Each `then` runs later in a task of its own, and only if the store still exists. If a Then gets
 /// an error, its value means nothing.
@@ -42,7 +42,7 @@ public:
     /// Gets the result of each read, before its caller does.
     std::function<void(const QByteArray &key, const Found &found)> onRead = [](auto &, auto &) {};
 
-    /// \a context outlives the store, and the coordinator's last reply.
+    /// \a context outlives the store, and the coordinator's last callback.
     Store(Context &context, Post post);
     ~Store() { m_line->store = nullptr; }
     Q_DISABLE_COPY_MOVE(Store)

@@ -38,9 +38,9 @@ struct FileStatus
     qint64 deadBytes = 0;   ///< Estimate of what a compaction would save.
     quint32 diskUsedPermille = 0; ///< See DiskReserve.
     qint64 diskFreeBytes = -1;    ///< See DiskReserve.
-    qint64 heldBytes = -1;        ///< The keys and values in the table at the time of that space.
-    bool refusesCopies = false;   ///< See DiskReserve.
-    QByteArray whyFull = {};      ///< Why clients' values are refused; empty if they are not.
+    qint64 heldBytes = -1; ///< The keys and values in the table when diskFreeBytes was measured.
+    bool refusesCopies = false; ///< See DiskReserve.
+    QByteArray whyFull = {};    ///< Why clients' values are refused; empty if they are not.
     /// Why a compaction that is due has failed or cannot begin; empty if it has not.
     QByteArray whyNotCompacted = {};
     bool isJobStuck = false; ///< The running job has waited for the disk for 15 s.

@@ -119,7 +119,7 @@ public:
     /// Visits up to \a visits records, at least 1. Returns whether to call it again immediately.
     bool defragment(int visits);
 
-    /// Removes all records of \a partition at the same time. changes() shows nothing of it.
+    /// Removes all records of \a partition in one step. changes() shows nothing of it.
     void drop(quint8 partition);
 
     /// Sets the key of the hash tree. If it changes, the tree is rebuilt, which takes O(records).

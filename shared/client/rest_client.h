@@ -64,7 +64,7 @@ public:
     /// Sends any request. \a done gets the response as it is; result_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
     void ask(Request request, QObject *context, std::function<void(const Response &)> done);
-    /// Sends a request of api.h. \a done gets a response with what its reader \a read returns.
+    /// Sends a request of api.h. \a done gets a Result with what \a read returns.
     template <typename Read, typename Done>
     void send(Request request, Read read, QObject *context, Done done)
     {
@@ -102,7 +102,7 @@ public:
     /// Stores \a value only if the key does not exist. Otherwise fails with status 412.
     void create(const QByteArray &key, const Value &value, QObject *context,
                 Callback<Receipt> done);
-    /// Sends several writes in one request and returns one response for each, in the same order.
+    /// Sends several writes in one request and returns one result for each, in the same order.
     /// \a lines are results of batchLine(), up to limits::kBatchLinesMax and kBatchBytesMax.
     void batch(const QByteArray &lines, QObject *context, Callback<std::vector<LineResult>> done);
     /// With \a ifVersion, fails with status 412 unless that version is stored.

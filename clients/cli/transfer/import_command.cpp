@@ -25,7 +25,7 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr qint64 kSaveMs = 1000;
-/// Records to read at the same time: two batches, so that the writer can send more than one request
+/// Records to read in one step: two batches, so that the writer can send more than one request
 /// at a time.
 constexpr int kRecordsPerRead = 2000;
 constexpr qint64 kRefusalsLogged = 20;

@@ -13,7 +13,7 @@ namespace {
 /// Enough requests to keep the node busy: one is being synced, one waits, and two are in transit.
 constexpr int kInFlightMax = 4;
 constexpr qint64 kBytesInFlightMax = qint64{32} << 20;
-/// The number of records that a node writes at the same time.
+/// The number of records that a node writes in one batch.
 constexpr std::size_t kBatchLines = 1000;
 constexpr qsizetype kBatchBytesMax = qsizetype{1} << 20;
 /// Batches grow until one takes this long. Larger ones could time out on a slow line.

@@ -79,7 +79,7 @@ inline constexpr quint32 kWasPaused = 1U << 25;
 static_assert(kProblemKinds <= 25);
 /// Another one: the sender uses more memory than its limit.
 inline constexpr quint32 kUsesReserve = 1U << 27;
-/// Another one. See Links::needsRoom().
+/// Another one. See Links::needsSpace().
 inline constexpr quint32 kNeedsSpace = 1U << 26;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);

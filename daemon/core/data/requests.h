@@ -372,8 +372,7 @@ struct OperatorOutcome
     /// Forget: when the last complete anti-entropy session with the member began. Other members
     /// hold all the records that it had then.
     std::optional<qint64> comparedMs = {};
-    int partitionsEqual =
-        0; ///< Equal partitions at the begin of that anti-entropy session, of 256.
+    int partitionsEqual = 0; ///< Equal partitions, of 256, at the start of that session.
     bool operator==(const OperatorOutcome &) const = default;
 };
 

@@ -169,7 +169,8 @@ void Mover::compared(const AntiEntropy::SyncResult &ended, const Turn &turn)
         m_decliners.erase(ended.peer);
     } else {
         m_decliners.insert(ended.peer);
-        m_sync.plan(ended.peer, turn.now.monoMs + AntiEntropy::kPeriodMs); // Space takes time.
+        m_sync.plan(ended.peer,
+                    turn.now.monoMs + AntiEntropy::kPeriodMs); // Freeing space takes time.
     }
 }
 

@@ -17,9 +17,8 @@ namespace dynakv::core {
 /// 1. Each node *promises* a clock: its table has all versions up to there that it has made, and it
 ///    will make no others.
 /// 2. After a complete anti-entropy session, two members hold the same records up to the smaller of
-/// their two
-///    promises. A member that has compared itself with all others *holds everything* up to the
-///    smallest of all promises.
+///    their two promises. A member that has compared itself with all others *holds everything* up
+///    to the smallest of all promises.
 /// 3. When every member holds everything up to a clock, members that are down included, that clock
 ///    is the watermark. Only a retired member is left out, see Retiring.
 ///

@@ -11,7 +11,7 @@
 
 namespace dynakv::core {
 
-/// One anti-entropy session with one peer, led by this node (anti-entropy).
+/// One anti-entropy session with one peer, led by this node.
 ///
 /// It compares the roots of the 256 partitions, then the leaves of those that differ, then the
 /// stamps in the leaves that differ. It fetches the records that are newer there, and pushes those

@@ -122,7 +122,7 @@ base::api::ClusterStatus toStatus(const core::ClusterView &view)
     return status;
 }
 
-/// Returns the request \a request for the node thread. If the request succeeds, \a describe writes
+/// Returns \a request as work for the node thread. If it succeeds, \a describe writes
 /// the members of the response.
 template <typename Describe>
 Pending<OperatorRequest> operate(OperatorRequest request, Describe describe)

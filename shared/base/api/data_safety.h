@@ -14,7 +14,7 @@ struct DataSafety
         Unknown,  ///< They were not compared yet, or the answering node is not ready.
         AtRisk,   ///< Some keys are on fewer nodes than they should be.
     };
-    /// A fact that keeps the response from being better.
+    /// A fact that keeps the data from being safer.
     struct Reason
     {
         enum class Code : quint8 {

@@ -15,7 +15,7 @@ using test::FakeNode;
 
 namespace {
 
-/// The response for every name.
+/// A name server that gives the same answer for every name.
 struct NameServer
 {
     std::mutex mutex;
