@@ -136,7 +136,8 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
                                      .writePrefixes = prefixesIn(write),
                                      .untilSeconds = m_session.status().timeMs / 1000 +
                                                      days->value() * qint64(86'400),
-                                     .name = name->text().toUtf8()};
+                                     .name = name->text().toUtf8(),
+                                     .issuedSeconds = m_session.status().timeMs / 1000};
         askForFile(
             this, tr("Access file"), QStringLiteral("new.access"), [=, this](const QString &path) {
                 security::Rights rights = typed;

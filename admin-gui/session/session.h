@@ -69,7 +69,7 @@ public:
     /// Returns what the user may do. A cluster without a secret allows everything.
     [[nodiscard]] const security::Rights &rights() const { return *m_rights; }
     /// Returns whether the token allows a backup. A connection that is read only does.
-    [[nodiscard]] bool mayBackUp() const { return m_tokenRights->isUnlimited; }
+    [[nodiscard]] bool mayBackUp() const { return m_tokenRights->mayRead({}); }
     /// Returns whether the user may change at least some keys.
     [[nodiscard]] bool mayWrite() const
     {

@@ -21,6 +21,7 @@ dynakv_library(dynakv_cli
         cluster/cluster_report.h cluster/cluster_report.cpp
         cluster/node_commands.cpp
         cluster/secret_commands.cpp
+        cluster/top_command.cpp
         cluster/use_command.cpp
         keys/delete_command.cpp
         keys/history_commands.cpp
@@ -29,6 +30,7 @@ dynakv_library(dynakv_cli
         keys/key_options.h keys/key_options.cpp
         keys/list_command.cpp
         keys/update_commands.cpp
+        keys/usage_command.cpp
         keys/value_text.h keys/value_text.cpp
         keys/watch_command.cpp
         locks/lease.h locks/lease.cpp

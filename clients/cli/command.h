@@ -59,6 +59,8 @@ Command statusCommand();   // cluster_commands.cpp
 Command membersCommand();  // cluster_commands.cpp
 Command replicasCommand(); // cluster_commands.cpp
 Command healthCommand();   // cluster_commands.cpp
+Command topCommand();      // top_command.cpp
+Command usageCommand();    // usage_command.cpp
 
 Command backupCommand();   // export_command.cpp
 Command restoreCommand();  // import_command.cpp

@@ -28,7 +28,6 @@
 #include <clocale>
 #include <cstdlib>
 #include <future>
-#include <numeric>
 #include <utility>
 
 namespace dynakv::app {
@@ -225,12 +224,14 @@ std::optional<StartFailure> DaemonApp::startNode()
     for (const security::ClusterSecret &secret : m_secrets)
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
     config.apiState = [this] {
+        const std::scoped_lock lock(m_tokenMutex);
         return core::ApiState{m_certificate ? m_certificate->expiryWarning() : QByteArray(),
                               base::monotonicMs() < m_apiFullUntilMs,
                               m_requestsPerSecond,
                               m_meanLatencyUs,
                               m_isImporting,
-                              m_options.redisPort};
+                              m_options.redisPort,
+                              m_tokenWarning};
     };
     config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;
@@ -351,7 +352,8 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.api.writeConcern = m_options.writeConcern;
     config.api.readConcern = m_options.readConcern;
     config.api.programVersion = DYNAKV_VERSION;
-    config.api.process = {processStats, changeLogRules, m_memoryBytesMax, m_options.slowRequestMs};
+    config.api.process = {processStats, changeLogRules, m_memoryBytesMax};
+    config.server.slowRequestMs = m_options.slowRequestMs;
     if (m_options.redisPort != 0)
         addRedisPort(config);
     m_rest = std::make_unique<rest::RestServer>(config, *m_table, *m_node, m_storage->keeper());
@@ -365,6 +367,7 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
     m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
     m_redis->valueBytesMax = m_options.valueBytesMax;
     m_redis->programVersion = DYNAKV_VERSION;
+    m_redis->memoryBytesMax = m_memoryBytesMax;
     m_redis->memory = config.server.memory;
     config.server.secondPort = redis::makePort(m_options.redisPort, *m_redis);
     config.api.process.redisStats = [this] {
@@ -469,11 +472,6 @@ void DaemonApp::checkListenAddress()
 void DaemonApp::measureLoad()
 {
     const base::HistogramCounts before = std::exchange(m_requestsUs, m_rest->keyRequestsUs());
-    if (m_redis) {
-        m_requestsUs.count +=
-            std::accumulate(m_redis->calls.begin(), m_redis->calls.end(), qint64{0});
-        m_requestsUs.sum += m_redis->waitedUs;
-    }
     const qint64 nowMs = base::monotonicMs();
     const qint64 passedMs = std::max<qint64>(nowMs - std::exchange(m_measuredMs, nowMs), 1);
     const qint64 requests = m_requestsUs.count - before.count;
@@ -486,6 +484,11 @@ void DaemonApp::measureLoad()
 void DaemonApp::reportStatus()
 {
     measureLoad();
+    {
+        const QByteArray warning = m_rest->tokenWarning();
+        const std::scoped_lock lock(m_tokenMutex);
+        m_tokenWarning = warning;
+    }
     checkListenAddress();
     const auto view = m_node->clusterView();
     const auto alive =

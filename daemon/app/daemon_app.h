@@ -17,6 +17,7 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <mutex>
 
 namespace dynakv::app {
 
@@ -73,6 +74,8 @@ private:
     std::atomic<qint64> m_apiFullUntilMs = 0;              ///< See core::ApiState::wasFull.
     std::atomic<quint32> m_requestsPerSecond = 0;
     std::atomic<quint32> m_meanLatencyUs = 0;
+    std::mutex m_tokenMutex;
+    QByteArray m_tokenWarning;          ///< See core::ApiState. m_tokenMutex guards it.
     base::HistogramCounts m_requestsUs; ///< The request times at the last measureLoad().
     qint64 m_measuredMs = 0;            ///< Time of that call, by the monotonic clock.
     base::Endpoint m_listen;            ///< The host is an IP address.

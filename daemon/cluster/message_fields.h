@@ -136,6 +136,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     describeRetirement(m.retirement, visit, 38);
     visit(42, m.consent.member);
     visit(43, m.consent.downMs);
+    visit(44, Text{m.tokenWarning, kReasonTextMax});
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

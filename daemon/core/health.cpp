@@ -42,6 +42,13 @@ void addProblem(MemberView &row, ProblemKind kind, const QByteArray &text)
     row.problems.push_back({kind, row.address + ' ' + text});
 }
 
+void addTokenWarning(MemberView &row, const QByteArray &warning)
+{
+    if (!warning.isEmpty())
+        addProblem(row, ProblemKind::TokenExpiring,
+                   "has clients with " + warning + "; give them a new token");
+}
+
 /// Returns whether the clock of a peer is \a offsetMs off, even if \a link has delayed heartbeats.
 bool isClockOffset(qint64 offsetMs, const Link *link)
 {
@@ -275,6 +282,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
     if (!m_api.certificateWarning.isEmpty())
         addProblem(row, ProblemKind::CertificateExpiring,
                    "has a --tls-cert that " + m_api.certificateWarning);
+    addTokenWarning(row, m_api.tokenWarning);
     if (m_api.wasFull)
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
     if (m_api.isImporting)
@@ -400,6 +408,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::DiskSlow, kSlowDisk);
     addTold(ProblemKind::CompactionFailed, kNotCompacted);
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
+    addTokenWarning(row, link != nullptr ? link->last.tokenWarning : QByteArray());
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Importing, kImporting);
     addTold(ProblemKind::Pausing, kPausing);

@@ -141,6 +141,7 @@ void Node::Impl::sendHeartbeats()
     beat.requestsPerSecond = m_health.apiState().requestsPerSecond;
     beat.meanLatencyUs = m_health.apiState().meanLatencyUs;
     beat.redisPort = m_health.apiState().redisPort;
+    beat.tokenWarning = m_health.apiState().tokenWarning;
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);

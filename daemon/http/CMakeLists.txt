@@ -1,6 +1,8 @@
 # An HTTP and TLS server that knows nothing of the store. Begin with server.h.
 dynakv_library(dynakv_http
     SOURCES
+        access_log.h access_log.cpp
+        activity.h activity.cpp
         audit_log.h audit_log.cpp
         client.h client.cpp
         client_socket.h client_socket.cpp
@@ -17,6 +19,7 @@ dynakv_library(dynakv_http
         server.h server.cpp
         service.h
         socket_poller.h socket_poller.cpp
+        space_saving.h space_saving.cpp
         tls_identity.h tls_identity.cpp
         tls_session.h tls_session.cpp
     LINK dynakv_base dynakv_net dynakv_security dynakv_text Qt6::Network OpenSSL::SSL)

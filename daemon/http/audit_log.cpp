@@ -14,16 +14,16 @@ constexpr qint64 kMinuteMs = 60'000;
 constexpr qsizetype kAddressesMax = 20;
 constexpr qsizetype kQueryBytesMax = 256;
 
-QByteArray nameOf(const QHostAddress &client, const security::Rights *token)
-{
-    const QByteArray address = client.toString().toUtf8();
-    if (token == nullptr || token->id == 0)
-        return address;
-    return address + " with token " + security::tokenIdText(token->id) +
-           (token->name.isEmpty() ? QByteArray() : " (" + token->name + ')');
-}
-
 } // namespace
+
+base::api::Caller callerOf(const QHostAddress &client, const security::Rights *token)
+{
+    // A port for both versions of IP sees an IPv4 client as ::ffff:10.0.0.9.
+    const QByteArray address = client.toString().toUtf8();
+    return {address.startsWith("::ffff:") && address.contains('.') ? address.sliced(7) : address,
+            token && token->id != 0 ? security::tokenIdText(token->id) : QByteArray(),
+            token ? token->name : QByteArray()};
+}
 
 AuditLog::~AuditLog()
 {
@@ -33,7 +33,7 @@ AuditLog::~AuditLog()
 QByteArray AuditLog::lineFor(const QByteArray &path, const HttpRequest &request,
                              const QHostAddress &client)
 {
-    const QByteArray line = nameOf(client, request.rights.get()) + ": " +
+    const QByteArray line = callerOf(client, request.rights.get()).text() + ": " +
                             toText(request.method).toByteArray() + ' ' + path;
     QByteArray query;
     for (const QByteArray &part : request.query.split('&')) { // Without empty parts.
@@ -51,7 +51,7 @@ QByteArray AuditLog::lineFor(const QByteArray &path, const HttpRequest &request,
 QByteArray AuditLog::lineFor(const QByteArray &command, const security::Rights *token,
                              const QHostAddress &client)
 {
-    return nameOf(client, token) + ": " + command;
+    return callerOf(client, token).text() + ": " + command;
 }
 
 void AuditLog::operated(const QByteArray &line, const QByteArray &result)
@@ -86,7 +86,8 @@ void AuditLog::refused(const QHostAddress &client, const security::Rights *token
         return;
     }
     if (++m_refused[client] == 1)
-        qCInfo(lcAudit, "%s was refused: %s", nameOf(client, token).constData(), why.constData());
+        qCInfo(lcAudit, "%s was refused: %s", callerOf(client, token).text().constData(),
+               why.constData());
 }
 
 void AuditLog::tick(qint64 nowMs)

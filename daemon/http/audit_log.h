@@ -2,11 +2,15 @@
 #pragma once
 
 #include "daemon/http/http_message.h"
+#include "shared/base/api/load_report.h"
 
 #include <QHash>
 #include <QHostAddress>
 
 namespace dynakv::http {
+
+/// \a token is null if the client has sent no valid one.
+base::api::Caller callerOf(const QHostAddress &client, const security::Rights *token);
 
 /// Logs who operates the cluster and who is refused. Never contains tokens, keys or values.
 ///

@@ -20,9 +20,11 @@ Client::Client(qintptr descriptor, Worker &worker, QByteArrayView plainRefusal)
     , m_inputMemory(worker.config().memory)
     , m_outputMemory(worker.config().memory)
 {
+    if (m_client.isOpen())
+        m_peerAddress = m_client.ends().peer;
+    m_caller = std::make_shared<base::api::Caller>(callerOf(m_peerAddress, nullptr));
     if (!m_client.isOpen())
         return;
-    m_peerAddress = m_client.ends().peer;
     // Otherwise the watch of a machine that has vanished keeps its connection for 15 minutes.
     constexpr int kGraceMs = 30'000;
     net::limitDeliveryTime(descriptor, worker.config().writeStallMs + kGraceMs);
@@ -34,6 +36,23 @@ void Client::countTurn()
         ++m_firstTurns;
         m_unauthenticatedSinceMs = m_worker.nowMs();
     }
+}
+
+void Client::identify(const std::shared_ptr<const security::Rights> &rights)
+{
+    if (rights == m_rights)
+        return;
+    m_rights = rights;
+    if (rights == security::unlimitedRights()) // The cluster has no tokens.
+        return;
+    m_caller = std::make_shared<base::api::Caller>(callerOf(m_peerAddress, rights.get()));
+    reportToken();
+}
+
+void Client::reportToken() const
+{
+    if (m_rights && m_rights->id != 0)
+        m_worker.config().whenUsed(*m_rights);
 }
 
 void Client::setAuthenticated(bool isAuthenticated)

@@ -2,7 +2,9 @@
 #pragma once
 
 #include "daemon/http/client_socket.h"
+#include "daemon/http/space_saving.h"
 #include "shared/base/memory_budget.h"
+#include "shared/security/access_token.h"
 
 namespace dynakv::http {
 
@@ -30,9 +32,13 @@ public:
     virtual void close() = 0;
 
     [[nodiscard]] bool hasSocket() const { return m_client.isOpen(); }
+    /// Returns the address of the client, and its last token. Never null.
+    [[nodiscard]] const CallerPtr &caller() const { return m_caller; }
     [[nodiscard]] const QHostAddress &peerAddress() const { return m_peerAddress; }
     [[nodiscard]] bool isAuthenticated() const { return m_isAuthenticated; }
     void cutUnauthenticated();
+    /// Passes the last token, if there is one, to ServerConfig::whenUsed.
+    void reportToken() const;
 
 protected:
     /// Owns \a descriptor from now on. \a worker outlives the client. See TlsSession for
@@ -45,6 +51,8 @@ protected:
 
     /// Call it at the start of each turn in which the input is read.
     void countTurn();
+    /// Notes the \a rights of the token that the client has sent. Null: it has sent no valid one.
+    void identify(const std::shared_ptr<const security::Rights> &rights);
     /// Sets whether the client has sent a valid token. Without a secret, any request counts.
     void setAuthenticated(bool isAuthenticated);
     /// Counts the connection for \a token, so that one client cannot take all connections. Above
@@ -72,6 +80,7 @@ protected:
 
     Worker &m_worker;
     ClientSocket m_client;
+    std::shared_ptr<const security::Rights> m_rights = {}; ///< See identify().
     quint64 m_token = 0;      ///< Id of the client's token. 0: it has none that can be revoked.
     bool m_isSurplus = false; ///< Half of all connections had that token already.
     bool m_isShortOfSpace = false; ///< The unsent responses exceed the memory budget.
@@ -80,6 +89,7 @@ private:
     void accountUnsent();
 
     QHostAddress m_peerAddress = {};
+    CallerPtr m_caller = {};
     bool m_isAuthenticated = false;
     qint64 m_unauthenticatedSinceMs =
         0;                        ///< The time since which the client could have sent a token.

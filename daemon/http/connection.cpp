@@ -222,10 +222,8 @@ void Connection::deliver(HttpRequest &request)
     if (request.method != Method::Get && !m_isPipelined &&
         m_client.isAbandoned(m_worker.config().abandonedMs))
         return refuse(kAbandoned);
-    const quint64 token = request.rights ? request.rights->id : 0;
-    if (token != (m_rights ? m_rights->id : 0))
-        m_rights = request.rights;
-    if (!countFor(token))
+    identify(request.rights);
+    if (!countFor(request.rights ? request.rights->id : 0))
         return refuse(kTokenBusy);
     m_phase = Phase::Answering;
     const qint64 arrivedUs = m_worker.nowUs();
@@ -319,9 +317,17 @@ void Connection::refuse(const Refusal &refusal)
             refusal.code);
     const bool closes = refusal.endsConnection || !staysOpen();
     setAuthenticated(isAuthenticated() && !refusal.isForToken);
-    if (refusal.isForToken && refusal.status != 401) // queueReply() logs each 401.
+    if (refusal.isForToken && refusal.status != 401) // queueResponse() logs each 401.
         m_worker.audit().refused(peerAddress(), m_rights.get(), refusal.status, m_worker.nowMs());
     queueResponse(responseFor(refusal), id, closes);
+    if (refusal.isForToken)
+        identify(nullptr);
+    if (m_phase != Phase::Answering) { // Otherwise the service counts the request.
+        Activity &activity = m_worker.metrics().activity;
+        activity.addResponse(Port::Http, 0, true);
+        if (activity.isSampled())
+            activity.addSample(caller(), {});
+    }
     if (closes)
         linger();
     else

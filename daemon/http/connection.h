@@ -103,9 +103,7 @@ private:
     bool m_isPipelined = false;   ///< The current request began before the last one was answered.
     bool m_hasInputEnded = false; ///< The client has closed its side.
     qint64 m_deadlineMs = 0;
-    /// The rights of its token, for the audit log.
-    std::shared_ptr<const security::Rights> m_rights;
-    qint64 m_tokenEndsMs = 0; ///< When that token expires. A stream ends then.
+    qint64 m_tokenEndsMs = 0; ///< When its token expires. A stream ends then.
     qint64 m_timedBody = 0;   ///< Body bytes that m_deadlineMs already takes into account.
     bool m_isServing = false; ///< Service::serve() is running.
     std::optional<HttpResponse> m_response = {}; ///< The response, until it can be sent.

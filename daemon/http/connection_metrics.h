@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/http/activity.h"
 #include "shared/base/counter.h"
 
 #include <QByteArrayView>
@@ -38,6 +39,8 @@ struct ConnectionMetrics
     base::Counter backlogPauses; ///< How often a client had to read answers before a new request.
     base::Counter bodyBytes;     ///< Body bytes of current requests.
     base::Counter unsentBytes;   ///< Bytes of responses that the system has not taken yet.
+    base::Counter slowRequests;  ///< Requests and commands above ServerConfig::slowRequestMs.
+    Activity activity;
     std::array<base::Counter, kCutNames.size()> cuts;
     void addCut(Cut cut) { cuts.at(static_cast<std::size_t>(cut)).add(); }
 

@@ -23,18 +23,32 @@ bool isRequestId(QByteArrayView text)
            std::all_of(text.begin(), text.end(), isNameByte);
 }
 
-constexpr Refusal kUnauthorized{
-    .status = 401,
-    .code = "unauthorized",
-    .detail = "This cluster wants a valid token: Authorization: Bearer TOKEN. "
-              "An old one may have expired or been revoked.",
-    .isForToken = true};
-constexpr Refusal kTokenInDoubt{.status = 503,
-                                .code = "not_ready",
-                                .detail =
-                                    "The token has expired by the clock of this node, which no "
-                                    "majority confirms now. Use a new token, or ask another node.",
-                                .isForToken = true};
+constexpr Refusal unauthorized(const char *detail)
+{
+    return {.status = 401, .code = "unauthorized", .detail = detail, .isForToken = true};
+}
+
+constexpr Refusal kNoToken =
+    unauthorized("This cluster wants a valid token: Authorization: Bearer TOKEN.");
+
+Refusal refusalFor(TokenFault fault)
+{
+    switch (fault) {
+    case TokenFault::Invalid:
+        break;
+    case TokenFault::Expired:
+        return unauthorized("The token has expired. Make a new one with `dynakv token`.");
+    case TokenFault::Revoked:
+        return unauthorized("The token was revoked. Make a new one with `dynakv token`.");
+    case TokenFault::InDoubt:
+        return {.status = 503,
+                .code = "not_ready",
+                .detail = "The token has expired by the clock of this node, which no "
+                          "majority confirms now. Use a new token, or ask another node.",
+                .isForToken = true};
+    }
+    return unauthorized("The token is damaged, or was not made with the secret of this cluster.");
+}
 
 /// Returns the bearer token. Empty if there is none.
 QByteArrayView tokenOf(const RequestHead &head)
@@ -57,12 +71,16 @@ std::shared_ptr<const security::Rights> rightsOf(const RequestHead &head,
     return token.isEmpty() ? nullptr : config.rightsOf(token);
 }
 
-/// Returns false if a token has expired or was revoked while the body of its request arrived.
-bool isStillValid(const security::Rights *rights, const ServerConfig &config)
+/// A token can expire or be revoked while the body of its request arrives.
+std::optional<TokenFault> lateFaultOf(const security::Rights *rights, const ServerConfig &config)
 {
     if (!rights || rights->id == 0)
-        return true;
-    return config.wallMs() / 1000 < rights->untilSeconds && !config.isRevoked(rights->id);
+        return std::nullopt;
+    if (config.isRevoked(rights->id))
+        return TokenFault::Revoked;
+    if (config.wallMs() / 1000 >= rights->untilSeconds)
+        return TokenFault::Expired;
+    return std::nullopt;
 }
 
 bool isOpenToAll(const RequestHead &head, const ServerConfig &config)
@@ -197,7 +215,8 @@ std::optional<Refusal> RequestReader::begin(const RequestHead &head)
     if (!rights && !isPreflight && !isOpenToAll(head, m_config)) {
         // Keep the connection if possible: clients with an old token retry often, and a new
         // connection costs far more than a refusal.
-        Refusal refusal = m_config.mayBeValid(tokenOf(head)) ? kTokenInDoubt : kUnauthorized;
+        const QByteArrayView token = tokenOf(head);
+        Refusal refusal = token.isEmpty() ? kNoToken : refusalFor(m_config.faultOf(token));
         refusal.endsConnection = head.framing != BodyFraming::None;
         m_input.remove(0, head.size);
         return refusal;
@@ -240,8 +259,9 @@ RequestReader::Result RequestReader::readBody()
     m_input.remove(0, m_input.size() - rest.size());
     if (!isWhole)
         return NeedMore{};
-    if (m_request.hasBody && !isStillValid(m_request.rights.get(), m_config))
-        return kUnauthorized;
+    if (const auto fault =
+            m_request.hasBody ? lateFaultOf(m_request.rights.get(), m_config) : std::nullopt)
+        return refusalFor(*fault);
     return &m_request;
 }
 

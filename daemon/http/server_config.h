@@ -25,6 +25,14 @@ struct BodyLimit
     QByteArray excess = "The body is too large."; ///< What a client with a larger one is told.
 };
 
+/// Why a token is refused.
+enum class TokenFault : quint8 {
+    Invalid, ///< No secret of this cluster has made it.
+    Expired,
+    Revoked,
+    InDoubt, ///< It has expired by a clock that no majority confirms, so others may accept it.
+};
+
 class Worker;
 
 /// A port for another protocol. Its clients share threads, TLS, tokens and limits with HTTP.
@@ -48,8 +56,12 @@ struct ServerConfig
     /// Returns the rights of a token, or null for an invalid one. If this function is empty, any
     /// client may do everything.
     std::function<std::shared_ptr<const security::Rights>(QByteArrayView token)> rightsOf = {};
-    /// Whether other members may accept a token that rightsOf has refused.
-    std::function<bool(QByteArrayView token)> mayBeValid = [](QByteArrayView) { return false; };
+    /// Says why rightsOf has refused a token.
+    std::function<TokenFault(QByteArrayView token)> faultOf = [](QByteArrayView) {
+        return TokenFault::Invalid;
+    };
+    /// Called by any HTTP thread about once a second for each connection with a token.
+    std::function<void(const security::Rights &token)> whenUsed = [](const security::Rights &) {};
     /// Whether a token was revoked. Only needed with rightsOf.
     std::function<bool(quint64 token)> isRevoked = {};
     /// The Unix time in ms by which tokens expire.
@@ -93,6 +105,7 @@ struct ServerConfig
     int abandonedMs = 500;
     int answerTimeoutMs = 75'000; ///< Longer than any time-out that a client can ask for.
     int lingerMs = 2000;
+    int slowRequestMs = 1000; ///< Slower requests and commands are logged. 0: none is.
 };
 
 } // namespace dynakv::http

@@ -66,6 +66,7 @@ Worker::Worker(ServerConfig config, ConnectionMetrics &metrics, SharedLimits &sh
     , m_config(std::move(config))
     , m_metrics(metrics)
     , m_shared(shared)
+    , m_accessLog(metrics.slowRequests, m_config.slowRequestMs)
 {
     m_clock.start();
     m_requestIdSeed = static_cast<std::size_t>(QRandomGenerator::system()->generate64()) | 1;
@@ -216,6 +217,9 @@ void Worker::sweep()
     for (Client *connection : connections())
         connection->sweep(now);
     m_audit.tick(now);
+    // A watch or a Redis connection can use its token for weeks without sending it again.
+    if (m_metrics.activity.tick(now))
+        std::ranges::for_each(m_connections, &Client::reportToken);
 }
 
 /// Returns up to \a count connections with an \a age of at least \a ageMin, the oldest first.

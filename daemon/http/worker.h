@@ -3,6 +3,7 @@
 
 #include "daemon/http/server_config.h"
 #include "daemon/http/connection_metrics.h"
+#include "daemon/http/access_log.h"
 #include "daemon/http/audit_log.h"
 #include "daemon/http/service.h"
 #include "daemon/http/socket_poller.h"
@@ -24,9 +25,6 @@
 namespace dynakv::http {
 
 class Client;
-
-/// The port at which a client has arrived.
-enum class Port : quint8 { Http, Second };
 
 /// The common limits of the workers of all HTTP threads, and functions to reach another worker.
 /// One worker listens and hands out the clients in turn.
@@ -105,6 +103,7 @@ public:
     [[nodiscard]] qint64 nowUs() const { return m_clock.nsecsElapsed() / 1000; }
     [[nodiscard]] SocketPoller &poller() { return *m_poller; }
     [[nodiscard]] AuditLog &audit() { return m_audit; }
+    [[nodiscard]] AccessLog &accessLog() { return m_accessLog; }
     /// A read buffer that all connections share.
     [[nodiscard]] std::vector<char> &readBuffer() { return m_readBuffer; }
     [[nodiscard]] QByteArrayView httpDate();
@@ -145,6 +144,7 @@ private:
     ConnectionMetrics &m_metrics;
     SharedLimits &m_shared;
     AuditLog m_audit = {};
+    AccessLog m_accessLog;
     base::LogThrottle m_limitLines{60'000};
     const std::unique_ptr<SocketPoller> m_poller = makeSocketPoller();
     std::vector<QTcpServer *> m_listeners = {}; ///< This worker, and the child for the second port.

@@ -2,6 +2,7 @@
 find_package(Lua 5.4 EXACT REQUIRED)
 dynakv_library(dynakv_redis
     SOURCES
+        command_log.h command_log.cpp
         command_reader.h command_reader.cpp
         commands.h commands.cpp
         connection.h connection.cpp
@@ -12,6 +13,7 @@ dynakv_library(dynakv_redis
         expiry.h expiry_commands.cpp
         glob.h glob.cpp
         handlers.h
+        info_command.cpp
         key_space.h
         lua_sandbox.h lua_sandbox.cpp
         new_scripts.h

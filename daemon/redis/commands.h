@@ -70,6 +70,8 @@ const Command *findCommand(QByteArrayView name);
 /// Whether \a word is \a lowerCase, in upper or lower case.
 bool isWord(QByteArrayView word, QByteArrayView lowerCase);
 
+/// Clients choose their commands by this version.
+inline constexpr char kRedisVersion[] = "7.0.0";
 inline constexpr char kSyntaxError[] = "ERR syntax error";
 inline constexpr char kNotAnInteger[] = "ERR value is not an integer or out of range";
 inline constexpr char kValueTooLarge[] =

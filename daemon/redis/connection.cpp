@@ -36,13 +36,14 @@ Connection::Connection(qintptr descriptor, http::Worker &worker, Context &contex
     , m_activeMs(worker.nowMs())
 {
     m_session.emplace(context, std::move(post), static_cast<SessionHost &>(*this),
-                      m_client.unsent());
+                      m_client.unsent(),
+                      CommandLog(context, worker.metrics().activity, worker.accessLog(), caller()));
     if (!hasSocket())
         return;
     // Otherwise the connection of a vanished machine would stay forever.
     net::keepAlive(descriptor);
     if (!isProtected())
-        m_rights = security::unlimitedRights();
+        identify(security::unlimitedRights());
     connect(&m_client, &http::ClientSocket::readable, this, [this] {
         m_hasInput = true;
         pump();
@@ -300,13 +301,17 @@ bool Connection::authenticate()
 
 QByteArray Connection::logIn(const QByteArray &token)
 {
-    auto granted = m_worker.config().rightsOf(token);
-    if (!granted && m_worker.config().mayBeValid(token))
-        return "TRYAGAIN this node cannot check the token now";
+    const auto granted = m_worker.config().rightsOf(token);
     if (!granted) {
+        const http::TokenFault fault = m_worker.config().faultOf(token);
+        if (fault == http::TokenFault::InDoubt)
+            return "TRYAGAIN this node cannot check the token now";
         logRefusal("WRONGPASS");
-        return "WRONGPASS invalid username-password pair or user is disabled. The password is a "
-               "token of DynaKV.";
+        // Some clients compare the first sentence.
+        return QByteArray("WRONGPASS invalid username-password pair or user is disabled. ") +
+               (fault == http::TokenFault::Expired   ? "The token has expired."
+                : fault == http::TokenFault::Revoked ? "The token was revoked."
+                                                     : "The password is a token of DynaKV.");
     }
     if (!countFor(granted->id) || m_isSurplus || !authenticate()) {
         logOut();
@@ -314,7 +319,7 @@ QByteArray Connection::logIn(const QByteArray &token)
         return kTooManyClients;
     }
     m_password = token;
-    m_rights = std::move(granted);
+    identify(granted);
     return {};
 }
 
@@ -327,7 +332,7 @@ void Connection::logOut()
     setAuthenticated(false);
     (void)countFor(0);
     m_password.clear();
-    m_rights.reset();
+    identify(nullptr);
 }
 
 void Connection::logRefusal(const QByteArray &code)

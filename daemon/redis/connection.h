@@ -54,7 +54,6 @@ private:
     std::optional<Session> m_session; ///< Nothing after close().
     Context &m_context;
     QByteArray m_password = {};
-    std::shared_ptr<const security::Rights> m_rights = {};
     bool m_hasInput = false;       ///< The socket may have unread input.
     bool m_hasInputEnded = false;  ///< The client has closed its side.
     bool m_needsInput = true;      ///< The reader has no complete command.

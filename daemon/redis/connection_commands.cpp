@@ -9,8 +9,6 @@
 namespace dynakv::redis {
 namespace {
 
-/// Clients choose their commands by this version.
-constexpr char kRedisVersion[] = "7.0.0";
 constexpr qsizetype kClientNameBytesMax = 1024;
 
 /// Answers if it returns false. DynaKV has no users, so the token alone decides.
@@ -163,31 +161,6 @@ void handlers::client(Args &args, Session &session)
             reply.bulk(session.state.name);
     } else if (what == "setinfo" || setName(args[2], session))
         reply.ok();
-}
-
-void handlers::info(Args &args, Session &session)
-{
-    const core::ClusterView &view = session.store.view();
-    const std::pair<QByteArray, QByteArray> sections[] = {
-        {"Server", "redis_version:" + QByteArray(kRedisVersion) +
-                       "\r\nredis_mode:standalone\r\nserver_name:dynakv\r\ndynakv_version:" +
-                       session.context.programVersion},
-        {"Clients", "connected_clients:" + QByteArray::number(session.context.clients.load())},
-        {"Memory", "maxmemory_policy:noeviction"},
-        // Some clients wait until this is 0.
-        {"Persistence", view.isOutside() && !view.hasStandIn ? "loading:1" : "loading:0"},
-        {"Replication", "role:master"},
-        {"Cluster", "cluster_enabled:0"}};
-    QByteArrayList shown;
-    for (const auto &section : sections) {
-        const auto isWanted = [name = section.first.toLower()](const QByteArray &word) {
-            return isWord(word, name) || isWord(word, "all") || isWord(word, "default") ||
-                   isWord(word, "everything");
-        };
-        if (args.size() == 1 || std::any_of(args.begin() + 1, args.end(), isWanted))
-            shown += "# " + section.first + "\r\n" + section.second + "\r\n";
-    }
-    session.reply().verbatim(shown.join("\r\n"));
 }
 
 void handlers::config(Args &args, Session &session)

@@ -29,6 +29,7 @@ struct Context
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
     QByteArray programVersion = {};
+    qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     NewScripts newScripts = {};
 
@@ -37,9 +38,9 @@ struct Context
     /// How often each of commands() was called. The last number is for unknown commands.
     std::vector<std::atomic<qint64>> calls =
         std::vector<std::atomic<qint64>>(commands().size() + 1);
-    std::atomic<qint64> waitedUs = 0; ///< The time that commands have waited for the cluster.
-    std::atomic<qint64> refusals = 0; ///< Requests that the cluster has refused.
-    std::atomic<qint64> unknownOutcomes = 0; ///< Updates that may or may not have taken effect.
+    std::atomic<qint64> errors = 0;          ///< Commands whose reply was an error.
+    std::atomic<qint64> refusals = 0;        ///< Those of them that the cluster has refused.
+    std::atomic<qint64> unknownOutcomes = 0; ///< Those that may or may not have taken effect.
 };
 
 } // namespace dynakv::redis

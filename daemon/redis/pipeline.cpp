@@ -21,10 +21,11 @@ qsizetype bytesOf(const Pipeline::Task &task)
 
 } // namespace
 
-Pipeline::Pipeline(Store &store, QByteArray &output, PipelineHost &host)
+Pipeline::Pipeline(Store &store, QByteArray &output, PipelineHost &host, CommandLog &log)
     : m_store(store)
     , m_output(output)
     , m_host(host)
+    , m_log(log)
 {
 }
 
@@ -43,9 +44,13 @@ void Pipeline::answer(QByteArrayView reply)
     }
 }
 
-void Pipeline::add(std::span<Task> tasks, Join join)
+void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
 {
-    m_answers.push_back({std::vector<QByteArray>(tasks.size()), tasks.size(), join});
+    m_answers.push_back({.parts = std::vector<QByteArray>(tasks.size()),
+                         .missing = tasks.size(),
+                         .join = join,
+                         .trace = trace});
+    m_answers.back().trace->beginWaiting();
     for (std::size_t part = 0; Task & task : tasks) {
         m_commandBytes += bytesOf(task);
         Lane &lane = m_lanes[task.program.key];
@@ -230,6 +235,9 @@ void Pipeline::sendFinished()
     for (; !m_answers.empty() && m_answers.front().missing == 0; m_answers.pop_front()) {
         const Answer &answer = m_answers.front();
         m_replyBytes -= answer.bytes;
+        if (answer.trace)
+            m_log.answered(*answer.trace,
+                           answer.error.isEmpty() ? answer.parts.front() : answer.error);
         Reply reply(m_output, false);
         if (!answer.error.isEmpty()) {
             reply.encoded(answer.error);

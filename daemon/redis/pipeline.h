@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/redis/command_log.h"
 #include "daemon/redis/store.h"
 
 #include <QHash>
@@ -55,12 +56,13 @@ public:
     enum class Join : quint8 { Same, Array, Sum };
 
     /// Appends replies to \a output. The references must outlive the pipeline.
-    Pipeline(Store &store, QByteArray &output, PipelineHost &host);
+    Pipeline(Store &store, QByteArray &output, PipelineHost &host, CommandLog &log);
 
     /// Adds a reply that is known already.
     void answer(QByteArrayView reply);
-    /// Adds a reply that waits for \a tasks. There must be at least one.
-    void add(std::span<Task> tasks, Join join);
+    /// Adds a reply that waits for \a tasks. There must be at least one. The log gets that reply
+    /// with \a trace.
+    void add(std::span<Task> tasks, Join join, const CommandTrace &trace);
     /// Begins the tasks that can run now.
     void start();
     /// Makes start() refuse the commands that have not begun, because the node stops. A command
@@ -84,8 +86,9 @@ private:
         std::vector<QByteArray> parts = {};
         std::size_t missing = 0;
         Join join = Join::Same;
-        qsizetype bytes = 0;   ///< The size of the parts.
-        QByteArray error = {}; ///< Replaces the parts.
+        qsizetype bytes = 0;                    ///< The size of the parts.
+        QByteArray error = {};                  ///< Replaces the parts.
+        std::optional<CommandTrace> trace = {}; ///< Nothing for a reply from answer().
     };
     struct Waiting : Task
     {
@@ -114,6 +117,7 @@ private:
     Store &m_store;
     QByteArray &m_output;
     PipelineHost &m_host;
+    CommandLog &m_log;
     std::deque<Answer> m_answers = {};
     QHash<QByteArray, Lane> m_lanes = {}; ///< The tasks of each key. The first ones may be running.
     std::deque<QByteArray> m_ready = {};  ///< Keys with tasks of which none is running.

@@ -11,12 +11,14 @@ constexpr qsizetype kKeptReplyBytes = 4096;
 
 } // namespace
 
-Session::Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output)
+Session::Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output,
+                 CommandLog log)
     : context(shared)
     , host(connection)
     , store(shared, std::move(post))
     , id(++shared.lastClientId)
-    , m_pipeline(store, output, connection)
+    , m_log(log)
+    , m_pipeline(store, output, connection, m_log)
     , m_memory(shared.memory)
 {
     // A read can see a write that is under way, and the next one can miss it. Then the client
@@ -94,8 +96,7 @@ void Session::take(Args args)
     if (args.empty())
         return;
     const Command *const command = findCommand(args[0]);
-    const auto index = command ? command - commands().data() : std::ssize(commands());
-    context.calls[static_cast<std::size_t>(index)].fetch_add(1, std::memory_order_relaxed);
+    bool isAdmitted = false;
     if (command == nullptr && (isWord(args[0], "post") || isWord(args[0], "host:"))) {
         // A web page can make a browser send commands in the body of a request.
         host.logRefusal("an HTTP request at the Redis port");
@@ -104,7 +105,11 @@ void Session::take(Args args)
         reject(kStopping);
     } else if (command == nullptr) {
         reject(unknownCommand(args));
-    } else if (admits(*command, args)) {
+    } else {
+        isAdmitted = admits(*command, args);
+    }
+    m_log.arrived(command, isAdmitted ? &args : nullptr, state.prefix, m_trace);
+    if (isAdmitted) {
         followToken();
         const bool hasSpace = reserveFor(*command, args);
         if ((command->has(Command::Alone) || !hasSpace) && !m_pipeline.isIdle())
@@ -236,6 +241,12 @@ void Session::reject(const QByteArray &error)
     reply().error(error);
 }
 
+void Session::pause()
+{
+    m_isPaused = true;
+    m_trace.beginWaiting();
+}
+
 void Session::resume()
 {
     m_isPaused = false;
@@ -252,6 +263,8 @@ void Session::end(const QByteArray &error)
 
 void Session::sendReply()
 {
+    if (!m_reply.isEmpty())
+        m_log.answered(m_trace, m_reply);
     m_pipeline.answer(m_reply);
     if (m_reply.capacity() > kKeptReplyBytes)
         m_reply.clear();

@@ -64,7 +64,8 @@ public:
     };
 
     /// The references must outlive the session.
-    Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output);
+    Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output,
+            CommandLog log);
 
     /// Goes on with the commands that wait. Call it before and after a series of take().
     void proceed();
@@ -100,9 +101,12 @@ public:
     [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, bool isWrite) const;
     /// Runs a command with Command::onKey. After MULTI it queues the command instead.
     void runOnKey(const Command &command, const Args &args);
-    void run(std::span<Pipeline::Task> tasks, Pipeline::Join join) { m_pipeline.add(tasks, join); }
+    void run(std::span<Pipeline::Task> tasks, Pipeline::Join join)
+    {
+        m_pipeline.add(tasks, join, m_trace);
+    }
     /// Takes no further command until resume(). The handler answers between the two.
-    void pause() { m_isPaused = true; }
+    void pause();
     void resume();
 
     Context &context;
@@ -121,6 +125,8 @@ private:
     void queue(const Command &command, const Args &args);
     void sendReply();
 
+    CommandLog m_log;
+    CommandTrace m_trace = {}; ///< The trace of the last command.
     Pipeline m_pipeline;
     base::Reservation m_memory; ///< The reservation for commandBytes().
     QByteArray m_reply = {};

@@ -2,7 +2,6 @@
 #include "daemon/redis/store.h"
 
 #include "daemon/table/table.h"
-#include "shared/base/monotonic_clock.h"
 
 #include <QRandomGenerator>
 
@@ -38,10 +37,8 @@ void Store::later(std::function<void()> task)
 template <typename Request>
 void Store::submit(Request request, auto then)
 {
-    auto done = [line = m_line, beganUs = base::monotonicUs(),
-                 then = std::move(then)](typename Request::Outcome outcome) mutable {
-        line->post([line, beganUs, then = std::move(then), outcome = std::move(outcome)]() mutable {
-            line->context.waitedUs += base::monotonicUs() - beganUs;
+    auto done = [line = m_line, then = std::move(then)](typename Request::Outcome outcome) mutable {
+        line->post([line, then = std::move(then), outcome = std::move(outcome)]() mutable {
             if (line->store != nullptr)
                 then(outcome);
         });
@@ -51,7 +48,6 @@ void Store::submit(Request request, auto then)
 
 QByteArray Store::refusal(const QByteArray &why) const
 {
-    ++m_line->context.refusals;
     const bool isReady = m_view->readiness == core::Readiness::Ready;
     return "TRYAGAIN " + (!why.isEmpty() ? why : isReady ? "this node is busy" : m_view->detail);
 }
@@ -63,7 +59,6 @@ QByteArray Store::errorOf(const core::WriteOutcome &outcome) const
     case Status::Done:
         return {};
     case Status::NoSpace:
-        ++m_line->context.refusals;
         return "OOM command not allowed: " + outcome.detail;
     case Status::NotReady:
     case Status::Overloaded:
@@ -75,7 +70,6 @@ QByteArray Store::errorOf(const core::WriteOutcome &outcome) const
     case Status::Failed:
         break;
     }
-    ++m_line->context.unknownOutcomes;
     return "ERR outcome unknown: the command may still take effect; " + outcome.detail;
 }
 

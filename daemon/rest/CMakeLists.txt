@@ -20,10 +20,13 @@ dynakv_library(dynakv_rest
         keys/keys_handler.cpp
         keys/list_page.h keys/list_page.cpp
         keys/prefix_deletions.h keys/prefix_deletions.cpp
+        keys/usage_handler.cpp
         metrics/http_metrics.h metrics/http_metrics.cpp
         metrics/metrics_handler.cpp
         metrics/metrics_text.h metrics/metrics_text.cpp
         metrics/request_log.h metrics/request_log.cpp
+        metrics/token_use.h metrics/token_use.cpp
+        metrics/top_handler.cpp
         operations/admin_handler.cpp
         operations/cluster_handler.cpp
         operations/job_view.h operations/job_view.cpp

@@ -4,6 +4,7 @@
 #include "daemon/core/coordinator.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/metrics/http_metrics.h"
+#include "daemon/rest/metrics/token_use.h"
 #include "daemon/rest/process_hooks.h"
 #include "shared/base/limits.h"
 
@@ -55,6 +56,7 @@ struct ApiContext
     std::shared_ptr<HttpMetrics> metrics = std::make_shared<HttpMetrics>();
     AllMetrics allMetrics = {{metrics}};
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
+    std::shared_ptr<TokenUse> tokens = std::make_shared<TokenUse>();
 };
 
 /// A request for the node thread, and a function that converts its outcome to a response.
@@ -100,7 +102,8 @@ using AnyHandlerResult =
 struct HandlerResult : AnyHandlerResult
 {
     using AnyHandlerResult::AnyHandlerResult;
-    bool hasForbiddenLines = false; ///< The token does not allow some lines of a batch.
+    std::vector<QByteArray> batchKeys = {}; ///< The keys in the lines of a batch.
+    bool hasForbiddenLines = false;         ///< The token does not allow some lines of a batch.
 };
 
 } // namespace dynakv::rest

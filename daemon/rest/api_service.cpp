@@ -34,7 +34,7 @@ ApiService::ApiService(ApiContext context, http::Worker &worker,
                        std::shared_ptr<base::ReturnPath> returnPath)
     : m_context(std::move(context))
     , m_worker(worker)
-    , m_log(*m_context.metrics, m_context.settings.process.slowRequestMs)
+    , m_log(*m_context.metrics, worker.accessLog())
     , m_returnPath(std::move(returnPath))
     , m_watches(m_context, m_context.settings.watchBeatMs,
                 [path = m_returnPath](base::Mailbox::Task task) { path->post(std::move(task)); })
@@ -63,8 +63,8 @@ void ApiService::serve(const HttpRequest &request, std::optional<std::size_t> ru
     const Route *const route = rule ? &routes()[*rule] : nullptr;
     const base::RequestScope scope(request.requestId);
     HandlerResult result = answerBy(route, request, m_context);
-    RequestTrace trace{endpointIndexOf(route), request.method, request.path, request.requestId,
-                       arrivedUs};
+    RequestTrace trace{route, request.method, client.caller(), request.requestId, arrivedUs};
+    m_log.arrived(request, result.batchKeys, trace);
     if (route && isAudited(*route, result))
         trace.audit =
             http::AuditLog::lineFor(route->loggedPath(request.path), request, client.peerAddress());

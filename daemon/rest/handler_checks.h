@@ -16,6 +16,7 @@ std::optional<HttpResponse> refusedBody(const HttpRequest &request);
 /// Returns the reason for refusing other keys: a text that says which keys the client may read, or
 /// change if \a isWrite.
 QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
+inline constexpr char kLacksReadAll[] = "The token lacks the right to read all keys (--read-all).";
 
 /// What a request does with its key.
 enum class KeyUse : quint8 {

@@ -24,6 +24,7 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query);
 Handler getKeys;    ///< Keys in byte order, page by page.
 Handler deleteKeys; ///< Deletes the first thousand keys of a prefix in the request, the rest as a
                     ///< job.
+Handler getUsage;   ///< The size of the folders of a prefix, page by page.
 Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
 Handler getWatch;   ///< The changes of this node as server-sent events.
 
@@ -51,6 +52,7 @@ Handler getIndex;    ///< Links to all paths.
 Handler getDocument; ///< The compiled-in resources/api/openapi.json.
 Handler getStats;    ///< Figures about this node's table, data file and requests.
 Handler getMetrics;  ///< All metrics in the Prometheus text format.
+Handler getTop;      ///< The load of the last seconds, with the busiest keys and clients.
 Handler postCompact; ///< 202 with the job that rewrites the file.
 Handler getJobs;
 Handler getJob;

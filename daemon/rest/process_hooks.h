@@ -49,7 +49,6 @@ struct ProcessHooks
         return {base::ErrorCode::Unsupported, "this process has no log"};
     };
     qint64 memoryBytesMax = 0; ///< Memory limit of the table; 0: no limit.
-    int slowRequestMs = 1000;  ///< Slower requests are logged; 0: none.
     std::function<RedisStats()> redisStats = [] { return RedisStats{}; };
 };
 

@@ -31,7 +31,7 @@ bool mayHaveWrongClock(const core::ClusterView &view)
 }
 
 http::ServerConfig serverConfigOf(const RestServerConfig &config,
-                                  const core::Coordinator &coordinator)
+                                  const core::Coordinator &coordinator, TokenUse &tokens)
 {
     http::ServerConfig server = config.server;
     server.hosts.names.push_back(QSysInfo::machineHostName().toUtf8());
@@ -51,12 +51,20 @@ http::ServerConfig serverConfigOf(const RestServerConfig &config,
             auto rights = verifier.rightsOf(token, wallMs() / 1000);
             return rights && isRevoked(rights->id) ? nullptr : rights;
         };
-        server.mayBeValid = [&coordinator, verifier = security::TokenVerifier(config.secrets),
-                             isRevoked = server.isRevoked](QByteArrayView token) mutable {
-            const auto rights = !token.isEmpty() && mayHaveWrongClock(*coordinator.clusterView())
-                                    ? verifier.rightsOf(token, 0)
-                                    : nullptr;
-            return rights && !isRevoked(rights->id);
+        server.whenUsed = [&tokens, wallMs = server.wallMs](const security::Rights &token) {
+            tokens.add(token, wallMs() / 1000);
+        };
+        server.faultOf = [&coordinator, verifier = security::TokenVerifier(config.secrets),
+                          isRevoked = server.isRevoked,
+                          whenUsed = server.whenUsed](QByteArrayView token) mutable {
+            const auto rights = verifier.rightsOf(token, 0);
+            if (!rights)
+                return http::TokenFault::Invalid;
+            if (isRevoked(rights->id))
+                return http::TokenFault::Revoked;
+            whenUsed(*rights); // The warning about this token must not end when it expires.
+            return mayHaveWrongClock(*coordinator.clusterView()) ? http::TokenFault::InDoubt
+                                                                 : http::TokenFault::Expired;
         };
         // The token protects better than the host check: another web site can make a browser send
         // requests, but not with the token.
@@ -90,9 +98,10 @@ std::function<qint64()> clockOf(const core::Coordinator &coordinator)
 
 RestServer::RestServer(const RestServerConfig &config, const table::Table &table,
                        core::Coordinator &coordinator, storage::FileKeeper &file)
-    : m_listen(config.listen)
+    : m_coordinator(coordinator)
+    , m_listen(config.listen)
     , m_deletions(table, coordinator, clockOf(coordinator))
-    , m_server(serverConfigOf(config, coordinator))
+    , m_server(serverConfigOf(config, coordinator, *m_tokens))
 {
     for (int i = 0; i < std::max(config.threads, 1); ++i)
         m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
@@ -105,7 +114,8 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
                                  settingsOf(config),
                                  metrics,
                                  m_metrics,
-                                 config.server.memory};
+                                 config.server.memory,
+                                 m_tokens};
         m_server.addThread(metrics->connections, [context](http::Worker &worker, auto path) {
             return std::make_shared<ApiService>(context, worker, std::move(path));
         });
@@ -134,12 +144,18 @@ void RestServer::stop()
 
 base::HistogramCounts RestServer::keyRequestsUs() const
 {
-    base::HistogramCounts us;
+    base::HistogramCounts us = m_metrics.redisUs();
     for (const Route &route : routes()) {
         if (QByteArrayView(route.path).startsWith("/key") || route.handler == postBatch)
             us += m_metrics.tookUs(endpointIndexOf(&route));
     }
     return us;
+}
+
+QByteArray RestServer::tokenWarning() const
+{
+    return m_tokens->warning(clockOf(m_coordinator)() / 1000,
+                             m_coordinator.clusterView()->revokedTokens);
 }
 
 } // namespace dynakv::rest

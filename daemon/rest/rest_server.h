@@ -54,14 +54,19 @@ public:
     /// Stops accepting, gives requests in flight 2 s to finish, and closes. Idempotent.
     void stop();
     [[nodiscard]] quint16 port() const { return m_port; }
-    /// Returns the times of all requests for single keys and batches so far, in microseconds.
+    /// Returns the times of all requests for single keys, batches and Redis commands so far, in
+    /// microseconds.
     [[nodiscard]] base::HistogramCounts keyRequestsUs() const;
+    /// Returns core::ApiState::tokenWarning.
+    [[nodiscard]] QByteArray tokenWarning() const;
 
 private:
+    const core::Coordinator &m_coordinator;
     base::Endpoint m_listen;
     quint16 m_port = 0;
     PrefixDeletions m_deletions;
     AllMetrics m_metrics;
+    std::shared_ptr<TokenUse> m_tokens = std::make_shared<TokenUse>();
     http::Server m_server;
 };
 

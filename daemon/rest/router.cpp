@@ -62,13 +62,19 @@ constexpr std::array kRoutes{
           {"prefix", "values", "after", "since", "heartbeat", "node"}},
     Route{Method::Get, "/v1/history", getHistory, Permission::AnyToken, kHistoryNames},
     Route{Method::Delete, "/v1/history", deleteHistory, Permission::Everything, kEraseNames},
-    Route{Method::Get, "/v1/admin/history", getHistoryRules, Permission::Everything, {"node"}},
+    Route{Method::Get, "/v1/admin/history", getHistoryRules, Permission::Backup, {"node"}},
     Route{Method::Post,
           "/v1/admin/history",
           postHistoryRule,
           Permission::Everything,
           {"prefix", "keep"}},
     Route{Method::Get, "/v1/stats", getStats, Permission::Monitoring},
+    Route{Method::Get, "/v1/top", getTop, Permission::Monitoring, {"node"}},
+    Route{Method::Get,
+          "/v1/usage",
+          getUsage,
+          Permission::ReadPrefix,
+          {"prefix", "delimiter", "after", "node"}},
     Route{Method::Get, "/v1/key-replicas/{key}", getKeyReplicas, Permission::ReadKey, {"timeout"}},
     Route{Method::Get, "/v1/key-replicas", getKeyReplicas, Permission::ReadKey, {"k64", "timeout"}},
     Route{Method::Post, "/v1/admin/compact", postCompact, Permission::Everything, {"node"}},
@@ -89,7 +95,7 @@ constexpr std::array kRoutes{
           postRevoke,
           Permission::Everything,
           {"token", "until", "node"}},
-    Route{Method::Get, "/v1/revoked-tokens", getRevokedTokens},
+    Route{Method::Get, "/v1/revoked-tokens", getRevokedTokens, Permission::Backup},
     Route{Method::Post, "/v1/admin/leave", postLeave, Permission::Everything, {"node"}},
     Route{Method::Get, "/v1/jobs", getJobs, Permission::Monitoring},
     Route{Method::Get, "/v1/jobs/{id}", getJob, Permission::AnyToken, {"node"}},
@@ -102,17 +108,22 @@ constexpr std::array kRoutes{
 std::optional<QByteArray> whyForbidden(const Route &route, const HttpRequest &request,
                                        const Query &query)
 {
-    const QByteArray other = "The token does not allow this.";
     if (route.permission == Permission::Nothing)
         return std::nullopt;
     if (!request.rights)
-        return other;
+        return "This needs a token.";
     const security::Rights &rights = *request.rights;
     if (rights.isUnlimited || route.permission == Permission::AnyToken ||
-        (route.permission == Permission::Monitoring && rights.canMonitor))
+        (route.permission == Permission::Monitoring && rights.canMonitor) ||
+        (route.permission == Permission::Backup && rights.mayRead({})))
         return std::nullopt;
-    if (route.permission == Permission::Everything || route.permission == Permission::Monitoring)
-        return other;
+    if (route.permission == Permission::Everything)
+        return "The token lacks the right to operate the cluster. That needs the secret, or a "
+               "token without --read, --write and --monitor.";
+    if (route.permission == Permission::Monitoring)
+        return "The token lacks the right to monitor the cluster (--monitor).";
+    if (route.permission == Permission::Backup)
+        return kLacksReadAll;
 
     const bool isOneKey =
         route.permission == Permission::ReadKey || route.permission == Permission::WriteKey;
@@ -208,7 +219,7 @@ bool isAudited(const Route &route, const HandlerResult &result)
         const auto *const response = std::get_if<HttpResponse>(&result);
         return response != nullptr && response->status == 200;
     }
-    return route.permission == Permission::Everything ||
+    return route.permission == Permission::Everything || route.permission == Permission::Backup ||
            route.permission == Permission::WritePrefix;
 }
 
@@ -230,7 +241,7 @@ HandlerResult answerBy(const Route *route, const HttpRequest &request, const Api
         return problemResponse(403, "forbidden", *why);
     if (auto refused = refusedForOtherNode(request, *query, context))
         return *std::move(refused);
-    if (route->permission == Permission::Everything) {
+    if (route->permission == Permission::Everything || route->permission == Permission::Backup) {
         // A node that has left is no longer told which tokens are revoked.
         const auto view = context.coordinator.clusterView();
         if (view->readiness == core::Readiness::Left)

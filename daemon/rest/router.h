@@ -12,6 +12,7 @@ namespace dynakv::rest {
 enum class Permission : quint8 {
     Everything, ///< An unlimited token. The default, so that a new route is protected.
     Monitoring,
+    Backup,   ///< A token that may read all keys.
     WriteKey, ///< The key of the path.
     ReadKey,
     WritePrefix, ///< All keys with the parameter `prefix`.

@@ -31,6 +31,8 @@ dynakv_library(dynakv_base
         api/timestamp.h api/timestamp.cpp
         api/cluster_status.h api/cluster_status.cpp
         api/key_page.h api/key_page.cpp
+        api/key_usage.h api/key_usage.cpp
+        api/load_report.h api/load_report.cpp
         api/memory_use.h
         api/problem.h api/problem.cpp
         start_thread.h

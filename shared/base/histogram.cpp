@@ -50,6 +50,14 @@ HistogramCounts &HistogramCounts::operator+=(const HistogramCounts &other)
     return *this;
 }
 
+HistogramCounts HistogramCounts::since(const HistogramCounts &earlier) const
+{
+    HistogramCounts added{buckets, count - earlier.count, sum - earlier.sum};
+    for (int i = 0; i < kBuckets; ++i)
+        added.buckets[at(i)] -= earlier.buckets[at(i)];
+    return added;
+}
+
 qint64 HistogramCounts::countUpTo(int power) const
 {
     const int end = std::min(power < 2 ? power + 1 : 4 * (power - 1), kBuckets - 1);

@@ -21,6 +21,8 @@ struct HistogramCounts
 
     void add(qint64 value);
     HistogramCounts &operator+=(const HistogramCounts &other);
+    /// Returns the values that were added since these counts were \a earlier.
+    [[nodiscard]] HistogramCounts since(const HistogramCounts &earlier) const;
     /// Returns how many values are at most 2^\a power; \a power is 0 to kPowers.
     [[nodiscard]] qint64 countUpTo(int power) const;
     /// Returns the upper end of the bucket that holds the percentile, which is given in thousandths

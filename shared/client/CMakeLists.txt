@@ -5,6 +5,7 @@ dynakv_library(dynakv_client
         result_reader.h result_reader.cpp
         api.h api.cpp
         call.h call.cpp
+        cluster_load.h cluster_load.cpp
         connection_pool.h connection_pool.cpp
         credentials.h credentials.cpp
         dial.h dial.cpp

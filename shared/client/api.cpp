@@ -115,6 +115,20 @@ base::Result<KeyCount> readKeyCount(const Response &response)
     return fields.result(KeyCount{fields.integer("count"), fields.optionalFlag("estimated")});
 }
 
+Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, const QByteArray &after)
+{
+    Request request{.target = "/v1/usage", .responseBytesMax = kListResponseMax};
+    addParameter(request.target, "prefix", prefix);
+    addParameter(request.target, "delimiter", delimiter);
+    addParameter(request.target, "after", after);
+    return request;
+}
+
+base::Result<base::api::KeyUsage> readUsage(const Response &response)
+{
+    return base::api::keyUsageFromJson(objectOf(response));
+}
+
 Request replicasRequest(const QByteArray &key, int timeoutMs)
 {
     Request request{.target = keyTarget(key, "/v1/key-replicas"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/key_usage.h"
 #include "shared/base/result.h"
 #include "shared/client/request.h"
 
@@ -39,6 +40,12 @@ struct KeyCount
 /// Counts the keys that deletePrefixRequest() would delete.
 Request countRequest(const QByteArray &prefix);
 base::Result<KeyCount> readKeyCount(const Response &response);
+
+/// Counts one page of the keys that begin with \a prefix, by folder. \a after is the `next` of the
+/// page before, or empty.
+Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter,
+                     const QByteArray &after);
+base::Result<base::api::KeyUsage> readUsage(const Response &response);
 
 /// One member's copy of a key.
 struct Replica

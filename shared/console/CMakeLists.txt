@@ -1,5 +1,7 @@
 if(WIN32)
     set(platform_sources stop_signals_windows.cpp)
+    # The macros of windows.h must not reach other sources.
+    set_source_files_properties(terminal.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 else()
     set(platform_sources stop_signals_unix.cpp)
 endif()

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #ifdef _WIN32
 #include <io.h>
+#include <qt_windows.h>
 #else
 #include <poll.h>
 #include <unistd.h>
@@ -75,6 +76,18 @@ bool isBlocked([[maybe_unused]] std::FILE *stream, [[maybe_unused]] int waitMs)
     pollfd output = {::fileno(stream), POLLOUT, 0};
     return ::poll(&output, 1, waitMs) <= 0; // A signal ends the wait too.
 #endif
+}
+
+QByteArray clearScreen()
+{
+#ifdef _WIN32
+    const HANDLE output = ::GetStdHandle(STD_OUTPUT_HANDLE);
+    DWORD mode = 0;
+    if (!::GetConsoleMode(output, &mode) ||
+        !::SetConsoleMode(output, mode | ENABLE_VIRTUAL_TERMINAL_PROCESSING))
+        return "\n";
+#endif
+    return qgetenv("TERM") == "dumb" ? "\n" : "\x1b[H\x1b[J";
 }
 
 void prepareStreams()

@@ -15,6 +15,10 @@ bool isTerminal(std::FILE *stream);
 /// false on Windows.
 bool isBlocked(std::FILE *stream, int waitMs = 0);
 
+/// Returns what clears the terminal of standard output when it is printed. On a terminal without
+/// escape sequences, that is an empty line.
+QByteArray clearScreen();
+
 /// Prepares the standard streams. Call it first in main(), before the process opens anything.
 ///
 /// Replaces closed streams, because the next file or socket would take their number and receive

@@ -49,6 +49,8 @@ QByteArray toFields(const Rights &rights)
 {
     QByteArray text =
         'i' + QByteArray::number(rights.id, 16) + "&u" + QByteArray::number(rights.untilSeconds);
+    if (rights.issuedSeconds != 0)
+        text += "&s" + QByteArray::number(rights.issuedSeconds);
     if (rights.isUnlimited)
         text += "&a";
     if (rights.canMonitor)
@@ -72,6 +74,8 @@ std::shared_ptr<const Rights> fromFields(const QByteArray &text)
             rights->id = value.toULongLong(nullptr, 16);
         else if (field.startsWith('u'))
             rights->untilSeconds = value.toLongLong();
+        else if (field.startsWith('s'))
+            rights->issuedSeconds = value.toLongLong();
         else if (field.startsWith('a'))
             rights->isUnlimited = true;
         else if (field.startsWith('m'))

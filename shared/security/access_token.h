@@ -24,6 +24,7 @@ struct Rights
     qint64 untilSeconds = 0;                    ///< Unix time. Only for tokens from issueToken().
     /// For the history and the audit log, see isTokenName(). The secret itself has kSecretName.
     QByteArray name = {};
+    qint64 issuedSeconds = 0; ///< Unix time. 0: it is not known.
 
     /// Whether the client may read the key \a prefix, and all keys that begin with it.
     [[nodiscard]] bool mayRead(QByteArrayView prefix) const;

@@ -45,8 +45,11 @@ dynakv_slow_tests(ALWAYS tst_behind_proxies tst_host_names)
 
 find_program(DYNAKV_PYTHON python3)
 if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
-    add_test(NAME tst_web_pages COMMAND "${DYNAKV_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/http/tst_web_pages.py")
-    set_tests_properties(tst_web_pages PROPERTIES
-        LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION
-        "PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakvd>;PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakv>")
+    foreach(script IN ITEMS commands/tst_load_and_tokens http/tst_web_pages)
+        get_filename_component(name ${script} NAME)
+        add_test(NAME ${name} COMMAND "${DYNAKV_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${script}.py")
+        set_tests_properties(${name} PROPERTIES
+            LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION
+            "PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakvd>;PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakv>")
+    endforeach()
 endif()

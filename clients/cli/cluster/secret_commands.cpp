@@ -163,7 +163,8 @@ ExitCode runToken(Session &session, TokenOptions options)
         rights.name = security::tokenNameFor(options.file);
     rights.id = QRandomGenerator::system()->generate64() | 1;
     const auto [nodes, nowMs, redis] = factsOf(session);
-    rights.untilSeconds = nowMs / 1000 + options.seconds;
+    rights.issuedSeconds = nowMs / 1000;
+    rights.untilSeconds = rights.issuedSeconds + options.seconds;
     const QByteArray token = security::issueToken(secrets.front(), rights);
     if (token.size() > tokenBytesMax)
         return fail(ExitCode::Usage, "these are too many or too long prefixes for one token");

@@ -51,7 +51,8 @@ QByteArray toText(ProblemKind kind)
                                       "wrong_address",
                                       "too_few_disks",
                                       "connection_slow",
-                                      "importing"};
+                                      "importing",
+                                      "token_expiring"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

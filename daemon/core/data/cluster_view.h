@@ -55,8 +55,9 @@ enum class ProblemKind : quint8 {
     TooFewDisks,     ///< It reaches a majority, but too few of their disks take values.
     ConnectionSlow,  ///< Its round trip to this node is too long for lists.
     Importing,       ///< It has run alone, and the cluster still lacks some of those keys.
+    TokenExpiring,   ///< It has no bit, see Heartbeat::tokenWarning.
 };
-inline constexpr std::size_t kProblemKinds = 25;
+inline constexpr std::size_t kProblemKinds = 26;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {
@@ -76,7 +77,7 @@ inline constexpr quint32 kAddressFails = 1U << 30;
 inline constexpr quint32 kRefusesCopies = 1U << 29;
 /// Another one: the sender has just been paused, and refuses writes.
 inline constexpr quint32 kWasPaused = 1U << 25;
-static_assert(kProblemKinds <= 25);
+static_assert(bitOf(ProblemKind::Importing) < kWasPaused);
 /// Another one: the sender uses more memory than its limit.
 inline constexpr quint32 kUsesReserve = 1U << 27;
 /// Another one. See Links::needsSpace().

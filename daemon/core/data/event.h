@@ -38,6 +38,8 @@ struct ApiState
     quint32 meanLatencyUs = 0;          ///< Their mean time until the answer.
     bool isImporting = false;           ///< See ProblemKind::Importing.
     quint16 redisPort = 0;              ///< 0: the node has no Redis port.
+    /// Names the tokens in use that expire soon, for people. Empty: there is none.
+    QByteArray tokenWarning = {};
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

@@ -132,6 +132,7 @@ struct Heartbeat
     MemoryUse memory = {};
     Retirement retirement = {}; ///< See Hello.
     Consent consent = {};
+    QByteArray tokenWarning = {}; ///< See ApiState.
     bool operator==(const Heartbeat &) const = default;
 };
 

@@ -160,6 +160,16 @@ bool Batch::reserveIn(const std::shared_ptr<base::MemoryBudget> &budget)
     return m_memory->take(std::ssize(m_rows) * kLineMemoryBytes);
 }
 
+std::vector<QByteArray> Batch::keys() const
+{
+    std::vector<QByteArray> keys;
+    keys.reserve(m_rows.size());
+    for (const Row &row : m_rows)
+        keys.push_back(row.line.key.size() <= base::limits::kKeyBytesMax ? row.line.key
+                                                                         : QByteArray());
+    return keys;
+}
+
 core::ReadGroup Batch::reads() const
 {
     core::ReadGroup group;
@@ -393,6 +403,7 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
     const bool hasForbiddenLines = addLines(*batch, request.body, *request.rights, context);
     HandlerResult answer = runBatch(batch, *concern, options, context);
     answer.hasForbiddenLines = hasForbiddenLines;
+    answer.batchKeys = batch->keys();
     return answer;
 }
 

@@ -28,6 +28,8 @@ public:
     }
 
     void add(BatchLine line);
+    /// Returns the key of each line. It is empty if the line has no valid one.
+    [[nodiscard]] std::vector<QByteArray> keys() const;
     /// Returns the keys of the gets, in the order of their lines, and their least versions.
     [[nodiscard]] core::ReadGroup reads() const;
     /// Calls \a read for the same keys, in the same order, until the response is full. \a wallMs

@@ -279,9 +279,8 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
     auto parameters = readListRequest(query);
     if (!parameters)
         return problemResponse(400, "bad_parameter", parameters.error().message);
-    if (parameters->list.hasHidden && !request.rights->isUnlimited)
-        return problemResponse(403, "forbidden",
-                               "Only an unlimited token can back up the history.");
+    if (parameters->list.hasHidden && !request.rights->mayRead({}))
+        return problemResponse(403, "forbidden", kLacksReadAll);
     table::ListQuery list = parameters->list;
     if (!parameters->search.isEmpty())
         list.limit = base::limits::kPageKeysMax;

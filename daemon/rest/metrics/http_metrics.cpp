@@ -65,4 +65,12 @@ base::HistogramCounts AllMetrics::tookUs(std::size_t endpoint) const
     return total;
 }
 
+base::HistogramCounts AllMetrics::redisUs() const
+{
+    base::HistogramCounts total;
+    for (const auto &thread : threads)
+        total += thread->connections.activity.responses(http::Port::Second).tookUs;
+    return total;
+}
+
 } // namespace dynakv::rest

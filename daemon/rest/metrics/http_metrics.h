@@ -39,7 +39,6 @@ struct HttpMetrics
     base::Counter watchers;                 ///< Open event streams.
     base::Counter watchEvents;              ///< Changes sent to watchers.
     base::Counter watchResets;              ///< How often a watcher had to list again.
-    base::Counter slowRequests;             ///< Requests that took longer than `--slow-request-ms`.
 };
 
 /// Adds up the counters of all HTTP threads.
@@ -52,6 +51,8 @@ struct AllMetrics
     [[nodiscard]] qint64 of(base::Counter http::ConnectionMetrics::*counter) const;
     [[nodiscard]] qint64 answers(std::size_t endpoint, int status) const;
     [[nodiscard]] base::HistogramCounts tookUs(std::size_t endpoint) const;
+    /// Returns the times of all Redis commands so far.
+    [[nodiscard]] base::HistogramCounts redisUs() const;
 };
 
 } // namespace dynakv::rest

@@ -69,8 +69,9 @@ void addRequests(MetricsText &text, const AllMetrics &metrics)
         text.seconds({{"method", endpoint.method}, {"route", endpoint.path}},
                      metrics.tookUs(endpoint.index));
     }
-    text.counter("http_slow_requests_total", "Requests that took longer than slow-request-ms.",
-                 metrics.of(&HttpMetrics::slowRequests));
+    text.counter("http_slow_requests_total",
+                 "Requests and Redis commands that took longer than slow-request-ms.",
+                 metrics.of(&http::ConnectionMetrics::slowRequests));
     text.gauge("http_waiting_requests", "Requests that wait for the node's outcome now.",
                metrics.of(&HttpMetrics::waitingRequests));
 }
@@ -129,16 +130,37 @@ void addHttpFamilies(MetricsText &text, const AllMetrics &metrics)
                  metrics.of(&http::ConnectionMetrics::bytesSent));
 }
 
-void addRedis(MetricsText &text, const RedisStats &stats)
+void addRedis(MetricsText &text, const RedisStats &stats, const AllMetrics &metrics)
 {
     text.gauge("redis_clients", "Redis connections that may send commands now.", stats.clients);
     text.family("redis_commands_total", Type::Counter, "Commands of Redis clients, by name.");
     for (const auto &[name, calls] : stats.commands)
         text.sample({{"command", name}}, calls);
+    text.family(
+        "redis_command_duration_seconds", Type::Histogram,
+        "Time that a command waits for its reply. A read of this node's table counts as 0.");
+    text.seconds({}, metrics.redisUs());
     text.family("redis_failures_total", Type::Counter,
-                "Requests of Redis clients that the cluster refused, or whose outcome is unknown.");
+                "Commands of Redis clients that the cluster refused, or whose outcome is unknown.");
     text.sample({{"outcome", "refused"}}, stats.refusals);
     text.sample({{"outcome", "unknown"}}, stats.unknownOutcomes);
+}
+
+void addTokens(MetricsText &text, const ApiContext &context)
+{
+    const auto tokens = context.tokens->inUse(context.wallMs() / 1000,
+                                              context.coordinator.clusterView()->revokedTokens);
+    const auto addSamples = [&](auto value) {
+        for (const TokenUse::Token &token : tokens)
+            text.sample({{"token", security::tokenIdText(token.id)}, {"name", token.name}},
+                        qint64{token.*value});
+    };
+    text.family("token_expiry_timestamp_seconds", Type::Gauge,
+                "When a token that clients of this node use expires, Unix time.");
+    addSamples(&TokenUse::Token::untilSeconds);
+    text.family("token_expiring", Type::Gauge,
+                "1 if that is within 14 days, or within the last sixth of a shorter life.");
+    addSamples(&TokenUse::Token::expiresSoon);
 }
 
 void addProcessFamilies(MetricsText &text, const ApiContext &context)
@@ -415,7 +437,8 @@ HandlerResult getMetrics(const HttpRequest &, const Query &, const ApiContext &c
     addProcessFamilies(text, context);
     addHttpFamilies(text, context.allMetrics);
     if (const RedisStats redis = context.settings.process.redisStats(); redis.port != 0)
-        addRedis(text, redis);
+        addRedis(text, redis, context.allMetrics);
+    addTokens(text, context);
     addTable(text, context);
     addFile(text, context);
     addCommits(text, context.file.metrics());

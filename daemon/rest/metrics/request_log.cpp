@@ -3,57 +3,65 @@
 
 #include "shared/base/request_scope.h"
 
-#include <QLoggingCategory>
-
-#include <limits>
-#include <utility>
-
 namespace dynakv::rest {
 namespace {
 
-Q_LOGGING_CATEGORY(lcAccess, "dynakv.http.access", QtInfoMsg)
-
-constexpr qsizetype kLoggedPathBytes = 256;
-
-/// Paths stay percent-encoded, so that no key can add a line to the log.
-QByteArray textOf(const RequestTrace &trace, int status, qint64 tookUs)
+/// Returns the key of a request for one key. Empty for any other request.
+QByteArray singleKeyOf(const HttpRequest &request, const Route *route)
 {
-    const bool isCut = trace.path.size() > kLoggedPathBytes;
-    return toText(trace.method).toByteArray() + ' ' +
-           trace.path.first(qMin(trace.path.size(), kLoggedPathBytes)) + (isCut ? "..." : "") +
-           ' ' + QByteArray::number(status) + " in " +
-           QByteArray::number(static_cast<double>(tookUs) / 1000, 'f', 1) + " ms";
+    if (!route ||
+        (route->permission != Permission::ReadKey && route->permission != Permission::WriteKey))
+        return {};
+    const auto query = Query::parse(request.query);
+    const auto key = query ? keyOf(request, *query) : query.error();
+    return key ? *key : QByteArray();
+}
+
+/// A missing key and a condition that does not hold are normal results.
+bool isErrorStatus(int status)
+{
+    return status >= 400 && status != 404 && status != 409 && status != 412;
 }
 
 } // namespace
 
-RequestLog::RequestLog(HttpMetrics &metrics, int slowMs)
+RequestLog::RequestLog(HttpMetrics &metrics, http::AccessLog &accessLog)
     : m_metrics(metrics)
-    , m_slowUs(slowMs > 0 ? qint64{slowMs} * 1000 : std::numeric_limits<qint64>::max())
+    , m_accessLog(accessLog)
 {
+}
+
+void RequestLog::arrived(const HttpRequest &request, std::span<const QByteArray> batchKeys,
+                         RequestTrace &trace)
+{
+    http::Activity &activity = m_metrics.connections.activity;
+    for (const QByteArray &key : batchKeys) {
+        if (activity.isSampled())
+            activity.addSample(trace.caller, key);
+    }
+    if (batchKeys.empty() && activity.isSampled())
+        activity.addSample(trace.caller, singleKeyOf(request, trace.route));
+    if (!http::AccessLog::isDetailed())
+        return;
+    if (!batchKeys.empty())
+        trace.keys = {batchKeys.front(), std::ssize(batchKeys)};
+    else if (const QByteArray key = singleKeyOf(request, trace.route); !key.isEmpty())
+        trace.keys = {key, 1};
 }
 
 void RequestLog::answered(const RequestTrace &trace, int status, qint64 nowUs)
 {
     const qint64 tookUs = nowUs - trace.startUs;
-    m_metrics.endpoints[trace.endpoint].add(status, tookUs);
-    const bool isSlow = tookUs > m_slowUs;
-    if (!isSlow && !lcAccess().isDebugEnabled())
+    m_metrics.endpoints[endpointIndexOf(trace.route)].add(status, tookUs);
+    m_metrics.connections.activity.addResponse(http::Port::Http, tookUs, isErrorStatus(status));
+    if (!m_accessLog.wants(tookUs))
         return;
     const base::RequestScope scope(trace.requestId);
-    qCDebug(lcAccess, "%s", textOf(trace, status, tookUs).constData());
-    if (!isSlow)
-        return;
-    m_metrics.slowRequests.add();
-    if (const auto keptBack = m_slowLines.admit(nowUs / 1000)) {
-        // The path of the route, because keys can be personal data.
-        RequestTrace shown = trace;
-        shown.path = trace.endpoint == kNoEndpoint ? "..." : routes()[trace.endpoint - 1].path;
-        qCInfo(lcAccess, "slow request: %s%s", textOf(shown, status, tookUs).constData(),
-               *keptBack == 0
-                   ? ""
-                   : (" (" + QByteArray::number(*keptBack) + " more like it)").constData());
-    }
+    // An unknown path can contain a key.
+    const QByteArray request =
+        toText(trace.method).toByteArray() + ' ' + (trace.route ? trace.route->path : "...");
+    m_accessLog.add(*trace.caller, request, trace.keys, QByteArray::number(status), tookUs,
+                    nowUs / 1000);
 }
 
 } // namespace dynakv::rest

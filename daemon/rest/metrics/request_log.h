@@ -1,40 +1,44 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/rest/http_names.h"
+#include "daemon/http/access_log.h"
 #include "daemon/rest/metrics/http_metrics.h"
 #include "daemon/rest/router.h"
-#include "shared/base/log_throttle.h"
+
+#include <span>
 
 namespace dynakv::rest {
 
 /// A request that has not been answered yet.
 struct RequestTrace
 {
-    std::size_t endpoint = 0; ///< See endpointIndexOf().
+    const Route *route = nullptr; ///< Null if no route fits.
     Method method = Method::Get;
-    QByteArray path = {};
+    http::CallerPtr caller = {};
     QByteArray requestId = {};
     qint64 startUs = 0;
+    http::AccessLog::Keys keys = {};
     QByteArray audit = {}; ///< The line for http::AuditLog::operated(). Empty: not an operation.
 };
 
-/// Counts answered requests, and logs slow ones (at most one line a second). With the log level
-/// `http.access=debug` it logs all of them.
+/// Reports the requests of the REST API to the metrics and to the access log.
 ///
 /// Thread: one HTTP thread.
 class RequestLog
 {
 public:
-    /// \a metrics outlives the log. With \a slowMs 0 no request is slow.
-    RequestLog(HttpMetrics &metrics, int slowMs);
+    /// The references outlive this object.
+    RequestLog(HttpMetrics &metrics, http::AccessLog &accessLog);
 
+    /// Counts the keys of \a request, and adds them to \a trace if the access log wants them.
+    /// \a batchKeys: see HandlerResult.
+    void arrived(const HttpRequest &request, std::span<const QByteArray> batchKeys,
+                 RequestTrace &trace);
     void answered(const RequestTrace &trace, int status, qint64 nowUs);
 
 private:
     HttpMetrics &m_metrics;
-    qint64 m_slowUs;
-    base::LogThrottle m_slowLines{1000};
+    http::AccessLog &m_accessLog;
 };
 
 } // namespace dynakv::rest

@@ -139,7 +139,8 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.memory = {1, 2, 3};
     beat.retirement = {4, 5, 6};
     beat.consent = {7, 8};
-    QCOMPARE(encodeMessage(beat).toHex(), "000000b80300b829"
+    beat.tokenWarning = "t";
+    QCOMPARE(encodeMessage(beat).toHex(), "000000bc0300b82a"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
@@ -148,7 +149,8 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
                                           "181e8105181f0218200318211918eb"
                                           "182281061823582002000000000000000000000000000000"
                                           "00000000000000000000000000000000"
-                                          "182401182502182603182704182805182906182a07182b08");
+                                          "182401182502182603182704182805182906182a07182b08"
+                                          "182c4174");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()

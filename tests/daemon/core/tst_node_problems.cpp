@@ -345,6 +345,8 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
         told(Kind::DiskFull));
     row("file broken", Kind::FileBroken, "refuses writes", told(Kind::FileBroken));
     row("certificate", Kind::CertificateExpiring, "--tls-cert", told(Kind::CertificateExpiring));
+    row("token", Kind::TokenExpiring, "has clients with token ab",
+        [](Cluster &cluster) { cluster.beats[1].tokenWarning = "token ab"; });
     row("connections", Kind::ConnectionsFull, "--max-connections", told(Kind::ConnectionsFull));
     row("pausing", Kind::Pausing, "swaps", told(Kind::Pausing));
     row("not joined", Kind::NotJoined, "another cluster", told(Kind::NotJoined));

@@ -1,5 +1,5 @@
 dynakv_tests(http_tests
-    TESTS tst_client_socket tst_framing tst_qt_router tst_request_reader
+    TESTS tst_activity tst_client_socket tst_framing tst_qt_router tst_request_reader
     LINK dynakv_http)
 
 # These start a server. Its service is the REST API with a fake node.

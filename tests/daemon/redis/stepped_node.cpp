@@ -88,8 +88,8 @@ core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
 }
 
 SteppedClient::SteppedClient(SteppedNode &node)
-    : session(
-          node.context, [this](auto task) { tasks.push_back(std::move(task)); }, *this, output)
+    : session(node.context, [this](auto task) { tasks.push_back(std::move(task)); }, *this, output,
+              {node.context, activity, accessLog, caller})
 {
 }
 

@@ -82,6 +82,10 @@ public:
     QByteArray output = {};
     std::deque<std::function<void()>> tasks = {};
     redis::CommandReader reader = redis::CommandReader();
+    http::Activity activity;
+    base::Counter slowCommands;
+    http::AccessLog accessLog{slowCommands, 0};
+    http::CallerPtr caller = std::make_shared<base::api::Caller>(base::api::Caller{"10.0.0.9"});
     redis::Session session;
 };
 

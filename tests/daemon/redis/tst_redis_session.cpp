@@ -3,6 +3,7 @@
 #include "daemon/redis/key_context.h"
 #include "tests/daemon/redis/stepped_node.h"
 
+#include <QRegularExpression>
 #include <QTest>
 
 #include <set>
@@ -46,6 +47,8 @@ private Q_SLOTS:
     void webPageCannotSendCommands();
     void largeRepliesAreRefused();
     void malformedUpdateOfAPeerChangesNothing();
+    void eachCommandIsCountedOnceWithItsKeys();
+    void infoCountsTheKeysOfEachDatabase();
 };
 
 void TestRedisSession::differentKeysRunAtOnceAndAnswerInOrder()
@@ -123,7 +126,8 @@ void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
     node.finish(0, Status::NotReady);
     QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
     QVERIFY(!client.session.hasEnded());
-    QCOMPARE(node.context.unknownOutcomes, 2);
+    QCOMPARE(node.context.unknownOutcomes, 3);
+    QCOMPARE(node.context.refusals, 2);
 }
 
 void TestRedisSession::stopRefusesCommandsThatHaveNotBegun()
@@ -493,6 +497,48 @@ void TestRedisSession::malformedUpdateOfAPeerChangesNothing()
         QCOMPARE(redis::runAsUpdate(write, nullptr, 1).kind, core::Change::Kind::None);
     }
     QCOMPARE(redis::runAsUpdate({.key = "a"}, nullptr, 1).kind, core::Change::Kind::None);
+}
+
+void TestRedisSession::eachCommandIsCountedOnceWithItsKeys()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("set a x\nincr a\nget a\nmget a b\ndbsize\nnonsense\nmulti\nget b\nexec\n"
+                "eval \"return 1\" 1 a\n");
+    client.activity.tick(1000);
+    const http::Activity::Report report = client.activity.report();
+    QCOMPARE(report.responses[1].tookUs.count, 10);
+    QCOMPARE(report.responses[1].errors, 2);
+    QCOMPARE(report.keys, (std::vector<base::api::BusyRow>{{"redis/0/a", *client.caller, 5},
+                                                           {"redis/0/b", *client.caller, 2}}));
+}
+
+void TestRedisSession::infoCountsTheKeysOfEachDatabase()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    client.send("set a 1\nset b 2 ex 60\nselect 3\n");
+    // The keys with an expiry come first in the order of a listing.
+    for (int i = 0; i < 20'000; ++i) {
+        const bool expires = i < 5000;
+        node.table.apply(core::Record{(expires ? "redis/3/a" : "redis/3/b") + QByteArray::number(i),
+                                      core::RecordKind::Value,
+                                      {1, 7},
+                                      expires ? node.wallMs + 5000 : 0,
+                                      {},
+                                      {},
+                                      "1"});
+    }
+    const QByteArray info = client.send("info keyspace\n");
+    QVERIFY2(info.contains("\r\ndb0:keys=2,expires=1,avg_ttl=60000\r\n"), info.constData());
+    const auto large =
+        QRegularExpression(QStringLiteral("db3:keys=(\\d+),expires=(\\d+),avg_ttl=5000"))
+            .match(QString::fromLatin1(info));
+    QVERIFY2(qAbs(large.captured(1).toInt() - 20'000) < 2000, info.constData());
+    QVERIFY2(qAbs(large.captured(2).toInt() - 5000) < 1500, info.constData());
+    QCOMPARE(info.count("db"), 2);
+    client.granted = {.readPrefixes = {"redis/3/"}};
+    QCOMPARE(client.send("info keyspace\n").count("db"), 1);
 }
 
 QTEST_GUILESS_MAIN(TestRedisSession)

@@ -13,7 +13,7 @@ dynakv_tests(rest_tests
     TESTS
         tst_admin tst_api tst_api_listing tst_api_reads tst_api_writes tst_batch
         tst_delete_keys tst_document tst_key_reads tst_keys_elsewhere tst_metrics
-        tst_request_log tst_rights tst_tokens tst_watch
+        tst_request_log tst_rights tst_token_use tst_tokens tst_top_and_usage tst_watch
     LINK dynakv_rest_test_support dynakv_api_checks
     LABELS unit threads)
 dynakv_tests_with_tls(tst_tokens)

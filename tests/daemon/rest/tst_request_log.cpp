@@ -3,6 +3,7 @@
 #include "daemon/rest/metrics/request_log.h"
 #include "daemon/rest/router.h"
 #include "shared/base/request_scope.h"
+#include "tests/daemon/rest/api_fixture.h"
 
 #include <QLoggingCategory>
 #include <QTest>
@@ -67,43 +68,65 @@ QByteArray auditLine(const QByteArray &path, const QByteArray &query, quint64 to
     return lines().size() == 1 ? lines().first().text : QByteArray();
 }
 
+/// A request log whose requests are slow above \a slowMs.
+struct Requests
+{
+    explicit Requests(int slowMs)
+        : accessLog(metrics.connections.slowRequests, slowMs)
+    {
+    }
+
+    /// Reports a GET of \a target that ends at \a nowUs.
+    void add(const QByteArray &target, int status, qint64 tookUs, qint64 nowUs = 3'600'000'000)
+    {
+        const HttpRequest request = test::requestFor(Method::Get, target);
+        const auto route = std::ranges::find_if(
+            routes(), [&](const Route &each) { return each.fitsPath(request.path); });
+        RequestTrace trace{
+            route == routes().end() ? nullptr : &*route, Method::Get,
+            std::make_shared<base::api::Caller>(base::api::Caller{"10.0.0.9", "00ab", "shop"}),
+            "id-1", nowUs - tookUs};
+        log.arrived(request, batchKeys, trace);
+        log.answered(trace, status, nowUs);
+    }
+
+    HttpMetrics metrics;
+    AccessLog accessLog;
+    RequestLog log{metrics, accessLog};
+    std::vector<QByteArray> batchKeys = {};
+};
+
 } // namespace
 
 class TestRequestLog : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void slowRequestIsLoggedWithId()
+    void slowRequestIsLoggedWithClientAndId()
     {
-        HttpMetrics metrics;
-        RequestLog log(metrics, 100);
-        const RequestTrace trace{1, Method::Put, "/key/a%0Ab", "id-1", 1'000'000};
+        Requests requests(100);
         const Log kept;
-        log.answered(trace, 200, 1'100'000);
+        requests.add("/key/a", 200, 100'000);
         QVERIFY(lines().isEmpty());
-        log.answered(trace, 503, 1'250'000);
+        requests.add("/key/a", 503, 250'000);
         QCOMPARE(lines().size(), 1);
         QCOMPARE(lines()[0].type, QtInfoMsg);
-        QCOMPARE(lines()[0].text, "slow request: PUT /key/{key} 503 in 250.0 ms");
+        QCOMPARE(lines()[0].text, "slow request from 10.0.0.9 with token 00ab (shop): "
+                                  "GET /key/{key} 503 in 250.0 ms");
         QCOMPARE(lines()[0].requestId, "id-1");
-        QCOMPARE(metrics.slowRequests.value(), 1);
-        QCOMPARE(metrics.endpoints[1].count(200), 1);
-        QCOMPARE(metrics.endpoints[1].count(503), 1);
+        QCOMPARE(requests.metrics.connections.slowRequests.value(), 1);
+        QCOMPARE(requests.metrics.endpoints[1].count(200), 1);
+        QCOMPARE(requests.metrics.endpoints[1].count(503), 1);
         QVERIFY(base::RequestScope::current().isEmpty());
     }
 
     /// Keys can be personal data.
     void slowRequestsAreLoggedWithoutKeys()
     {
-        HttpMetrics metrics;
         for (const char *path : {"/key/Smith", "/v1/key-replicas/Smith", "/keys/Smith"}) {
-            const auto route = std::find_if(routes().begin(), routes().end(),
-                                            [&](const Route &each) { return each.fitsPath(path); });
-            RequestLog log(metrics, 100);
+            Requests requests(100);
             const Log kept;
-            log.answered({endpointIndexOf(route == routes().end() ? nullptr : &*route), Method::Get,
-                          path, "id", 0},
-                         200, 3'600'000'000);
+            requests.add(path, 200, 3'000'000);
             QCOMPARE(lines().size(), 1);
             QVERIFY2(!lines()[0].text.contains("Smith"), lines()[0].text.constData());
         }
@@ -111,46 +134,55 @@ private Q_SLOTS:
 
     void slowRequestsAreLoggedOncePerSecond()
     {
-        HttpMetrics metrics;
-        RequestLog log(metrics, 100);
+        Requests requests(100);
         const Log kept;
-        for (int i = 0; i < 50; ++i) {
-            const qint64 nowUs = 10'000'000 + i * 30'000;
-            log.answered({1, Method::Get, "/", "id", nowUs - 200'000}, 200, nowUs);
-        }
+        for (int i = 0; i < 50; ++i)
+            requests.add("/", 200, 200'000, 10'000'000 + i * 30'000);
         QCOMPARE(lines().size(), 2);
         QVERIFY(lines()[1].text.endsWith(" more like it)"));
-        QCOMPARE(metrics.slowRequests.value(), 50);
+        QCOMPARE(requests.metrics.connections.slowRequests.value(), 50);
     }
 
     void zeroLimitDisablesSlowLog()
     {
-        HttpMetrics metrics;
-        RequestLog log(metrics, 0);
+        Requests requests(0);
         const Log kept;
-        log.answered({1, Method::Get, "/", "id", 0}, 200, 3'600'000'000);
+        requests.add("/", 200, 3'000'000'000);
         QVERIFY(lines().isEmpty());
     }
 
-    void accessLogContainsEveryRequest()
+    void accessLogContainsEveryRequestWithItsKey()
     {
-        HttpMetrics metrics;
-        RequestLog log(metrics, 1000);
+        Requests requests(1000);
         QLoggingCategory::setFilterRules(QStringLiteral("dynakv.http.access.debug=true"));
         const Log kept;
-        log.answered({1, Method::Get, "/key/" + QByteArray(5000, 'x'), "id", 0}, 200, 1500);
+        requests.add("/key/" + QByteArray(1000, 'x'), 200, 1500);
+        requests.add("/key?k64=YS8KYg", 404, 1500);
+        requests.batchKeys = {"a", "b", "c"};
+        requests.add("/v1/batch", 200, 1500);
         QLoggingCategory::setFilterRules({});
-        QCOMPARE(lines().size(), 1);
-        QCOMPARE(lines()[0].text, "GET /key/" + QByteArray(251, 'x') + "... 200 in 1.5 ms");
+        QCOMPARE(lines().size(), 3);
+        const QByteArray start = "10.0.0.9 with token 00ab (shop): GET ";
+        QCOMPARE(lines()[0].text,
+                 start + "/key/{key} 200 in 1.5 ms, key " + QByteArray(256, 'x') + "...");
+        QCOMPARE(lines()[1].text, start + "/key 404 in 1.5 ms, key a/%0Ab");
+        QCOMPARE(lines()[2].text, start + "/v1/batch 200 in 1.5 ms, key a and 2 more");
+    }
+
+    void missingKeyIsNoError()
+    {
+        Requests requests(1000);
+        for (const int status : {200, 404, 412, 403, 503})
+            requests.add("/key/a", status, 1);
+        QCOMPARE(requests.metrics.connections.activity.responses(Port::Http).errors, 2);
     }
 
     void unusualStatusCountsAsOther()
     {
-        HttpMetrics metrics;
-        RequestLog log(metrics, 1000);
-        log.answered({kNoEndpoint, Method::Get, "/", "id", 0}, 299, 1);
-        log.answered({kNoEndpoint, Method::Get, "/", "id", 0}, 298, 1);
-        QCOMPARE(metrics.endpoints[kNoEndpoint].count(0), 2);
+        Requests requests(1000);
+        requests.add("/nothing", 299, 1);
+        requests.add("/nothing", 298, 1);
+        QCOMPARE(requests.metrics.endpoints[kNoEndpoint].count(0), 2);
     }
 
     void auditNamesTokenOfOperation()

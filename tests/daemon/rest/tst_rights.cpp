@@ -50,6 +50,8 @@ const std::map<QByteArray, Row> kTable{
     {"DELETE /v1/jobs/{id}", {"rwm", "/v1/jobs/1"}},
     {"GET /v1/jobs", {"m", "/v1/jobs"}},
     {"GET /v1/stats", {"m", "/v1/stats"}},
+    {"GET /v1/top", {"m", "/v1/top"}},
+    {"GET /v1/usage", {"rw", "/v1/usage?prefix=a/", {"/v1/usage", "/v1/usage?prefix=a"}}},
     {"GET /metrics", {"m", "/metrics"}},
     {"GET /v1/key-replicas/{key}", {"rw", "/v1/key-replicas/a/1", {"/v1/key-replicas/b"}}},
     {"GET /v1/key-replicas", {"rw", "/v1/key-replicas?k64=YS8x", {"/v1/key-replicas?k64=Yg"}}},
@@ -80,6 +82,8 @@ std::shared_ptr<const Rights> rightsOf(char who)
         return std::make_shared<const Rights>(Rights{.writePrefixes = {"a/"}});
     case 'm':
         return std::make_shared<const Rights>(Rights{.canMonitor = true});
+    case 'R':
+        return std::make_shared<const Rights>(Rights{.readPrefixes = {""}});
     case '*':
         return security::unlimitedRights();
     default:
@@ -100,6 +104,7 @@ private Q_SLOTS:
     void batchLinesAreCheckedByKey();
     void refusalNamesAllowedKeys();
     void storedKeyIsChecked();
+    void backupNeedsOnlyTheRightToReadAll();
 
 private:
     bool isForbidden(Method method, const QByteArray &target, char who)
@@ -144,7 +149,8 @@ void TestRights::nodeThatLeftRefusesOperators()
 {
     m_api->coordinator.setReadiness(core::Readiness::Left);
     for (const rest::Route &route : rest::routes()) {
-        if (route.permission != rest::Permission::Everything)
+        if (route.permission != rest::Permission::Everything &&
+            route.permission != rest::Permission::Backup)
             continue;
         const Row row = kTable.at(http::toText(route.method).toByteArray() + ' ' + route.path);
         HttpRequest request = test::requestFor(route.method, row.target);
@@ -153,6 +159,16 @@ void TestRights::nodeThatLeftRefusesOperators()
         QVERIFY2(std::holds_alternative<HttpResponse>(answer), route.path);
         QCOMPARE(std::get<HttpResponse>(answer).status, 503);
     }
+}
+
+void TestRights::backupNeedsOnlyTheRightToReadAll()
+{
+    for (const char *const target :
+         {"/v1/revoked-tokens", "/v1/admin/history", "/v1/keys?majority&history"})
+        QVERIFY2(!isForbidden(Method::Get, target, 'R'), target);
+    QVERIFY(isForbidden(Method::Get, "/v1/keys?majority&history&prefix=a/", 'w'));
+    QVERIFY(isForbidden(Method::Post, "/v1/admin/history", 'R'));
+    QVERIFY(isForbidden(Method::Post, "/v1/admin/revoke", 'R'));
 }
 
 void TestRights::batchLinesAreCheckedByKey()

@@ -243,8 +243,8 @@ void TestOperations::logLevelChangesAtRuntime()
              QStringLiteral("info,http.access=debug"));
     QCOMPARE(m_cluster->rest(0).get("/key/unseen").status, 404);
     QCOMPARE(post("/v1/admin/log-level?level=loud").status, 400);
-    QVERIFY(test::waitUntil([&] { return isLogged("GET /key/seen 404 in "); }, 30'000));
-    QVERIFY(!isLogged("/key/unseen"));
+    QVERIFY(test::waitUntil([&] { return isLogged(" ms, key seen"); }, 30'000));
+    QVERIFY(!isLogged("unseen"));
     QVERIFY(isLogged("the log rules are now info"));
 }
 
@@ -259,7 +259,7 @@ void TestOperations::logLinesHaveRequestId()
     QVERIFY(test::waitUntil(
         [&] {
             for (const QByteArray &each : m_cluster->node(0).log().split('\n')) {
-                if (each.contains("/key/whose"))
+                if (each.contains("key whose"))
                     line = each;
             }
             return !line.isEmpty();

@@ -214,7 +214,8 @@ void TestKeyHistory::tokensReadOnlyTheirHistoryAndForgeNothing()
     QCOMPARE(writer.del("/key/" + encoded(forged)).status, 400);
     QCOMPARE(writer.del("/v1/history?key=a").status, 403);
     QCOMPARE(writer.del("/v1/keys?prefix=%FFdynakv/").object()[u"deleted"].toInt(-1), 0);
-    QCOMPARE(writer.get("/v1/keys?majority=true&history=true").status, 403);
+    const RestProbe limited = probeWith({.writePrefixes = {"a"}});
+    QCOMPARE(limited.get("/v1/keys?prefix=a&majority=true&history=true").status, 403);
     QCOMPARE(node.rest().put("/key/%FFdynakv/a", R"({"value":9})").status, 400);
     QCOMPARE(historyAt(writer, "key=a"), "3 2 1");
 

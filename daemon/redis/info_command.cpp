@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/handlers.h"
+#include "daemon/redis/session.h"
+#include "daemon/table/table.h"
+
+#include <QByteArrayList>
+
+#include <algorithm>
+#include <numeric>
+
+/// INFO, with the fields that clients and monitoring tools read.
+namespace dynakv::redis {
+namespace {
+
+QByteArray infoField(const char *name, const QByteArray &value)
+{
+    return name + (':' + value) + "\r\n";
+}
+
+QByteArray infoField(const char *name, qint64 value)
+{
+    return infoField(name, QByteArray::number(value));
+}
+
+QByteArray serverSection(const Session &session)
+{
+    return infoField("redis_version", kRedisVersion) + infoField("redis_mode", "standalone") +
+           infoField("server_name", "dynakv") +
+           infoField("dynakv_version", session.context.programVersion);
+}
+
+QByteArray clientsSection(const Session &session)
+{
+    return infoField("connected_clients", session.context.clients.load());
+}
+
+QByteArray memorySection(const Session &session)
+{
+    return infoField("used_memory", session.context.table.memoryBytes()) +
+           infoField("maxmemory", session.context.memoryBytesMax) +
+           infoField("maxmemory_policy", "noeviction");
+}
+
+/// Some clients wait until `loading` is 0.
+QByteArray persistenceSection(const Session &session)
+{
+    const core::ClusterView &view = session.store.view();
+    return infoField("loading", qint64{view.isOutside() && !view.hasStandIn});
+}
+
+QByteArray statsSection(const Session &session)
+{
+    const Context &context = session.context;
+    return infoField("total_connections_received", context.lastClientId.load()) +
+           infoField("total_commands_processed",
+                     std::accumulate(context.calls.begin(), context.calls.end(), qint64{0})) +
+           infoField("total_error_replies", context.errors.load()) + infoField("evicted_keys", "0");
+}
+
+/// Returns the first \a count partitions of \a partitions.
+core::PartitionSet firstOf(core::PartitionSet partitions, qint64 count)
+{
+    for (std::size_t i = 0; i < partitions.size(); ++i)
+        partitions[i] = partitions[i] && count-- > 0;
+    return partitions;
+}
+
+/// Returns the line about one database of the whole cluster, or nothing if it is empty. Keys are
+/// spread by their hash, so a few partitions of this node are a fair sample of a large database.
+QByteArray databaseLine(int database, const Session &session)
+{
+    core::ListQuery query{.prefix = prefixOf(database),
+                          .limit = base::limits::kPageKeysMax,
+                          .wallMs = session.store.wallMs(),
+                          .partitions = session.store.view().placement.readable};
+    const auto partitions = static_cast<qint64>(query.partitions.count());
+    core::Listing sample = session.context.table.list(query);
+    if (sample.keys.empty())
+        return {};
+    const qint64 keys = sample.totalEstimate * core::kPartitionCount / partitions;
+    if (sample.hasMore) {
+        query.partitions =
+            firstOf(query.partitions, 1 + core::kPartitionCount * (query.limit / 2) / keys);
+        sample = session.context.table.list(query);
+    }
+    qint64 expiring = 0;
+    qint64 ttlSumMs = 0;
+    for (const core::ListedKey &row : sample.keys) {
+        expiring += row.expiresAtMs != 0 ? 1 : 0;
+        ttlSumMs += std::clamp<qint64>(row.expiresAtMs - query.wallMs, 0, base::limits::kTtlMsMax);
+    }
+    return "db" + QByteArray::number(database) + ":keys=" + QByteArray::number(keys) + ",expires=" +
+           QByteArray::number(expiring * keys / std::max<qint64>(std::ssize(sample.keys), 1)) +
+           ",avg_ttl=" + QByteArray::number(ttlSumMs / std::max<qint64>(expiring, 1)) + "\r\n";
+}
+
+QByteArray keyspaceSection(const Session &session)
+{
+    const security::Rights &rights = *session.host.rights();
+    QByteArray lines;
+    for (int database = 0; database < kDatabases; ++database) {
+        if (rights.canMonitor || rights.mayRead(prefixOf(database)))
+            lines += databaseLine(database, session);
+    }
+    return lines;
+}
+
+struct InfoSection
+{
+    const char *name;
+    QByteArray (*fields)(const Session &);
+};
+
+constexpr InfoSection kInfoSections[] = {
+    {"Server", serverSection},
+    {"Clients", clientsSection},
+    {"Memory", memorySection},
+    {"Persistence", persistenceSection},
+    {"Stats", statsSection},
+    {"Replication", [](const Session &) { return infoField("role", "master"); }},
+    {"Cluster", [](const Session &) { return infoField("cluster_enabled", "0"); }},
+    {"Keyspace", keyspaceSection}};
+
+} // namespace
+
+void handlers::info(Args &args, Session &session)
+{
+    QByteArrayList shown;
+    for (const InfoSection &section : kInfoSections) {
+        const auto isWanted = [name = QByteArray(section.name).toLower()](const QByteArray &word) {
+            return isWord(word, name) || isWord(word, "all") || isWord(word, "default") ||
+                   isWord(word, "everything");
+        };
+        if (args.size() == 1 || std::any_of(args.begin() + 1, args.end(), isWanted))
+            shown += "# " + QByteArray(section.name) + "\r\n" + section.fields(session);
+    }
+    session.reply().verbatim(shown.join("\r\n"));
+}
+
+} // namespace dynakv::redis
