@@ -28,10 +28,10 @@ if(DYNAKV_BUILD_ADMIN)
     if(NOT DYNAKV_MINIMAL_QT)
         find_package(Qt6 6.4 REQUIRED COMPONENTS Svg)
     endif()
-    find_package(ZLIB REQUIRED)
 endif()
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(Threads REQUIRED)
+find_package(ZLIB REQUIRED)
 qt_standard_project_setup()
 set(CMAKE_AUTOUIC OFF) # No forms: the windows are laid out in code.
 set(CMAKE_AUTOGEN_ORIGIN_DEPENDS OFF) # A library compiles without waiting for those that it links.

@@ -10,6 +10,7 @@
 #include "shared/base/api/json_writer.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"
+#include "shared/console/terminal.h"
 #include "shared/text/json_text.h"
 #include "shared/transfer/import_source.h"
 
@@ -17,6 +18,7 @@
 #include <QDir>
 #include <QFile>
 
+#include <cerrno>
 #include <cstdio>
 
 namespace dynakv::app {
@@ -235,9 +237,30 @@ QByteArray nextSteps(const QString &path)
                            "the directory for a new node, start it with the address of a member.\n";
 }
 
+bool isStandardInput(const QString &path)
+{
+    return path == QLatin1String("-") || path == QLatin1String("/dev/stdin");
+}
+
+base::Result<std::unique_ptr<transfer::ImportSource>> openBackup(const QString &path)
+{
+    constexpr auto kFormat = transfer::ImportFormat::Export;
+    if (!isStandardInput(path))
+        return transfer::ImportSource::open(base::realFileSystem(), path, kFormat);
+    const auto read = [](qint64 bytesMax) -> base::Result<QByteArray> {
+        QByteArray piece(bytesMax, Qt::Uninitialized);
+        const qint64 count = console::readInput(piece.data(), static_cast<unsigned>(bytesMax));
+        if (count < 0)
+            return {base::ErrorCode::Io,
+                    "cannot read standard input: " + qt_error_string(errno).toUtf8()};
+        return piece.first(count);
+    };
+    return std::make_unique<transfer::ImportSource>(read, kFormat);
+}
+
 int verifyBackup(const FileOptions &options)
 {
-    const auto source = transfer::ImportSource::open(base::realFileSystem(), options.file);
+    const auto source = openBackup(options.file);
     const auto plan = source ? transfer::planImport(**source) : source.error();
     const auto damage = plan ? plan->damage : plan.error();
     base::api::JsonWriter json;
@@ -273,7 +296,7 @@ int runVerify(const FileOptions &options)
                      options.file.toUtf8() +
                          " is a directory; run `dynakvd verify` on each of its .db files"});
     }
-    if (transfer::isExportFile(options.file))
+    if (isStandardInput(options.file) || transfer::isExportFile(options.file))
         return verifyBackup(options);
     storage::Metas metas;
     const storage::EntrySink sink{[](const core::RecordView &) {},

@@ -27,7 +27,7 @@ Result<QByteArray> parsePrefix(const QByteArray &text)
     return text;
 }
 
-/// Parses the name of a data file or a backup. These are never read or written as a stream.
+/// Parses the name of a data file, which is never read or written as a stream.
 Result<QString> parseDataFile(const QByteArray &text)
 {
     if (text == "-")
@@ -105,9 +105,11 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
         {Action::Verify,
          {"dynakvd verify",
           "/var/lib/dynakv/storage.db",
-          {word("file", file.file), toggle("json", file.isJson, true)}},
+          {{"file", Option::Word, into(file.file, asPath), true},
+           toggle("json", file.isJson, true)}},
          "FILE [--json]",
-         "check every byte of a storage.db or a backup"},
+         "check every byte of a storage.db or a backup. A backup can be compressed with gzip, and "
+         "- reads it from standard input"},
         {Action::Recover,
          {"dynakvd recover",
           "--prefix storage.db recovered.db",

@@ -75,6 +75,7 @@ add() { # PART FILE [FOLDER]
 }
 rm -rf "$stage"
 add common "$libraries/plugins/tls/qopensslbackend.dll" tls
+add common /usr/x86_64-w64-mingw32/lib/zlib1.dll
 add server "$build/dynakvd.exe"
 add client "$build/dynakv.exe"
 add admin "$build/dynakv-admin.exe"

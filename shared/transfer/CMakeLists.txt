@@ -4,6 +4,8 @@ dynakv_library(dynakv_transfer
         export_file.h export_file.cpp
         export_line.h export_line.cpp
         export_sequence.h export_sequence.cpp
+        gzip_source.h gzip_source.cpp
         import_source.h import_source.cpp
         json_objects.h json_objects.cpp
-    LINK dynakv_text dynakv_base Qt6::Core)
+        spool.h spool.cpp
+    LINK dynakv_text dynakv_base Qt6::Core ZLIB::ZLIB)

@@ -2,8 +2,8 @@
 #include "shared/transfer/import_source.h"
 
 #include "shared/base/api/hidden_keys.h"
-
 #include "shared/text/strict_json.h"
+#include "shared/transfer/gzip_source.h"
 
 #include <QFileInfo>
 #include <QStringDecoder>
@@ -69,7 +69,8 @@ private:
 
 ImportSource::ImportSource(JsonObjects::Source source, ImportFormat format)
     : m_format(format)
-    , m_objects(Utf8Source(std::move(source)), kExportLineBytesMax, format == ImportFormat::Records)
+    , m_objects(Utf8Source(decompressed(std::move(source))), kExportLineBytesMax,
+                format == ImportFormat::Records)
 {
 }
 
@@ -93,6 +94,10 @@ Result<std::optional<ExportRecord>> ImportSource::next()
 {
     while (m_members.empty()) {
         const auto object = m_objects.next();
+        const bool isOtherText = object ? !*object || !(*object)->startsWith(kExportStart)
+                                        : object.error().code == ErrorCode::Invalid;
+        if (m_format == ImportFormat::Export && !m_export.hasHeader() && isOtherText)
+            return {ErrorCode::Invalid, "it is not a backup, because it has no header"};
         if (!object && object.error().code == ErrorCode::Invalid)
             return {ErrorCode::Invalid, place(line()) + object.error().message};
         if (!object)
@@ -151,8 +156,9 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
 bool isExportFile(const QString &path)
 {
     QFile file(path);
-    return file.open(QIODevice::ReadOnly) &&
-           file.read(kExportStart.size()).startsWith(kExportStart);
+    const QByteArray start =
+        file.open(QIODevice::ReadOnly) ? file.read(kExportStart.size()) : QByteArray();
+    return start.startsWith(kExportStart) || start.startsWith(kGzipMagic);
 }
 
 Result<ImportPlan> planImport(ImportSource &source)

@@ -16,6 +16,7 @@ enum class ImportFormat : quint8 {
     Records, ///< An export, such lines, or the complete output of Consul or etcd.
     Object,  ///< JSON objects whose members are the keys and values.
     Consul,  ///< Entries of Consul, which may lack `flags`.
+    Export,  ///< Only an export or a backup. Any other file is an error.
 };
 
 /// Reads the records of an export, or of a file that another program made, and checks each of them.
@@ -25,12 +26,12 @@ class ImportSource
 public:
     static base::Result<std::unique_ptr<ImportSource>>
     open(base::FileSystem &files, const QString &path, ImportFormat format = ImportFormat::Records);
-    /// The bytes are UTF-8, or UTF-16 with a byte order mark.
+    /// The bytes are UTF-8, or UTF-16 with a byte order mark. They can be compressed with gzip.
     explicit ImportSource(JsonObjects::Source source, ImportFormat format = ImportFormat::Records);
 
     /// Returns the next record, or nothing at the end. Invalid if the file is cut or a record is
-    /// malformed, Corrupt if the trailer of an export does not match. The error begins with the
-    /// line number.
+    /// malformed, Corrupt if the trailer of an export does not match. These errors begin with the
+    /// line number. Also Corrupt if gzip data is truncated or damaged.
     base::Result<std::optional<ExportRecord>> next();
     /// Returns whether next() has to read more bytes.
     [[nodiscard]] bool mayBlock() { return m_members.empty() && m_objects.mayBlock(); }
@@ -69,7 +70,7 @@ struct ImportPlan
     bool operator==(const ImportPlan &) const = default;
 };
 
-/// Returns whether the file at \a path begins like an export or a backup.
+/// Returns whether the file at \a path begins like an export or a backup, or like gzip.
 bool isExportFile(const QString &path);
 
 /// Reads \a source to its end.

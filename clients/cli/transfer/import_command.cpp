@@ -11,6 +11,7 @@
 #include "shared/client/exporter.h"
 #include "shared/console/terminal.h"
 #include "shared/transfer/import_source.h"
+#include "shared/transfer/spool.h"
 
 #include <QDateTime>
 #include <QFileInfo>
@@ -54,6 +55,13 @@ Result<QByteArray> readStandardInput(qint64 bytesMax, bool &hasEnded)
     return piece.left(length);
 }
 
+transfer::JsonObjects::Source standardInput()
+{
+    return [hasEnded = false](qint64 bytesMax) mutable {
+        return readStandardInput(bytesMax, hasEnded);
+    };
+}
+
 Result<transfer::ImportFormat> parseImportFormat(const QByteArray &text)
 {
     if (text == "object" || text == "consul")
@@ -61,9 +69,23 @@ Result<transfer::ImportFormat> parseImportFormat(const QByteArray &text)
     return {ErrorCode::Invalid, "the format is object or consul; other files need no --format"};
 }
 
+/// Replaces /dev/stdin with `-` in \a options. Returns why the input cannot be used, if it cannot.
+QByteArray chooseInput(TransferOptions &options)
+{
+    if (options.file == QLatin1String("/dev/stdin"))
+        options.file = QStringLiteral("-");
+    if (options.file == QLatin1String("-") && (options.resumes || options.isForced))
+        return QByteArray(options.isBackup ? "--resume needs" : "--resume and --force need") +
+               " a FILE; standard input can be read only once";
+    if (const QFileInfo file(options.file); file.exists() && !file.isFile() && !file.isDir())
+        return options.file.toUtf8() + " is not a regular file; to read a pipe, run: COMMAND | " +
+               (options.isBackup ? "dynakv restore -" : "dynakv import -");
+    return {};
+}
+
 /// Runs `dynakv import` and `restore`: checks the whole file, then writes its records as new
-/// versions. Saves its progress in a file next to it, for --resume. Standard input is checked while
-/// it is written.
+/// versions. Saves its progress in a file next to it, for --resume. `import` checks standard input
+/// while it writes. `restore` checks it first, and then writes from a temporary copy.
 class Importer final : public TransferCommand
 {
 public:
@@ -72,12 +94,16 @@ public:
     void start();
 
 private:
-    [[nodiscard]] bool isStream() const { return options().file == QLatin1String("-"); }
+    [[nodiscard]] bool isStandardInput() const { return options().file == QLatin1String("-"); }
+    /// Returns whether the records are written while they arrive.
+    [[nodiscard]] bool isStream() const { return isStandardInput() && !options().isBackup; }
     /// Returns \a text with the name of the file in front.
     [[nodiscard]] QByteArray withFileName(const QByteArray &text) const;
     [[nodiscard]] QByteArray verb() const { return options().isBackup ? "restored" : "imported"; }
     [[nodiscard]] bool writesHistory() const;
     [[nodiscard]] bool isWanted(const QByteArray &key) const;
+    /// Opens the input from its start. Only a restore can open standard input a second time.
+    Result<std::unique_ptr<transfer::ImportSource>> openSource();
     bool check();
     bool mayRestore();
     bool restoreSettings(const base::api::ClusterStatus &status);
@@ -94,7 +120,8 @@ private:
     void finishStopped();
 
     Session &m_session;
-    std::optional<transfer::ImportPlan> m_plan; ///< Only if the source is a file.
+    std::optional<transfer::ImportPlan> m_plan; ///< Nothing for a stream.
+    std::optional<transfer::Spool> m_spool;     ///< The copy of standard input, for a restore.
     std::unique_ptr<transfer::ImportSource> m_source;
     std::unique_ptr<ImportWriter> m_writer;
     std::unique_ptr<ImportProgressFile> m_progressFile; ///< Null if it cannot be written.
@@ -115,7 +142,8 @@ Importer::Importer(Session &session, const TransferOptions &options)
 
 QByteArray Importer::withFileName(const QByteArray &text) const
 {
-    return (isStream() ? QByteArray("standard input") : options().file.toUtf8()) + ": " + text;
+    return (isStandardInput() ? QByteArray("standard input") : options().file.toUtf8()) + ": " +
+           text;
 }
 
 bool Importer::writesHistory() const
@@ -206,40 +234,50 @@ bool Importer::restoreSettings(const base::api::ClusterStatus &status)
     return true;
 }
 
+Result<std::unique_ptr<transfer::ImportSource>> Importer::openSource()
+{
+    using transfer::ImportSource;
+    if (!isStandardInput())
+        return ImportSource::open(base::realFileSystem(), options().file, options().format);
+    if (isStream())
+        return std::make_unique<ImportSource>(standardInput(), options().format);
+    if (m_spool)
+        return std::make_unique<ImportSource>(m_spool->replay(), options().format);
+    if (const auto opened = m_spool.emplace().open(); !opened)
+        return opened.error();
+    return std::make_unique<ImportSource>(m_spool->recording(standardInput()), options().format);
+}
+
 bool Importer::check()
 {
-    auto source =
-        transfer::ImportSource::open(base::realFileSystem(), options().file, options().format);
+    auto source = openSource();
     if (!source) {
         end(source.error());
         return false;
     }
-    if (options().isBackup && !transfer::isExportFile(options().file)) {
-        end(ExitCode::BadData,
-            withFileName(
-                "it is not a backup, so nothing was written; `dynakv import` reads other files"));
-        return false;
-    }
     const auto plan = transfer::planImport(**source);
     if (!plan) {
+        const bool isOtherFile = options().isBackup && plan.error().code == ErrorCode::Invalid &&
+                                 !(*source)->exportSoFar().hasHeader();
         end(console::fileExitCode(plan.error().code),
-            withFileName(plan.error().message + "; nothing was written"));
+            withFileName(plan.error().message + "; nothing was written" +
+                         (isOtherFile ? "; `dynakv import` reads other files" : "")));
         return false;
     }
     m_plan = *plan;
     if (!plan->damage)
         return true;
-    if (options().isBackup) {
-        end(ExitCode::BadData,
-            withFileName(
-                plan->damage->message +
-                "; nothing was written; `dynakv import --force` loads the part before the damage"));
-        return false;
-    }
     const auto &[code, why] = *plan->damage;
     const QByteArray before = countText(plan->records, "record") + " before it";
     if (code != ErrorCode::Invalid) {
         end(console::fileExitCode(code), withFileName(why + "; nothing was written"));
+        return false;
+    }
+    if (options().isBackup) {
+        end(ExitCode::BadData,
+            withFileName(
+                why +
+                "; nothing was written; `dynakv import --force` loads the part before the damage"));
         return false;
     }
     if (!options().isForced) {
@@ -254,7 +292,7 @@ bool Importer::check()
 Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
 {
     ImportProgress fresh{clusterId, options().mode, {}, 0, {}};
-    if (!m_plan)
+    if (isStandardInput())
         return fresh;
     // Progress with another prefix must not fit.
     fresh.sha256 = options().prefix.isEmpty()
@@ -293,16 +331,7 @@ Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
 
 Result<void> Importer::openAfter(qint64 records)
 {
-    if (isStream()) {
-        m_source = std::make_unique<transfer::ImportSource>(
-            [hasEnded = false](qint64 bytesMax) mutable {
-                return readStandardInput(bytesMax, hasEnded);
-            },
-            options().format);
-        return {};
-    }
-    auto source =
-        transfer::ImportSource::open(base::realFileSystem(), options().file, options().format);
+    auto source = openSource();
     if (!source)
         return source.error();
     m_source = std::move(*source);
@@ -326,7 +355,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
                    m_session.client().nodeInUse().toString() +
                        " is not ready or is cut off, and its clock differs from this machine's. "
                        "Values could expire at the wrong time; name another node with --node");
-    if (m_plan)
+    if (!isStandardInput())
         m_progressFile =
             std::make_unique<ImportProgressFile>(base::realFileSystem(), options().file);
     const auto progress = startingPoint(status.clusterId);
@@ -466,7 +495,7 @@ Command restoreCommand()
 {
     struct Options
     {
-        TransferOptions transfer = {.isBackup = true};
+        TransferOptions transfer = {.format = transfer::ImportFormat::Export, .isBackup = true};
         bool isOnlyMissing = false;
         bool isOverwrite = false;
     };
@@ -478,12 +507,13 @@ Command restoreCommand()
         .summary = "fill a running cluster from a backup",
         .details =
             "The file is checked completely before anything is written. If keys exist, choose\n"
-            "--overwrite or --only-missing. Keys that are not in the backup stay.",
+            "--overwrite or --only-missing. Keys that are not in the backup stay. The file can be\n"
+            "compressed with gzip. Standard input is copied to a temporary file.",
         .options = {{.name = "file",
                      .form = Option::Word,
                      .store = into(transfer.file, console::asPath),
                      .isRequired = true,
-                     .help = "a file from `dynakv backup`"},
+                     .help = "a file from `dynakv backup`, or - for standard input"},
                     option("prefix", "PREFIX", into(transfer.prefix, console::asBytes),
                            "restore only keys that begin with it, and no settings"),
                     toggle("only-missing", options->isOnlyMissing,
@@ -499,11 +529,8 @@ Command restoreCommand()
             TransferOptions chosen = options->transfer;
             if (options->isOnlyMissing && options->isOverwrite)
                 return fail(ExitCode::Usage, "choose either --only-missing or --overwrite");
-            if (const QFileInfo file(chosen.file);
-                chosen.file == u"-" || (file.exists() && !file.isFile()))
-                return fail(
-                    ExitCode::Usage,
-                    "restore needs a regular file, because it checks the whole backup first");
+            if (const QByteArray fault = chooseInput(chosen); !fault.isEmpty())
+                return fail(ExitCode::Usage, fault);
             chosen.mode = options->isOverwrite ? ImportMode::Overwrite : ImportMode::OnlyMissing;
             chosen.isModeNamed = options->isOnlyMissing || options->isOverwrite;
             Importer importer(session, chosen);
@@ -531,7 +558,7 @@ Command importCommand()
             "or has lines\n"
             "such as {\"key\": \"a\", \"value\": 1}. It is checked completely before anything is "
             "written. Standard\n"
-            "input is checked while it is imported.",
+            "input is checked while it is imported. Both can be compressed with gzip.",
         .options = {{.name = "file",
                      .form = Option::Word,
                      .store = into(transfer.file, console::asPath),
@@ -557,16 +584,8 @@ Command importCommand()
                 return fail(ExitCode::Usage,
                             "import needs exactly one of --only-missing (existing keys keep their "
                             "values) and --overwrite (they get the values of the file)");
-            if (chosen.file == QLatin1String("/dev/stdin"))
-                chosen.file = QStringLiteral("-");
-            if (const QFileInfo file(chosen.file); file.exists() && !file.isFile() && !file.isDir())
-                return fail(ExitCode::Usage, chosen.file.toUtf8() +
-                                                 " is not a regular file; to read a pipe, run: "
-                                                 "COMMAND | dynakv import -");
-            if (chosen.file == QLatin1String("-") && (chosen.resumes || chosen.isForced))
-                return fail(ExitCode::Usage,
-                            "--resume and --force need a FILE; standard input can be read only "
-                            "once");
+            if (const QByteArray fault = chooseInput(chosen); !fault.isEmpty())
+                return fail(ExitCode::Usage, fault);
             chosen.mode = options->isOverwrite ? ImportMode::Overwrite : ImportMode::OnlyMissing;
             Importer importer(session, chosen);
             importer.start();

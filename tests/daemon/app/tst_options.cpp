@@ -203,7 +203,7 @@ void TestOptions::wrongValuesAreReportedWithOriginAndRemedy_data()
         "--insecure-allow-remote: ", "neither true nor false");
     row("no such file", {"127.0.0.1:1", "--config", "none.conf"}, "none.conf: ", "no such file");
     row("two files", {"verify", "a", "b"}, "unexpected argument 'b'", "example");
-    row("file from a pipe", {"verify", "-"}, "FILE: ", "name a file");
+    row("file from a pipe", {"recover", "--prefix", "-", "new"}, "FILE: ", "name a file");
     row("export from a pipe", {"export", "-"}, "FILE: ", "name a file");
     row("copy to a pipe", {"recover", "--prefix", "a", "-"}, "NEW: ", "name a file");
     row("option of a node", {"verify", "--durability", "os"}, "unknown option", "");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/support/cluster_fixture.h"
 #include "tests/support/file_bytes.h"
+#include "tests/support/gzip_bytes.h"
 
 #include <QDir>
 #include <QJsonArray>
@@ -84,6 +85,7 @@ private Q_SLOTS:
     void backupOfSixNodesUnderLoadFillsOneAndFour();
     void restoreAmongKeysNeedsAChoice();
     void damagedBackupWritesNothing();
+    void gzipAndStandardInputAreRead();
     void settingsAndRevokedTokensComeBack();
     void commandsOutlastRollingRestartAndKill();
 
@@ -100,6 +102,24 @@ private:
     ExitResult verify(const char *name)
     {
         return test::runDaemon({QStringLiteral("verify"), QLatin1String(name)}, m_directory.path());
+    }
+    /// Runs `dynakv` with the file \a input as its standard input.
+    ExitResult runWithInput(test::DaemonProcess &node, const QByteArray &line, const char *input)
+    {
+        return resultOf(*test::startClient(at(node, line), m_directory.path(), pathOf(input)));
+    }
+    ExitResult verifyInput(const char *input)
+    {
+        QProcess process;
+        process.setStandardInputFile(pathOf(input));
+        process.start(test::daemonPath(), {QStringLiteral("verify"), QStringLiteral("-")});
+        return resultOf(process);
+    }
+    static ExitResult resultOf(QProcess &process)
+    {
+        const bool hasEnded = process.waitForFinished(120'000);
+        return {hasEnded ? process.exitCode() : -1, process.readAllStandardOutput(),
+                process.readAllStandardError()};
     }
     [[nodiscard]] QString pathOf(const char *name) const
     {
@@ -197,13 +217,42 @@ void TestBackupRestore::damagedBackupWritesNothing()
     QCOMPARE(cluster.rest(0).del("/key/a").status, 200);
     for (const QByteArray &bad :
          {whole.chopped(10), whole.first(whole.indexOf("{\"count")),
-          QByteArray(whole).replace(":7,", ":8,"), whole.sliced(whole.indexOf('\n') + 1)}) {
+          QByteArray(whole).replace(":7,", ":8,"), whole.sliced(whole.indexOf('\n') + 1),
+          test::gzipped(whole).chopped(1), test::gzipped(whole).chopped(8) + "12345678",
+          test::gzipped(whole.chopped(10)), QByteArray()}) {
         QVERIFY(test::writeFile(pathOf("bad"), bad));
         QCOMPARE(verify("bad").code, kExitBadData);
         QVERIFY(ends(run(cluster.node(0), "restore bad --overwrite"), kExitBadData,
                      "nothing was written"));
+        QVERIFY(ends(verifyInput("bad"), kExitBadData, "damaged"));
+        QVERIFY(ends(runWithInput(cluster.node(0), "restore - --overwrite", "bad"), kExitBadData,
+                     "nothing was written"));
         QCOMPARE(cluster.rest(0).get("/key/a").status, 404);
     }
+}
+
+void TestBackupRestore::gzipAndStandardInputAreRead()
+{
+    Cluster cluster(1);
+    QVERIFY(cluster.start());
+    test::DaemonProcess &node = cluster.node(0);
+    writeKeys(node.rest());
+    const QByteArray whole = run(node, "backup -").out;
+    QVERIFY(test::writeFile(pathOf("plain"), whole));
+    QVERIFY(test::writeFile(pathOf("packed"), test::gzipped(whole)));
+    const auto isRestoredBy = [&](const QByteArray &line, const char *input) {
+        return node.rest().del("/v1/keys?prefix=large").status == 200 &&
+               ends(runWithInput(node, line + " --only-missing", input), 0, ": 4 written") &&
+               contentOf(run(node, "backup -").out) == contentOf(whole);
+    };
+    for (const char *name : {"plain", "packed"}) {
+        QVERIFY(ends(verify(name), 0, "3006 keys"));
+        QVERIFY(ends(verifyInput(name), 0, "3006 keys"));
+        QVERIFY(isRestoredBy("restore -", name));
+    }
+    QVERIFY(isRestoredBy("restore packed", "plain"));
+    QVERIFY(isRestoredBy("import -", "packed"));
+    QVERIFY(ends(runWithInput(node, "restore - --resume", "plain"), 2, "needs a FILE"));
 }
 
 void TestBackupRestore::settingsAndRevokedTokensComeBack()

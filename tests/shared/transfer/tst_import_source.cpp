@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/transfer/import_source.h"
+#include "shared/transfer/gzip_source.h"
+#include "tests/support/gzip_bytes.h"
 
 #include <QStringEncoder>
 #include <QTest>
@@ -56,6 +58,9 @@ private Q_SLOTS:
     void cutFileIsNeverComplete();
     void formatsAreNamedNotGuessed();
     void utf16IsRead();
+    void gzipIsRead();
+    void truncatedOrDamagedGzipIsAnError();
+    void gzipComesInBoundedPieces();
     void leasesAreCounted();
     void longLineNeedsLittleMemory();
 };
@@ -198,6 +203,42 @@ void TestImportSource::utf16IsRead()
         QCOMPARE(readAll(bytesOf(line)), QByteArray("\xC3\xA9\xF0\x9F\x98\x80=1"));
         QVERIFY(readAll(bytesOf(QString(line).remove(10, 1))).contains("not valid UTF-16"));
     }
+}
+
+void TestImportSource::gzipIsRead()
+{
+    const QByteArray text = R"({"key":"a","value":1} {"key":"b","value":2})";
+    QCOMPARE(readAll(test::gzipped(text)), "a=1 b=2");
+    QCOMPARE(
+        readAll(test::gzipped(text.first(9)) + test::gzipped({}) + test::gzipped(text.sliced(9))),
+        "a=1 b=2");
+    QVERIFY(readAll(test::gzipped(text), ImportFormat::Export).contains("not a backup"));
+}
+
+void TestImportSource::truncatedOrDamagedGzipIsAnError()
+{
+    const QByteArray whole = test::gzipped(R"({"key":"a","value":1})");
+    for (qsizetype size = 1; size < whole.size(); ++size)
+        QCOMPARE(readAll(whole.first(size)), "the gzip data is truncated");
+    for (qsizetype fromEnd = 1; fromEnd <= 8; ++fromEnd) { // The checksum and the length.
+        QByteArray damaged = whole;
+        damaged[whole.size() - fromEnd] ^= 1;
+        QVERIFY(readAll(damaged).startsWith("the gzip data is damaged"));
+    }
+    QVERIFY(readAll(whole + "more").startsWith("the gzip data is damaged"));
+}
+
+void TestImportSource::gzipComesInBoundedPieces()
+{
+    constexpr qsizetype kBytes = 8'000'000;
+    constexpr qsizetype kPieceBytes = 100'000;
+    const auto source =
+        transfer::decompressed([file = test::gzipped(QByteArray(kBytes, ' '))](qint64) mutable {
+            return base::Result<QByteArray>(std::exchange(file, {}));
+        });
+    for (qsizetype bytes = 0; bytes < kBytes; bytes += kPieceBytes)
+        QCOMPARE(source(kPieceBytes)->size(), kPieceBytes);
+    QVERIFY(source(kPieceBytes)->isEmpty());
 }
 
 void TestImportSource::leasesAreCounted()
