@@ -258,6 +258,19 @@ base::Result<std::unique_ptr<transfer::ImportSource>> openBackup(const QString &
     return std::make_unique<transfer::ImportSource>(read, kFormat);
 }
 
+void writeSettings(base::api::JsonWriter &json, const transfer::ExportHeader &header)
+{
+    if (header.copies != 0)
+        json.integer("copies", header.copies);
+    json.beginArray("history");
+    for (const auto &[prefix, keep] : header.history)
+        json.beginObject().bytes("prefix", prefix).integer("keep", keep).endObject();
+    json.endArray().beginArray("revoked_tokens");
+    for (const auto &[id, untilSeconds] : header.revokedTokens)
+        json.beginObject().text("id", id).integer("until_seconds", untilSeconds).endObject();
+    json.endArray();
+}
+
 int verifyBackup(const FileOptions &options)
 {
     const auto source = openBackup(options.file);
@@ -268,7 +281,8 @@ int verifyBackup(const FileOptions &options)
     QByteArray text;
     const auto add = [&](const char *name, const QByteArray &value) {
         json.text(name, value);
-        text += line(name, value);
+        // The file must not be able to forge or hide a line.
+        text += line(name, console::escapedLine(QString::fromUtf8(value)));
     };
     add("verdict", damage ? "damaged" : "intact");
     if (damage) {
@@ -282,6 +296,9 @@ int verifyBackup(const FileOptions &options)
                                               : QByteArray()));
         if (const QByteArray lack = toText(plan->coverage); !lack.isEmpty())
             add("warning", lack);
+        writeSettings(json, plan->header);
+        for (const transfer::SettingText &setting : describeSettings(plan->header))
+            text += line(setting.name, setting.text);
     }
     print(stdout, options.isJson ? inLines(json.endObject()) : text);
     return static_cast<int>(damage ? ExitCode::BadData : ExitCode::Done);

@@ -4,6 +4,7 @@
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
 #include "shared/text/typed_value.h"
+#include "shared/base/api/amount_text.h"
 #include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
@@ -12,6 +13,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <limits>
 #include <vector>
 
 namespace dynakv::transfer {
@@ -300,6 +302,31 @@ QByteArray textOf(const ExportTrailer &trailer)
 }
 
 } // namespace
+
+std::vector<SettingText> describeSettings(const ExportHeader &header)
+{
+    using base::api::countText;
+    constexpr qint64 kSecondsMax = std::numeric_limits<qint64>::max() / 1000;
+    std::vector<SettingText> settings;
+    if (header.copies != 0)
+        settings.push_back(
+            {"copies", "each key is on " + (header.copies == limits::kMembersMax
+                                                ? QByteArray("all nodes")
+                                                : countText(header.copies, "node"))});
+    for (const auto &[prefix, keep] : header.history) {
+        const QByteArray keys = prefix.isEmpty()
+                                    ? QByteArray("all keys")
+                                    : "keys that begin with " + prefix.toPercentEncoding("/:");
+        settings.push_back(
+            {"history",
+             keys + " keep " + (keep == 0 ? "no versions" : countText(keep, "version"))});
+    }
+    for (const auto &[id, untilSeconds] : header.revokedTokens)
+        settings.push_back(
+            {"revoked", "token " + id.toPercentEncoding() + ", which expires at " +
+                            base::api::toTimestamp(std::min(untilSeconds, kSecondsMax) * 1000)});
+    return settings;
+}
 
 QByteArray toText(const Coverage &coverage)
 {

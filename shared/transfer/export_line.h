@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <variant>
+#include <vector>
 
 /// Reads and writes the lines of an export. docs/formats/export.md describes the format.
 namespace dynakv::transfer {
@@ -30,6 +31,15 @@ struct ExportHeader
     std::map<QByteArray, qint64> history = {}; ///< Only in a backup: versions to keep, by prefix.
     bool operator==(const ExportHeader &) const = default;
 };
+
+/// One setting of a backup, for people. Its text is safe to print on a terminal.
+struct SettingText
+{
+    const char *name = nullptr; ///< `copies`, `history` or `revoked`.
+    QByteArray text = {};
+};
+/// Describes each setting in \a header. An export that is not a backup has none.
+std::vector<SettingText> describeSettings(const ExportHeader &header);
 
 /// One key with its value and version.
 struct ExportRecord

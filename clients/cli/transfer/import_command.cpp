@@ -208,30 +208,32 @@ bool Importer::mayRestore()
     return false;
 }
 
-/// Revokes the tokens of the backup before any key can be read with them.
+/// Prints the settings that this restore applies, and then applies them. So the tokens are revoked
+/// before any key can be read with them.
 bool Importer::restoreSettings(const base::api::ClusterStatus &status)
 {
-    const transfer::ExportHeader &header = m_plan->header;
     if (!options().prefix.isEmpty())
         return true;
+    transfer::ExportHeader header = m_plan->header;
+    std::erase_if(header.revokedTokens,
+                  [&status](const auto &token) { return token.second <= status.timeMs / 1000; });
+    if (options().isModeNamed && options().mode == ImportMode::OnlyMissing) {
+        header.history.clear();
+        header.copies = 0;
+    }
+    for (const transfer::SettingText &setting : describeSettings(header))
+        print("setting from the backup: " + QByteArray(setting.name) + ": " + setting.text);
+
     for (const auto &[id, untilSeconds] : header.revokedTokens) {
-        if (untilSeconds > status.timeMs / 1000 &&
-            !succeeded(m_session.ask(client::revokeRequest(id, untilSeconds))))
+        if (!succeeded(m_session.ask(client::revokeRequest(id, untilSeconds))))
             return false;
     }
-    const bool keepsOwn = options().isModeNamed && options().mode == ImportMode::OnlyMissing;
     for (const auto &[prefix, keep] : header.history) {
-        if (!keepsOwn && !succeeded(m_session.ask(client::keepRequest(prefix, keep))))
+        if (!succeeded(m_session.ask(client::keepRequest(prefix, keep))))
             return false;
     }
-    if (header.copies == 0 || header.copies == status.placement.copies || keepsOwn)
-        return true;
-    const QByteArray copies = QByteArray::number(header.copies);
-    if (!succeeded(m_session.ask(client::copiesRequest(header.copies))))
-        return false;
-    print("as the backup says, the cluster keeps each key on " +
-          (header.copies == base::limits::kMembersMax ? "all" : copies) + " nodes from now on");
-    return true;
+    return header.copies == 0 || header.copies == status.placement.copies ||
+           succeeded(m_session.ask(client::copiesRequest(header.copies)));
 }
 
 Result<std::unique_ptr<transfer::ImportSource>> Importer::openSource()

@@ -5,6 +5,7 @@
 
 #include <QDir>
 #include <QJsonArray>
+#include <QJsonDocument>
 #include <QProcess>
 #include <QRegularExpression>
 #include <QTest>
@@ -265,11 +266,28 @@ void TestBackupRestore::settingsAndRevokedTokensComeBack()
         cluster->node(0).protect();
         QVERIFY(cluster->start());
     }
-    for (const QByteArray line :
-         {"token lost.access", "revoke lost.access", "copies 5", "backup all"})
+    for (const QByteArray line : {"token lost.access", "revoke lost.access", "copies 5",
+                                  "history --keep 7 c/", "backup all"})
         QVERIFY(ends(run(old.node(0), line + " --access-file secret"), 0, ""));
     QCOMPARE(run(next.node(0), "list --access-file lost.access").code, 0);
-    QVERIFY(ends(run(next.node(0), "restore all --access-file secret"), 0, "on 5 nodes"));
+    const ExitResult json =
+        test::runDaemon({QStringLiteral("verify"), QStringLiteral("all"), QStringLiteral("--json")},
+                        m_directory.path());
+    const QJsonValue settings = QJsonDocument::fromJson(json.out).object();
+    QCOMPARE(settings[u"copies"].toInt(), 5);
+    QCOMPARE(settings[u"history"][0][u"prefix"].toString(), QStringLiteral("c/"));
+    QCOMPARE(settings[u"history"][0][u"keep"].toInt(), 7);
+    const QByteArray id = settings[u"revoked_tokens"][0][u"id"].toString().toUtf8();
+    QCOMPARE(id.size(), 16);
+    // A restore of some keys applies no settings, so it names none.
+    QVERIFY(
+        !run(next.node(0), "restore all --prefix c/ --access-file secret").err.contains("setting"));
+    for (const ExitResult &ended :
+         {verify("all"), run(next.node(0), "restore all --access-file secret")}) {
+        QVERIFY(ends(ended, 0, "on 5 nodes"));
+        QVERIFY(ends(ended, 0, "begin with c/ keep 7 versions"));
+        QVERIFY(ends(ended, 0, id.constData()));
+    }
     QVERIFY(ends(run(next.node(0), "copies --access-file secret"), 0, "5 nodes"));
     QCOMPARE(run(next.node(0), "list --access-file lost.access").code, 4);
 }
