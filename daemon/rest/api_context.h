@@ -104,6 +104,7 @@ struct HandlerResult : AnyHandlerResult
     using AnyHandlerResult::AnyHandlerResult;
     std::vector<QByteArray> batchKeys = {}; ///< The keys in the lines of a batch.
     bool hasForbiddenLines = false;         ///< The token does not allow some lines of a batch.
+    bool writesHistory = false; ///< The request writes history entries, so it is audited.
 };
 
 } // namespace dynakv::rest

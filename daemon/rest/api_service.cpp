@@ -65,9 +65,11 @@ void ApiService::serve(const HttpRequest &request, std::optional<std::size_t> ru
     HandlerResult result = answerBy(route, request, m_context);
     RequestTrace trace{route, request.method, client.caller(), request.requestId, arrivedUs};
     m_log.arrived(request, result.batchKeys, trace);
-    if (route && isAudited(*route, result))
+    if (route && (isAudited(*route, result) || result.writesHistory))
         trace.audit =
             http::AuditLog::lineFor(route->loggedPath(request.path), request, client.peerAddress());
+    if (result.writesHistory)
+        trace.audit += " (writes history entries)";
     if (result.hasForbiddenLines)
         m_worker.audit().refused(client.peerAddress(), request.rights.get(), 403, m_worker.nowMs());
     carryOut(std::move(result), &client, trace);

@@ -150,6 +150,7 @@ void Batch::add(BatchLine line)
             row.previous = last->second;
     } else if (!row.line.fault) {
         row.write = m_writeCount++;
+        m_writesHistory |= core::isHidden(row.line.key);
     }
     m_rows.push_back(std::move(row));
 }
@@ -404,6 +405,7 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
     HandlerResult answer = runBatch(batch, *concern, options, context);
     answer.hasForbiddenLines = hasForbiddenLines;
     answer.batchKeys = batch->keys();
+    answer.writesHistory = batch->writesHistory();
     return answer;
 }
 

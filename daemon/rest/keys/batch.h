@@ -45,6 +45,8 @@ public:
     /// Counts the values of the gets too. Null before reserveIn().
     [[nodiscard]] const std::shared_ptr<base::Reservation> &memory() const { return m_memory; }
     [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
+    /// Returns whether one of the writes stores a history entry.
+    [[nodiscard]] bool writesHistory() const { return m_writesHistory; }
     /// Returns one line of JSON for each line of the batch. \a outcomes are those of the writes.
     [[nodiscard]] QByteArray answer(const std::vector<core::WriteOutcome> &outcomes,
                                     core::Readiness readiness) const;
@@ -73,6 +75,7 @@ private:
     std::shared_ptr<base::Reservation> m_memory;
     std::vector<Row> m_rows;
     std::size_t m_writeCount = 0;
+    bool m_writesHistory = false;
     /// The last row that writes each key. It is only filled for batches with a get.
     std::map<QByteArray, std::size_t> m_lastWrite;
     std::size_t m_linked = 0;

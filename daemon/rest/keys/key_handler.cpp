@@ -129,7 +129,10 @@ HandlerResult pending(const HttpRequest &request, core::WriteRequest write,
             return conditionFailedResponse(etagOf(outcome), kWeakMatch);
         return toResponse(key, outcome, coordinator.clusterView()->readiness);
     };
-    return Pending<core::WriteRequest>{std::move(write), std::move(response)};
+    const bool writesHistory = core::isHidden(write.key);
+    HandlerResult result = Pending<core::WriteRequest>{std::move(write), std::move(response)};
+    result.writesHistory = writesHistory;
+    return result;
 }
 
 void writeCopy(JsonWriter &json, const core::ReplicaCopy &copy, qint64 wallMs)

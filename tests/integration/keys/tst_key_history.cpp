@@ -35,6 +35,12 @@ QByteArray encoded(const QByteArray &key)
     return key.toPercentEncoding();
 }
 
+/// Returns the line of a batch that writes \a entry.
+QByteArray putLineOf(const core::HistoryEntry &entry)
+{
+    return R"({"op":"put","value":"hunter2","key_b64":")" + entry.recordKey().toBase64() + "\"}\n";
+}
+
 } // namespace
 
 /// Tests the history of keys with real nodes: the REST API and the command line.
@@ -48,6 +54,7 @@ private Q_SLOTS:
     void longHistoryComesInPages();
     void erasedSecretLeavesTheFiles();
     void tokensReadOnlyTheirHistoryAndForgeNothing();
+    void writtenEntriesAreAudited();
     void backupBringsHistoryToLargerCluster();
 
 private:
@@ -223,6 +230,23 @@ void TestKeyHistory::tokensReadOnlyTheirHistoryAndForgeNothing()
     const RestProbe reader = probeWith({.readPrefixes = {QByteArray("a\0", 2)}});
     QCOMPARE(reader.get("/v1/history?key=a").status, 403);
     QCOMPARE(reader.get("/v1/history?prefix=a%00").body, R"({"keep":5,"entries":[]})");
+}
+
+void TestKeyHistory::writtenEntriesAreAudited()
+{
+    Cluster cluster(1);
+    QVERIFY(cluster.start());
+    const RestProbe rest = cluster.rest(0);
+    const QByteArray key = core::HistoryEntry{"private", {1, 1}}.recordKey();
+    QCOMPARE(rest.batch(R"({"op":"put","key":"plain","value":1})").status, 200);
+    QCOMPARE(rest.batch(putLineOf({"private", {2, 1}}) + putLineOf({"private", {3, 1}})).status,
+             200);
+    QVERIFY(rest.putValue(encoded(key), "\"hunter2\""));
+    QCOMPARE(cluster.node(0).terminate(), 0);
+    const QByteArray log = cluster.node(0).log();
+    QCOMPARE(log.count("/v1/batch (writes history entries): 200"), 1);
+    QCOMPARE(log.count("PUT /key/{key} (writes history entries): 20"), 1);
+    QVERIFY(!log.contains("private") && !log.contains("hunter2"));
 }
 
 void TestKeyHistory::backupBringsHistoryToLargerCluster()
