@@ -5,6 +5,7 @@
 #include "daemon/storage/recovery/file_walk.h"
 #include "daemon/storage/recovery/merged_files.h"
 #include "daemon/storage/recovery/rescue.h"
+#include "shared/transfer/future_entries.h"
 
 #include <QDateTime>
 #include <QDir>
@@ -127,10 +128,12 @@ void KeyImport::importFile(const QString &path)
     Counts counts;
     std::vector<core::WriteRequest> writes;
     qsizetype bytes = 0;
+    transfer::FutureEntries futureEntries(QDateTime::currentMSecsSinceEpoch());
     const auto take = [&](const core::Record &record) -> base::Result<void> {
         if (!record.isLive(QDateTime::currentMSecsSinceEpoch()))
             return {};
         writes.push_back(writeIfAbsent(record));
+        writes.back().key = futureEntries.rewrite(record.key);
         bytes += record.key.size() + record.value.size();
         if (writes.size() < kWritesMax && bytes < core::kGroupBytesMax)
             return {};

@@ -62,16 +62,18 @@ std::optional<Failure> historyFaultOf(const QByteArray &key, KeyUse use,
                                       const security::Rights &rights, const ApiContext &context)
 {
     if (core::isHidden(key)) {
-        // The clocks of all nodes follow the version of an entry, so it must leave them space.
         const auto entry = core::HistoryEntry::fromRecordKey(key);
         if (use != KeyUse::Put || !entry ||
-            entry->version.clock > core::HybridClock::kFollowedMax / 2 ||
             !(entry->author.name.isEmpty() || security::isTokenName(entry->author.name)))
             return Failure{
                 400, "bad_key",
                 "Keys that begin with the byte 255 and 'dynakv/' belong to the history."};
         if (!rights.isUnlimited)
             return Failure{403, "forbidden", "Only an unlimited token can restore the history."};
+        // The clock does not follow such a version, so it would stay ahead of all later writes.
+        if (entry->version.clock > core::clockAt(context.wallMs() + base::limits::kEntryAheadMsMax))
+            return Failure{400, "bad_key",
+                           "The version of this history entry is more than 60 s in the future."};
     } else if (key.size() > base::limits::kHistoryKeyBytesMax &&
                (use == KeyUse::Put || use == KeyUse::Change) &&
                core::keepOf(context.coordinator.clusterView()->history, key) > 0) {

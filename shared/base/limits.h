@@ -25,6 +25,8 @@ inline constexpr qint64 kTtlMsMax = qint64{10} * 365 * 86'400 * 1000;
 /// The key of a history entry is 74 bytes longer than the key that it belongs to.
 inline constexpr qsizetype kHistoryKeyBytesMax = 950;
 inline constexpr int kHistoryKeepMax = 100;
+/// How far the version of a history entry from a client may be ahead of the wall clock.
+inline constexpr qint64 kEntryAheadMsMax = 60'000;
 /// Limits for the prefixes that have a history setting: their number, and the size of each.
 inline constexpr std::size_t kHistoryRulesMax = 256;
 inline constexpr qsizetype kHistoryPrefixBytesMax = 255;

@@ -28,7 +28,7 @@ dynakv_tests(integration_tests
         http/smuggling_cases.h http/smuggling_cases.cpp
         http/smuggling_judge.h http/smuggling_judge.cpp
         support/wire_client.h support/wire_client.cpp
-    LINK dynakv_process_support dynakv_api_checks dynakv_fake_cluster dynakv_cluster ZLIB::ZLIB
+    LINK dynakv_process_support dynakv_api_checks dynakv_fake_cluster dynakv_cluster dynakv_transfer ZLIB::ZLIB
     LABELS integration
     TIMEOUT 300)
 # They take long because they wait a lot, so start them first. Of these, the longest ones.

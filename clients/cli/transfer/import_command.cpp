@@ -10,6 +10,7 @@
 #include "shared/client/result_reader.h"
 #include "shared/client/exporter.h"
 #include "shared/console/terminal.h"
+#include "shared/transfer/future_entries.h"
 #include "shared/transfer/import_source.h"
 #include "shared/transfer/spool.h"
 
@@ -123,6 +124,7 @@ private:
     std::optional<transfer::ImportPlan> m_plan; ///< Nothing for a stream.
     std::optional<transfer::Spool> m_spool;     ///< The copy of standard input, for a restore.
     std::unique_ptr<transfer::ImportSource> m_source;
+    transfer::FutureEntries m_futureEntries;
     std::unique_ptr<ImportWriter> m_writer;
     std::unique_ptr<ImportProgressFile> m_progressFile; ///< Null if it cannot be written.
     ImportProgress m_progress = {};                     ///< The progress that was saved last.
@@ -343,6 +345,8 @@ Result<void> Importer::openAfter(qint64 records)
             return {skipped.error().code, withFileName(skipped.error().message)};
         if (!*skipped)
             return {ErrorCode::Invalid, withFileName("it became shorter during the import")};
+        if (isWanted((*skipped)->key)) // The new version of an entry depends on the one before it.
+            m_futureEntries.rewrite((*skipped)->key);
     }
     return {};
 }
@@ -364,6 +368,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
     if (!progress)
         return end(progress.error());
     m_progress = *progress;
+    m_futureEntries = transfer::FutureEntries(nowMs);
     if (const auto opened = openAfter(m_progress.records); !opened)
         return end(opened.error());
     const auto nodeTime = [bootMs] { return bootMs + sinceBootMs(); };
@@ -412,6 +417,7 @@ void Importer::readSome()
         } else if (!isWanted((*record)->key)) {
             m_writer->skip();
         } else {
+            (*record)->key = m_futureEntries.rewrite(std::move((*record)->key));
             m_writer->add(*std::move(*record), m_source->line());
         }
     }
@@ -469,6 +475,9 @@ void Importer::finish()
     else if (m_plan && m_plan->entries > 0 && !writesHistory())
         print(withFileName("its history was left out; `dynakv restore` with an unlimited token "
                            "writes it"));
+    if (const qint64 count = m_futureEntries.count(); count > 0)
+        print(withFileName("its history has versions from the future; renumbered " +
+                           countText(count, "version") + " in the same order"));
     const auto number = [](qint64 count) { return QByteArray::number(count); };
     const double seconds = static_cast<double>(elapsedMs()) / 1000;
     end(counts.failed > 0 ? ExitCode::SomeRefused : ExitCode::Done,

@@ -85,8 +85,11 @@ void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &tur
     const qint64 nowMs = turn.now.monoMs;
     const auto routeOfEach = [&](const WriteRequest &write, std::size_t) {
         // A restored entry has a version of another cluster. Later writes must get greater ones.
+        // The clock never goes back, so a client must not be able to move it far.
         if (const auto entry = HistoryEntry::fromRecordKey(write.key))
-            m_clock.observe(entry->version.clock, turn.now);
+            m_clock.observe(std::min(entry->version.clock,
+                                     clockAt(turn.wallMs() + base::limits::kEntryAheadMsMax)),
+                            turn.now);
         return routeOf(write, origin, nowMs);
     };
     scatter(std::move(group), routeOfEach, [&](Route route, Job<WriteGroup> &part) {

@@ -2,6 +2,7 @@
 #include "daemon/core/data/history.h"
 #include "shared/base/api/key_text.h"
 #include "shared/security/access_token.h"
+#include "shared/transfer/export_sequence.h"
 #include "tests/support/cluster_fixture.h"
 #include "tests/support/event_stream.h"
 #include "tests/support/file_bytes.h"
@@ -56,6 +57,7 @@ private Q_SLOTS:
     void tokensReadOnlyTheirHistoryAndForgeNothing();
     void writtenEntriesAreAudited();
     void backupBringsHistoryToLargerCluster();
+    void entriesFromTheFutureDoNotMoveTheClock();
 
 private:
     /// Runs `dynakv`, and returns its output if it ends with \a code.
@@ -270,6 +272,44 @@ void TestKeyHistory::backupBringsHistoryToLargerCluster()
     QVERIFY(historyAt(cluster.rest(3), "key=c/a").endsWith("4 3 2"));
     QVERIFY(run(cluster.node(2), "revert c/a").contains("reverted"));
     QCOMPARE(historyAt(cluster.rest(3), "key=c/a"), "3 4 4");
+}
+
+void TestKeyHistory::entriesFromTheFutureDoNotMoveTheClock()
+{
+    constexpr quint64 kYear4063 = quint64{66'050'000'000'000} << 16;
+    transfer::ExportSequence sequence;
+    QByteArray backup;
+    const auto add = [&](const transfer::ExportLine &line) {
+        backup += toLine(line);
+        QVERIFY(sequence.take(toLine(line).chopped(1)));
+    };
+    add(transfer::ExportHeader{"00000000000000c1", "00000000000000a1"});
+    for (const quint64 number : {3U, 2U, 1U})
+        add(transfer::ExportRecord{core::HistoryEntry{"c/a", {kYear4063 + number, 1}}.recordKey(),
+                                   QByteArray::number(number),
+                                   {},
+                                   "1-1"});
+    backup += transfer::toLine(sequence.trailer());
+    QVERIFY(test::writeFile(m_directory.filePath(QStringLiteral("future.backup")), backup));
+
+    Cluster cluster(1);
+    QVERIFY(cluster.start() && keep(cluster, "c/", 10));
+    const RestProbe rest = cluster.rest(0);
+    for (int i = 0; i < 2; ++i)
+        QVERIFY(run(cluster.node(0), "restore future.backup").contains("renumbered 3 versions"));
+    QVERIFY(rest.batch(putLineOf({"c/a", {kYear4063, 1}})).body.contains("in the future"));
+    // Other versions from a client are only compared.
+    const QByteArray future = core::Version{kYear4063, 1}.toString();
+    QVERIFY(rest.batch(R"({"op":"put","key":"c/a","value":0,"if_match":")" + future + "\"}")
+                .body.contains("\"status\":412"));
+    QVERIFY(rest.batch(R"({"op":"get","key":"c/a","at_least":")" + future + "\"}")
+                .body.contains("\"key\":\"c/a\",\"status\":503"));
+
+    QVERIFY(rest.putValue("c/a", "4"));
+    QCOMPARE(historyAt(rest, "key=c/a"), "4 3 2 1");
+    const auto newest =
+        core::parseVersion(historyAt(rest, "key=c/a", "version").split(' ').first());
+    QVERIFY(newest && newest->clockMs() <= QDateTime::currentMSecsSinceEpoch() + 60'000);
 }
 
 QTEST_GUILESS_MAIN(TestKeyHistory)

@@ -283,6 +283,7 @@ private Q_SLOTS:
     void fullClusterStillDeletes();
     void settingsOfTwoOperatorsBothStay();
     void writesComeAfterRestoredEntries();
+    void entriesMoveTheClockByAMinuteAtMost();
     void randomFaultsKeepTheHistory();
 };
 
@@ -426,10 +427,22 @@ void TestHistory::writesComeAfterRestoredEntries()
 {
     SimCluster cluster(9);
     formWithHistory(cluster);
-    const HistoryEntry old{"k", {clockAt(cluster.wallMs(0) + 86'400'000), 1}};
+    const HistoryEntry old{"k", {clockAt(cluster.wallMs(0) + 50'000), 1}};
     QVERIFY(succeeds(cluster, cluster.put(0, old.recordKey(), "old", kAll)));
     QVERIFY(succeeds(cluster, cluster.put(1, "k", "new", kAll)));
     QCOMPARE(historyOn(cluster, 2), "new old");
+}
+
+void TestHistory::entriesMoveTheClockByAMinuteAtMost()
+{
+    SimCluster cluster(9);
+    formWithHistory(cluster);
+    for (int node = 0; node < 3; ++node) { // The steps must not add up.
+        const HistoryEntry entry{"a", {clockAt(cluster.wallMs(0) + 86'400'000), 1}};
+        QVERIFY(succeeds(cluster, cluster.put(node, entry.recordKey(), "old", kAll)));
+    }
+    QVERIFY(succeeds(cluster, cluster.put(1, "k", "new", kAll)));
+    QVERIFY(cluster.records(1).find("k")->version.clockMs() <= cluster.wallMs(1) + 61'000);
 }
 
 void TestHistory::randomFaultsKeepTheHistory()
