@@ -365,6 +365,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(11, AtMost{m.pageBytesMax, base::limits::kValuePageBytesMax});
     visit(12, m.query.hasDead);
     visit(13, m.query.hasHidden);
+    visit(14, m.query.hasExpired);
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)

@@ -50,7 +50,8 @@ void ListingCursor::fetchSlice()
             scan.seek(m_bound);
             continue;
         }
-        const bool isLive = m_query->hasDead || record->isLive(m_query->wallMs);
+        const bool isLive =
+            m_query->hasDead || record->isLive(m_query->hasExpired ? 0 : m_query->wallMs);
         const qsizetype groupBytes = isLive ? m_query->groupBytesOf(record->key()) : 0;
         if (groupBytes == 0) {
             if (isLive)

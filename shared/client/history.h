@@ -40,6 +40,7 @@ struct ErasedPage
 {
     qint64 erased = 0;    ///< The number of entries.
     QByteArray next = {}; ///< Empty after the last page.
+    qint64 expired = 0;   ///< The number of expired values that were erased.
 };
 
 Request historyRequest(const HistoryQuery &query);

@@ -185,7 +185,8 @@ base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Response &resp
 base::Result<ErasedPage> readErasedPage(const Response &response)
 {
     base::api::JsonReader fields(objectOf(response), "erased history");
-    return fields.result(ErasedPage{fields.integer("erased"), fields.optionalText("next")});
+    return fields.result(ErasedPage{fields.integer("erased"), fields.optionalText("next"),
+                                    fields.optionalInteger("expired").value_or(0)});
 }
 
 base::Result<Receipt> readReceipt(const Response &response)

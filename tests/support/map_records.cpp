@@ -136,8 +136,8 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
         const bool isPast = (!query.from.isEmpty() && isBefore(key, query.from)) ||
                             (query.after && !isBefore(*query.after, key)) ||
                             (!groupBehind.isEmpty() && groupOf(key) == groupBehind);
-        if ((query.hasDead || record.isLive(query.wallMs)) && key.startsWith(query.prefix) &&
-            (query.hasHidden || !core::isHidden(key)) && !isPast &&
+        if ((query.hasDead || record.isLive(query.hasExpired ? 0 : query.wallMs)) &&
+            key.startsWith(query.prefix) && (query.hasHidden || !core::isHidden(key)) && !isPast &&
             query.partitions[core::slotOf(key).partition])
             shown.push_back(&record);
     }

@@ -91,21 +91,28 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
         !isConfirmed("Erase all earlier versions of " + keys + " permanently?", "--yes"))
         return ExitCode::Usage;
     qint64 erased = 0;
+    qint64 expired = 0;
+    const auto amount = [&] {
+        return QByteArray(
+            countText(erased, "version") +
+            (expired > 0 ? " and " + countText(expired, "expired value") : QByteArray()));
+    };
     do {
         const Response response = session.ask(client::eraseRequest(query));
-        if (!isDone(response) && erased > 0)
-            printNote("erased only " + countText(erased, "version") + "; repeat the command");
+        if (!isDone(response) && erased + expired > 0)
+            printNote("erased only " + amount() + "; repeat the command");
         if (!isDone(response))
             return fail(response);
         const auto page = client::readErasedPage(response);
         if (!page)
             return failToRead(response, page.error());
         erased += page->erased;
+        expired += page->expired;
         query.after = page->next;
     } while (!query.after.isEmpty());
-    if (erased == 0)
+    if (erased + expired == 0)
         return print("There is no earlier version of " + keys + ", so nothing was erased.\n");
-    return print("Erased " + countText(erased, "version") + " of " + keys +
+    return print("Erased " + amount() + " of " + keys +
                  ". Current values stay.\nThe data files have the bytes until you run `dynakv "
                  "compact` for each node. Older backups keep them.\n");
 }
@@ -290,7 +297,8 @@ Command historyCommand()
                         option("limit", "N", into(options->limit, parseCount),
                                "show only the newest N versions"),
                         toggle("erase", options->erases,
-                               "remove all versions except the current value, from all members"),
+                               "remove all versions except the current value, and expired values, "
+                               "from all members"),
                         toggle("yes", options->isConfirmed,
                                "erase without a question; scripts need this"),
                         toggle("json", options->isJson, "print one line of JSON for each version")},

@@ -38,7 +38,8 @@ struct ListQuery
     /// Tombstones and expired records are listed too, for MajorityLister. Needs no delimiter and
     /// the ascending order.
     bool hasDead = false;
-    bool hasHidden = false; ///< The entries of histories are listed too. Needs no delimiter.
+    bool hasHidden = false;  ///< The entries of histories are listed too. Needs no delimiter.
+    bool hasExpired = false; ///< Expired values are listed too. Needs no delimiter and no values.
 
     /// Returns where the walk begins, or nothing if no key can be listed.
     [[nodiscard]] std::optional<Bound> start() const;

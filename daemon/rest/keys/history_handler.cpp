@@ -101,19 +101,109 @@ void writeHistoryPage(JsonWriter &json, const HistoryRange &range, const core::L
         range.writeNext(json, page.listing.keys.back().key);
 }
 
-/// Erases the entries of one listed page.
+/// Returns the 503 for a listing that an erasure cannot rely on.
+std::optional<HttpResponse> refusedListing(const core::ListingOutcome &outcome,
+                                           const ApiContext &context)
+{
+    if (!outcome.page)
+        return notListedResponse(outcome, *context.coordinator.clusterView());
+    if (outcome.isStale)
+        return unavailableResponse("too_few_replicas",
+                                   "No member is sure to know all entries; nothing was changed.");
+    return std::nullopt;
+}
+
+/// Erases one page of entries. The last of those pages also erases the expired values among the
+/// first page of keys, and further requests go on with the other keys. So the cursor of an erasure
+/// is first the key of an entry, and then an ordinary key.
 struct Erasure
 {
     HistoryRange range = {};
     core::WriteRequest options = {};
-    core::Listing listing = {};
+    core::Listing listing = {}; ///< The entries.
+    core::Listing values = {};  ///< The keys that have a value, which may have expired.
 
+    [[nodiscard]] bool isPastEntries() const
+    {
+        return range.list.after && !core::isHidden(*range.list.after);
+    }
+    [[nodiscard]] HandlerResult listEntries(const ApiContext &context) const;
+    [[nodiscard]] HandlerResult listValues(const ApiContext &context) const;
     /// Reads the current values of the keys, whose entries stay.
     [[nodiscard]] HandlerResult readKeys(const ApiContext &context) const;
     [[nodiscard]] HandlerResult erase(const std::vector<QByteArray> &keys,
                                       const core::ReadGroup::Outcome &found,
                                       const ApiContext &context) const;
+    /// Appends a delete to \a writes for each listed value that has expired at \a wallMs.
+    void deleteExpired(std::vector<core::WriteRequest> &writes, qint64 wallMs) const;
 };
+
+HandlerResult Erasure::listEntries(const ApiContext &context) const
+{
+    const auto then = [self = *this,
+                       &context](const core::ListingOutcome &outcome) -> HandlerResult {
+        if (auto refused = refusedListing(outcome, context))
+            return *std::move(refused);
+        const Erasure next{self.range, self.options, outcome.page->listing};
+        return next.listing.hasMore ? next.readKeys(context) : next.listValues(context);
+    };
+    return Pending<core::ListingRequest>{{range.list, false, options.timeoutMs}, then};
+}
+
+HandlerResult Erasure::listValues(const ApiContext &context) const
+{
+    const core::ListQuery query{.prefix = range.name,
+                                .after = isPastEntries() ? range.list.after : std::nullopt,
+                                .limit = range.isOneKey ? 1 : range.list.limit,
+                                .partitions = range.list.partitions,
+                                .hasExpired = true};
+    const auto then = [self = *this,
+                       &context](const core::ListingOutcome &outcome) -> HandlerResult {
+        if (auto refused = refusedListing(outcome, context))
+            return *std::move(refused);
+        return Erasure{self.range, self.options, self.listing, outcome.page->listing}.readKeys(
+            context);
+    };
+    return Pending<core::ListingRequest>{{query, false, options.timeoutMs}, then};
+}
+
+void Erasure::deleteExpired(std::vector<core::WriteRequest> &writes, qint64 wallMs) const
+{
+    for (const core::ListedKey &row : values.keys) {
+        if (row.expiresAtMs == 0 || row.expiresAtMs > wallMs ||
+            (range.isOneKey && row.key != range.name))
+            continue;
+        core::WriteRequest &write = writes.emplace_back(options);
+        write.key = row.key;
+        // A client may write or renew the key at the same time. Its value must stay.
+        write.condition.ifNoneMatch = core::VersionSet{true};
+    }
+}
+
+/// Returns the response to an erasure whose first \a entries writes delete entries. The others
+/// delete expired values. \a last is the key after which the next request goes on, or empty.
+HttpResponse erasedResponse(const HistoryRange &range, qsizetype entries, const QByteArray &last,
+                            const core::WriteGroup::Outcome &outcomes, const ApiContext &context)
+{
+    using Outcome = core::WriteOutcome;
+    const auto done = std::ranges::count(outcomes, Outcome::Status::Done, &Outcome::status);
+    const auto failed = std::ranges::find_if(outcomes, [](const Outcome &each) {
+        return each.status != Outcome::Status::Done &&
+               each.status != Outcome::Status::ConditionFailed;
+    });
+    if (failed != outcomes.end() && done > 0)
+        return http::unknownOutcomeResponse("too_few_replicas",
+                                            "Only some entries were erased. Repeat the request.");
+    if (failed != outcomes.end())
+        return failureResponse(*failed, context.coordinator.clusterView()->readiness);
+    return jsonResponse([&](JsonWriter &json) {
+        json.integer("erased", entries);
+        if (done > entries)
+            json.integer("expired", done - entries);
+        if (!last.isEmpty())
+            range.writeNext(json, last);
+    });
+}
 
 HandlerResult Erasure::readKeys(const ApiContext &context) const
 {
@@ -161,24 +251,16 @@ HandlerResult Erasure::erase(const std::vector<QByteArray> &keys,
             group.request.writes.emplace_back(options).key = row.key;
         last = row.key;
     }
-    const QByteArray body = base::api::toJsonObject([&](JsonWriter &json) {
-        json.integer("erased", std::ssize(group.request.writes));
-        if (hasMore)
-            range.writeNext(json, last);
-    });
+    const qsizetype entries = std::ssize(group.request.writes);
+    if (!hasMore) {
+        deleteExpired(group.request.writes, context.wallMs());
+        last = values.hasMore && !range.isOneKey ? values.keys.back().key : QByteArray();
+    }
     if (group.request.writes.empty())
-        return jsonResponse(body);
-    group.toResponse = [body, &context](const core::WriteGroup::Outcome &outcomes) {
-        const auto isDone = [](const auto &each) {
-            return each.status == core::WriteOutcome::Status::Done;
-        };
-        const auto failed = std::ranges::find_if_not(outcomes, isDone);
-        if (failed == outcomes.end())
-            return jsonResponse(body);
-        if (std::ranges::any_of(outcomes, isDone))
-            return http::unknownOutcomeResponse(
-                "too_few_replicas", "Only some entries were erased. Repeat the request.");
-        return failureResponse(*failed, context.coordinator.clusterView()->readiness);
+        return erasedResponse(range, 0, last, {}, context);
+    group.toResponse = [named = range, entries, last,
+                        &context](const core::WriteGroup::Outcome &outcomes) {
+        return erasedResponse(named, entries, last, outcomes, context);
     };
     return group;
 }
@@ -238,16 +320,8 @@ HandlerResult deleteHistory(const HttpRequest &request, const Query &query,
                                    "Erasing needs all copies, so nothing was changed. " + missing);
     options.concern = {core::WriteConcern::Kind::All};
     range->list.limit = base::limits::kPageKeysMax;
-    const auto then = [range = *range, options,
-                       &context](const core::ListingOutcome &outcome) -> HandlerResult {
-        if (!outcome.page)
-            return notListedResponse(outcome, *context.coordinator.clusterView());
-        if (outcome.isStale)
-            return unavailableResponse(
-                "too_few_replicas", "No member is sure to know all entries; nothing was changed.");
-        return Erasure{range, options, outcome.page->listing}.readKeys(context);
-    };
-    return Pending<core::ListingRequest>{{range->list, false, options.timeoutMs}, then};
+    const Erasure erasure{*range, options};
+    return erasure.isPastEntries() ? erasure.listValues(context) : erasure.listEntries(context);
 }
 
 } // namespace dynakv::rest

@@ -339,6 +339,7 @@ core::Message RandomMessages::message(std::size_t index)
         request.query.order = coin() ? core::Order::Ascending : core::Order::Descending;
         request.hasValues = coin();
         request.query.hasDead = coin();
+        request.query.hasExpired = coin();
         request.pageBytesMax = m_random.bounded(100'000);
         request.waitMs = m_random.bounded(-1, 3000);
         request.query.partitions = leafSet();

@@ -179,10 +179,11 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
     request.query.delimiter = "/";
     request.query.after = "p/a";
     request.query.order = core::Order::Descending;
-    QCOMPARE(encodeMessage(request).toHex(), "000000491e00ad0107"
+    QCOMPARE(encodeMessage(request).toHex(), "0000004b1e00ae0107"
                                              "0242702f03412f0440"
                                              "0543702f61061864070108f4095820" +
-                                                 QByteArray(64, 'f') + "0a200b1a000800000cf40df4");
+                                                 QByteArray(64, 'f') +
+                                                 "0a200b1a000800000cf40df40ef4");
     core::ListReply reply{7, true};
     reply.page.listing.keys = {{"p/b", {0x11, 0xa1}, 5, 0, 6}};
     reply.page.listing.prefixes = {{"p/c/", 3, true}};

@@ -22,7 +22,7 @@ constexpr qint64 kNowMs = 1'700'000'000'000;
 
 } // namespace
 
-/// Tests `DELETE /v1/keys`.
+/// Tests `DELETE /v1/keys`, and the deletes of `DELETE /v1/history`.
 class TestDeleteKeys : public QObject
 {
     Q_OBJECT
@@ -91,6 +91,26 @@ private Q_SLOTS:
         QCOMPARE(remove("?prefix=a%2F").body, "{\"deleted\":0}");
         QCOMPARE(remove("?all=true").body, "{\"deleted\":3}");
         QCOMPARE(liveKeys(), 0);
+    }
+
+    void erasureKeepsValueThatReplacesExpiredOne()
+    {
+        m_api->coordinator.setMembers({{.address = "a:6660", .isSelf = true}});
+        for (const char *key : {"a", "b"})
+            m_api->table.apply(
+                core::Record{key, core::RecordKind::Value, {1, 7}, kNowMs, {}, {}, "0"});
+        HandlerResult step = begin(Method::Delete, "/v1/history?prefix=");
+        while (const auto *found = std::get_if<Pending<core::ListingRequest>>(&step)) {
+            const auto listing = *found;
+            m_api->coordinator.submit(
+                listing.request, [&](const auto &outcome) { step = listing.toResponse(outcome); });
+        }
+        const auto *const group = std::get_if<Pending<core::WriteGroup>>(&step);
+        QVERIFY(group != nullptr);
+        store("b", 2);
+        QCOMPARE(group->toResponse(write(*group)).body, "{\"erased\":0,\"expired\":1}");
+        QCOMPARE(m_api->table.find("a")->kind, core::RecordKind::Tombstone);
+        QCOMPARE(m_api->table.find("b")->value, "1");
     }
 
     void staleListDeletesNothing()

@@ -54,6 +54,7 @@ private Q_SLOTS:
     void entriesAreHiddenFromEverythingElse();
     void longHistoryComesInPages();
     void erasedSecretLeavesTheFiles();
+    void expiredSecretLeavesTheFiles();
     void tokensReadOnlyTheirHistoryAndForgeNothing();
     void writtenEntriesAreAudited();
     void backupBringsHistoryToLargerCluster();
@@ -193,6 +194,47 @@ void TestKeyHistory::erasedSecretLeavesTheFiles()
     QVERIFY(keep(cluster, "c/", 0));
     QVERIFY(run(cluster.node(0), "history c/ --erase --yes").contains("Erased 3 versions"));
     QCOMPARE(cluster.rest(1).value("c/a"), "\"public\"");
+}
+
+void TestKeyHistory::expiredSecretLeavesTheFiles()
+{
+    Cluster cluster(4); // One node lacks each key, so it has to ask the others.
+    for (int node = 0; node < cluster.size(); ++node)
+        cluster.node(node).setOptions({QStringLiteral("--purge-after-s=86400")});
+    QVERIFY(cluster.start() && keep(cluster, "c/kept", 10));
+    QVERIFY(!run(cluster.node(0), "status --wait 2m").isEmpty());
+    const RestProbe rest = cluster.rest(0);
+    QByteArray lines; // More than one page of keys comes before the secrets.
+    for (int i = 0; i < 1100; ++i)
+        lines += R"({"op":"put","key":"c/a)" + QByteArray::number(i) +
+                 R"(","value":1,"ttl":86400})"
+                 "\n";
+    QCOMPARE(rest.batch(lines).status, 200);
+    const QByteArrayList keys{"c/kept", "c/plain", "c/plain2", "c/z1", "c/z2", "c/z3"};
+    for (const QByteArray &key : keys)
+        QCOMPARE(rest.put("/key/" + key + "?ttl=1&w=all", R"({"value":"hunter2"})").status, 200);
+    // A quorum read would replace the values, but a list does not.
+    QTRY_VERIFY_WITH_TIMEOUT(rest.get("/v1/keys?from=c/b").body.startsWith(R"({"keys":[])"),
+                             30'000);
+    const auto remainsAfterCompaction = [&] {
+        qsizetype count = 0;
+        for (int node = 0; node < cluster.size(); ++node) {
+            count += run(cluster.node(node), "compact").isEmpty() ? 1000 : 0;
+            count +=
+                test::readFile(cluster.node(node).dataDirectory() + QLatin1String("/storage.db"))
+                    .count("hunter2");
+        }
+        return count;
+    };
+    QVERIFY(remainsAfterCompaction() >= 3 * (keys.size() + 1));
+
+    QCOMPARE(rest.del("/v1/history?key=c/pla").body, R"({"erased":0})");
+    QCOMPARE(rest.del("/v1/history?key=c/plain").body, R"({"erased":0,"expired":1})");
+    QVERIFY(run(cluster.node(1), "history c/ --erase --yes")
+                .contains("1 version and 5 expired values"));
+    QCOMPARE(remainsAfterCompaction(), 0);
+    QCOMPARE(run(cluster.node(2), "list c/").count("c/a"), 1100);
+    QCOMPARE(historyAt(rest, "prefix=c/"), "");
 }
 
 void TestKeyHistory::tokensReadOnlyTheirHistoryAndForgeNothing()
