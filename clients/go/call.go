@@ -30,6 +30,7 @@ type node struct{ url, cluster string }
 
 type request struct {
 	method, target string
+	token          string // Set by open.
 	body           []byte
 	headers        map[string]string
 	isRepeatable   bool // A renewal or a release. These do not wait behind other requests.
@@ -198,15 +199,29 @@ func (c *Client) send(ctx context.Context, silence time.Duration, at node, r req
 	return result, nil
 }
 
-// open sends a request, and returns a response with the status 200.
+// open sends a request, and returns a response with the status 200. After a 401, it repeats the request once if the
+// access file has another token.
 func (c *Client) open(ctx context.Context, silence time.Duration, at node, r request) (*http.Response, error) {
+	r.token = c.currentToken()
+	response, err := c.openOnce(ctx, silence, at, r)
+	var refusal *Error
+	if errors.As(err, &refusal) && refusal.Status == 401 {
+		if renewed := c.reloadToken(); renewed != r.token {
+			r.token = renewed
+			return c.openOnce(ctx, silence, at, r)
+		}
+	}
+	return response, err
+}
+
+func (c *Client) openOnce(ctx context.Context, silence time.Duration, at node, r request) (*http.Response, error) {
 	var isSent atomic.Bool
 	ctx, cancel := context.WithCancel(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { isSent.Store(false) }, // net/http starts again only if it has written nothing.
 		GotConn: func(httptrace.GotConnInfo) { isSent.Store(r.method != "GET") },
 	}))
 	body := &guardedBody{silence: silence, timer: time.AfterFunc(silence, cancel), cancel: cancel}
-	message, err := r.toHTTP(ctx, at, c.Token)
+	message, err := r.toHTTP(ctx, at)
 	if err != nil {
 		body.Close()
 		return nil, err
@@ -237,14 +252,14 @@ func (c *Client) open(ctx context.Context, silence time.Duration, at node, r req
 	return nil, &Error{Code: problem.Code, Detail: problem.Detail, Outcome: problem.Outcome, Status: response.StatusCode}
 }
 
-func (r request) toHTTP(ctx context.Context, at node, token string) (*http.Request, error) {
+func (r request) toHTTP(ctx context.Context, at node) (*http.Request, error) {
 	message, err := http.NewRequestWithContext(ctx, r.method, at.url+r.target, bytes.NewReader(r.body))
 	if err != nil {
 		return nil, err
 	}
 	headers := map[string]string{"DynaKV-Cluster": strings.TrimSpace(at.cluster)}
-	if token != "" {
-		headers["Authorization"] = "Bearer " + strings.TrimSpace(token)
+	if r.token != "" {
+		headers["Authorization"] = "Bearer " + strings.TrimSpace(r.token)
 	}
 	for name, text := range r.headers {
 		headers[name] = text

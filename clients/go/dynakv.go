@@ -6,8 +6,6 @@ package dynakv
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -15,8 +13,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -92,6 +88,10 @@ type Client struct {
 	place     int       // Where in the route the next call begins.
 	informant node      // The node that has named the members.
 	asked     time.Time // When the client last asked for them.
+
+	accessFile string // The absolute path, if the client was made from an access file.
+	firstToken string // The token that the file had then.
+	newToken   string // The token that the file had after the last 401.
 }
 
 // New returns a client for addresses such as http://127.0.0.1:6660.
@@ -106,27 +106,6 @@ func New(nodes ...string) *Client {
 	return &Client{Nodes: nodes, Timeout: 15 * time.Second, turns: make(chan struct{}, requestsMax),
 		Transport: &http.Transport{DialContext: dial, TLSHandshakeTimeout: idleTime,
 			MaxIdleConnsPerHost: requestsMax, IdleConnTimeout: idleTime}}
-}
-
-// FromAccessFile takes token, certificate and nodes from a file of `dynakv token`.
-func FromAccessFile(path string) (*Client, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	found := regexp.MustCompile(`^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.*\S)`).FindStringSubmatch(string(text))
-	authority := x509.NewCertPool()
-	if found == nil || !authority.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s was not made by `dynakv token`", path)
-	}
-	c := New()
-	for _, address := range strings.Split(found[2], ", ") {
-		c.Nodes = append(c.Nodes, "https://"+address)
-	}
-	c.Token = found[1]
-	// All nodes share this name, so translated addresses work.
-	c.Transport.TLSClientConfig = &tls.Config{RootCAs: authority, ServerName: "node.dynakv.internal"}
-	return c, nil
 }
 
 // Get returns the entry of a key, or ErrNotFound.

@@ -69,7 +69,10 @@ export class LockLost extends DynaKVError {}
 export class Client {
   /** `timeout` limits each call, in seconds. With the id of a `cluster`, the client refuses nodes of other clusters. */
   constructor(nodes?: string[], options?: { token?: string; timeout?: number; cluster?: string });
-  /** Takes token, certificate and nodes from a file of `dynakv token`. Only in Node.js. */
+  /**
+   * Takes token, certificate and nodes from a file of `dynakv token`. Reads the token again after a 401.
+   * Only in Node.js.
+   */
   static fromAccessFile(
     path: string,
     options?: { nodes?: string[]; timeout?: number; cluster?: string },

@@ -222,14 +222,49 @@ class Turns {
 
 const updateTurns = new Map(); // For each key that this process updates.
 
+async function readAccessFile(path) {
+  const text = await (await loadModule("fs/promises")).readFile(path, "utf8");
+  const [, token, named] = /^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.+)/.exec(text) ?? [];
+  if (!token) throw new TypeError(`${path} was not made by \`dynakv token\``);
+  return { text, token, addresses: named.split(", ") };
+}
+
+// The token that all nodes of a client share.
+class Token {
+  path; // Its access file, if it has one.
+
+  constructor(text) {
+    this.text = text?.trim();
+  }
+
+  // Reads the access file again and returns the token. A missing or damaged file changes nothing.
+  async reload() {
+    const file = this.path && (await readAccessFile(this.path).catch(() => {}));
+    if (file) this.text = file.token;
+    return this.text;
+  }
+}
+
 // An address. The methods make one attempt.
 class Node {
-  constructor(url, headers, transport) {
-    Object.assign(this, { url: url.replace(/\/$/, ""), headers, transport });
+  constructor(url, headers, token, transport) {
+    Object.assign(this, { url: url.replace(/\/$/, ""), headers, token, transport });
   }
 
   // Returns the answer, whose status is 200. Its `parts` yields the text, until `end` is called.
-  async open(limit, { method = "GET", path, body, headers }, pauseMs = limit.silence) {
+  // After a 401, it repeats the request once if the access file has another token.
+  async open(limit, request, pauseMs = limit.silence) {
+    const token = this.token.text;
+    try {
+      return await this.#openWith(token, limit, request, pauseMs);
+    } catch (error) {
+      const renewed = error.status === 401 ? await this.token.reload() : token;
+      if (renewed === token) throw error;
+      return this.#openWith(renewed, limit, request, pauseMs);
+    }
+  }
+
+  async #openWith(token, limit, { method = "GET", path, body, headers }, pauseMs) {
     if (!limit.left()) throw new DynaKVError("unavailable", "the time is up; nothing was sent");
     const abort = new AbortController();
     const within = (ms, promise) => {
@@ -237,6 +272,7 @@ class Node {
       return promise.finally(() => clearTimeout(timer));
     };
     const request = { method, body, headers: { ...this.headers, ...headers }, signal: abort.signal };
+    if (token) request.headers.Authorization = `Bearer ${token}`;
     const answer = await within(limit.silence(), (await this.transport())(this.url + path, request));
     const decoder = new TextDecoder();
     answer.end = () => abort.abort();
@@ -331,10 +367,10 @@ class Route {
   #setMembers(informant, { members, cluster_id }) {
     const rank = ({ self, state }) => 2 * self + (state !== "alive");
     const present = members.filter(({ state }) => state !== "left").sort((a, b) => rank(a) - rank(b));
-    const headers = { ...informant.headers, "DynaKV-Cluster": cluster_id };
+    const nodeAt = (url) => new Node(url, { "DynaKV-Cluster": cluster_id }, informant.token, informant.transport);
     const learned = (present.length > 1 ? present : [])
       .map(({ address }) => `${new URL(informant.url).protocol}//${address}`)
-      .map((url) => this.nodes.find((node) => node.url === url) ?? new Node(url, headers, informant.transport))
+      .map((url) => this.nodes.find((node) => node.url === url) ?? nodeAt(url))
       .filter((node) => !this.#given.includes(node));
     this.nodes = learned.length ? learned.flatMap((member) => [...this.#given, member]) : this.#given;
     this.place = Math.max(0, this.nodes.indexOf(informant));
@@ -355,6 +391,7 @@ async function listAll(prefix, readPage) {
 export class Client {
   #route;
   #timeoutMs;
+  #token;
   #transport;
   #turns = new Turns(REQUESTS_MAX);
 
@@ -362,18 +399,18 @@ export class Client {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((url) => /^https?:\/\//.test(url))) {
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
     }
-    const headers = token ? { Authorization: `Bearer ${token.trim()}` } : {};
-    if (cluster) headers["DynaKV-Cluster"] = cluster.trim();
+    this.#token = new Token(token);
+    const headers = cluster ? { "DynaKV-Cluster": cluster.trim() } : {};
     const transport = () => this.#transport ?? (sharedTransport ??= defaultTransport());
-    this.#route = new Route(nodes.map((url) => new Node(url, headers, transport)));
+    this.#route = new Route(nodes.map((url) => new Node(url, headers, this.#token, transport)));
     this.#timeoutMs = timeout * 1000;
   }
 
   static async fromAccessFile(path, { nodes, ...options } = {}) {
-    const text = await (await loadModule("fs/promises")).readFile(path, "utf8");
-    const [, token, named] = /^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.+)/.exec(text) ?? [];
-    if (!token) throw new TypeError(`${path} was not made by \`dynakv token\``);
-    const client = new Client(nodes ?? named.split(", ").map((node) => `https://${node}`), { ...options, token });
+    const { text, token, addresses } = await readAccessFile(path);
+    const client = new Client(nodes ?? addresses.map((address) => `https://${address}`), { ...options, token });
+    // The program may change its directory later.
+    client.#token.path = typeof path === "string" ? (await loadModule("path")).resolve(path) : path;
     // All nodes share this name, so translated addresses work.
     client.#transport = await nodeTransport({ ca: text, servername: "node.dynakv.internal" });
     return client;

@@ -193,21 +193,57 @@ class _Limit(NamedTuple):
         return min(self.seconds / 3, left)
 
 
+def _read_access_file(path):
+    """Returns the token and the addresses of the nodes."""
+    with open(path, encoding="ascii") as file:
+        found = re.match(r"Authorization: Bearer (\S+)\nDynaKV-Nodes: (.+)", file.read())
+    if not found:
+        raise ValueError(f"{path} was not made by `dynakv token`")
+    return found[1], found[2].split(", ")
+
+
+class _Token:
+    """The token that all nodes of a client share. `path` is its access file, if it has one."""
+
+    def __init__(self, text):
+        self.text, self.path = text and text.strip(), None
+
+    def reload(self):
+        """Reads the access file again and returns the token. A missing or damaged file changes nothing."""
+        if self.path:
+            with contextlib.suppress(OSError, ValueError):
+                self.text = _read_access_file(self.path)[0]
+        return self.text
+
+
 class _Node:
     """An address with its idle connections. The methods make one attempt."""
 
-    def __init__(self, url, headers, tls, tls_name):
-        self.url, self._parts, self._headers = url, urlsplit(url), headers
+    def __init__(self, url, headers, token, tls, tls_name):
+        self.url, self._parts, self._headers, self._token = url, urlsplit(url), headers, token
         self._tls, self._tls_name = tls, tls_name or self._parts.hostname
         self._idle = []
 
-    def open(self, limit, method, target, body=None, headers=None):
-        """Sends a request. Returns the socket, the connection and the response, whose status is 200."""
+    def open(self, limit, *request):
+        """Sends a request. Returns the socket, the connection and the response, whose status is 200.
+
+        After a 401, it repeats the request once if the access file has another token.
+        """
+        token = self._token.text
+        try:
+            return self._open_with(token, limit, *request)
+        except Error as error:
+            if error.status != 401 or (renewed := self._token.reload()) == token:
+                raise
+        return self._open_with(renewed, limit, *request)
+
+    def _open_with(self, token, limit, method, target, body=None, headers=None):
+        authorization = {"Authorization": f"Bearer {token}"} if token else {}
         connection = None
         try:
             connection = self._take_idle() or self._connect(limit)
             (sock := connection.sock).settimeout(limit.silence())
-            connection.request(method, target, body, {**self._headers, **(headers or {})})
+            connection.request(method, target, body, {**authorization, **self._headers, **(headers or {})})
             if (response := connection.getresponse()).status == 200:
                 return sock, connection, response
             refusal = _refusal_of(response.status, self._read(limit, sock, connection, response))
@@ -293,13 +329,12 @@ class Client:
                  cluster=None):
         if not nodes or any(urlsplit(url).scheme not in ("http", "https") for url in nodes):
             raise ValueError("nodes must be a list of addresses such as http://127.0.0.1:6660")
-        self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
-        if cluster:
-            self._headers["DynaKV-Cluster"] = cluster.strip()
+        self._token = _Token(token)
+        headers = {"DynaKV-Cluster": cluster.strip()} if cluster else {}
         is_secure = any(urlsplit(url).scheme == "https" for url in nodes)
         self._tls = tls or (ssl.create_default_context() if is_secure else None), tls_name
         self._timeout = _seconds(timeout)
-        self._given = [_Node(url, self._headers, *self._tls) for url in nodes]
+        self._given = [_Node(url, headers, self._token, *self._tls) for url in nodes]
         self._route = self._given  # The order of the attempts.
         self._place = 0  # Where in the route the next call begins.
         self._informant = None  # The node that has named the members.
@@ -307,14 +342,13 @@ class Client:
 
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
-        """Takes token, certificate and nodes from a file of `dynakv token`."""
-        with open(path, encoding="ascii") as file:
-            found = re.match(r"Authorization: Bearer (\S+)\nDynaKV-Nodes: (.+)", file.read())
-        if not found:
-            raise ValueError(f"{path} was not made by `dynakv token`")
+        """Takes token, certificate and nodes from a file of `dynakv token`. Reads the token again after a 401."""
+        token, addresses = _read_access_file(path)
         # All nodes share this name, so translated addresses work.
-        return cls(nodes or ["https://" + node for node in found[2].split(", ")], token=found[1],
-                   tls=ssl.create_default_context(cafile=path), tls_name="node.dynakv.internal", **options)
+        client = cls(nodes or ["https://" + address for address in addresses], token=token,
+                     tls=ssl.create_default_context(cafile=path), tls_name="node.dynakv.internal", **options)
+        client._token.path = os.path.abspath(path)  # The program may change its directory later.
+        return client
 
     def get(self, key, *, r=None):
         """Returns an Entry, or None if the key does not exist."""
@@ -465,11 +499,11 @@ class Client:
             members = sorted(status["members"], key=lambda each: (each["self"], each["state"] != "alive"))
             urls = [f"{urlsplit(informant.url).scheme}://{each['address']}" for each in members
                     if each["state"] != "left"]
-            headers = {**self._headers, "DynaKV-Cluster": status["cluster_id"]}
+            headers = {"DynaKV-Cluster": status["cluster_id"]}
         except (Error, KeyError, TypeError):
             return
         known = {node.url: node for node in [*self._route, informant]}
-        learned = [known.get(url) or _Node(url, headers, *self._tls) for url in urls if len(urls) > 1]
+        learned = [known.get(url) or _Node(url, headers, self._token, *self._tls) for url in urls if len(urls) > 1]
         route = [node for member in learned if member not in self._given for node in (*self._given, member)]
         self._route = route or self._given
         self._place = self._route.index(informant) if informant in self._route else 0

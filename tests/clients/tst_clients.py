@@ -342,6 +342,61 @@ class ClientTests:
         server.is_cut_off = True
         self.assertIs(self.call("isStale", "k"), True)
 
+    # A renewed access file.
+
+    def renew_access_file(self):
+        """Gives the file a new token, and then revokes the old one."""
+        shutil.copy("app.access", "old.access")
+        self.dynakv("token", "new.access", "--write", "app/")
+        os.replace("new.access", "app.access")
+        self.dynakv("revoke", "old.access")
+
+    def test_refused_request_is_repeated_with_renewed_token(self):
+        self.connect_to_cluster(1)
+        self.assertEqual(self.call("add", "app/k", amount="1"), "1")
+        self.renew_access_file()
+        self.assertEqual(self.call("add", "app/k", amount="1"), "2")
+        self.renew_access_file()
+        self.assertEqual(self.call("put", "app/large", value="x" * 900_000), self.call("get", "app/large")[1])
+        # All these threads get a 401 for the old token, also after the first of them has read the file.
+        self.write("put", "app/lock-count", value=0)
+        self.renew_access_file()
+        self.assertEqual(len(self.call("countUnderLock", "app/lock", value=8)), 8)
+        os.remove("app.access")
+        self.assertEqual(self.call("get", "app/lock-count")[0], 8)
+
+    def test_refusal_is_reported_until_access_file_has_valid_token(self):
+        self.connect_to_cluster(1)
+        self.assertIsNone(self.call("get", "app/k"))
+        self.dynakv("revoke", "app.access")
+        refusal, access = self.call("get", "app/k"), pathlib.Path("app.access")
+        self.assertEqual(refusal, "unauthorized")
+        access.unlink()
+        self.assertEqual(self.call("get", "app/k"), refusal)
+        access.write_text("Authorization: Bea")
+        self.assertEqual(self.call("get", "app/k"), refusal)
+        access.unlink()
+        self.dynakv("token", access, "--write", "app/")
+        self.dynakv("revoke", access)
+        self.assertEqual(self.call("get", "app/k"), refusal)
+        self.renew_access_file()
+        self.assertIsNone(self.call("get", "app/k"))
+
+    def test_cache_and_lock_continue_with_renewed_token(self):
+        self.connect_to_cluster(1)
+        self.call("watch", "app/flags/")
+        self.send("holdUntilLost", "app/lock", ttl=20)
+        read = lambda: json.loads(self.dynakv("leader", "app/lock", "--json"))["expires_at"]
+        read()
+        self.renew_access_file()
+        for _ in range(2):  # The first renewal may have begun with the old token.
+            before = read()
+            wait_for(lambda: read() > before)
+        self.dynakv("delete", "app/lock")
+        self.assertEqual(self.result(), "lock_lost")
+        self.dynakv("put", "app/flags/a", "1")
+        wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"app/flags/a": 1}, False])
+
     # Locks.
 
     def test_lock_has_one_holder_at_a_time(self):
