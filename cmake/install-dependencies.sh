@@ -37,7 +37,7 @@ Groups:
   commands        Redis, to compare the replies to its commands
   redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
   instructions    valgrind, to count the instructions of a request
-  examples        Prometheus and Python's packaging, to check deploy/ and the packages of the clients
+  examples        Prometheus, two exporters, systemd and Python's packaging, to check deploy/ and the clients
 TEXT
 }
 
@@ -74,7 +74,10 @@ packages_of() {
         echo "php-cli php-redis ruby ruby-redis ruby-activesupport"
         ;;
     instructions) echo "valgrind python3" ;;
-    examples) echo "prometheus openssl python3-setuptools python3-wheel" ;;
+    examples)
+        echo "prometheus prometheus-node-exporter prometheus-redis-exporter systemd"
+        echo "openssl python3-setuptools python3-wheel"
+        ;;
     *)
         echo "install-dependencies: unknown group '$1'" >&2
         usage >&2
@@ -126,7 +129,7 @@ update_lists() {
 quieten_services() { # PACKAGE...
     local name
     for name in "$@"; do
-        case "$name" in nginx | haproxy | prometheus | redis-server) ;; *) continue ;; esac
+        case "$name" in nginx | haproxy | prometheus* | redis-server) ;; *) continue ;; esac
         if [[ -d /run/systemd/system ]]; then
             as_root systemctl --quiet disable --now "$name.service"
         elif [[ -x "/etc/init.d/$name" ]]; then

@@ -2,10 +2,12 @@
 """Runs the files of deploy/, and the generated client of tests/examples, with real nodes."""
 
 import csv
+import gzip
 import json
 import os
 import pathlib
 import re
+import shutil
 import socket
 import ssl
 import subprocess
@@ -16,6 +18,10 @@ sys.path += [str(HERE.parent / "support"), str(HERE.parent / "redis")]
 import real_nodes
 import resp
 from real_nodes import wait_for
+
+BACKUP_SCRIPT = real_nodes.ROOT / "deploy/dynakv-backup.sh"
+BACKUPS = pathlib.Path("dynakv-backup")
+BACKUP_METRICS = pathlib.Path("node-exporter/dynakv-backup.prom")
 
 
 def shell(command):
@@ -29,6 +35,15 @@ def install(name):
     text = re.sub(r"(_interval|for): \w+", r"\1: 2s", text)
     pathlib.Path(name).write_text(text)
     return text
+
+
+def run_backup_service(**environment):
+    """Runs the command of the service, with its files in the current directory. Returns the exit code."""
+    unit = re.sub("/(etc/dynakv|var/lib/prometheus|var/lib)/", "", install("dynakv-backup.service"))
+    name, value = re.search("^Environment=(.*)=(.*)", unit, re.M).groups()
+    arguments = re.search("^ExecStart=(.*)", unit, re.M)[1].split()[1:]
+    os.makedirs(BACKUP_METRICS.parent, exist_ok=True)
+    return subprocess.call([BACKUP_SCRIPT, *arguments], env={**os.environ, name: value, **environment})
 
 
 def query(expression):
@@ -161,6 +176,71 @@ class Deploy(real_nodes.NodeTest):
         self.start(*nodes[-1].args)
         wait_for(lambda: subprocess.call(["curl", "-skfo", os.devnull, f"https://{nodes[-1].args[1]}/livez"]) == 0)
         self.assertIn('"version"', shell(curl + "/version"))
+
+
+class Backups(real_nodes.NodeTest):
+    def prepare(self, size, year=2001):
+        """Starts a cluster with one key. Returns its nodes, and the paths of eight earlier backups."""
+        nodes = self.start_cluster(size=size)
+        self.dynakv("put", "kept", "yes")
+        self.dynakv("token", "backup.access", "--read-all")
+        earlier = [BACKUPS / f"dynakv-{year}010{day}T030000Z.backup.gz" for day in range(1, 9)]
+        for path in *earlier, BACKUP_METRICS:
+            path.parent.mkdir(exist_ok=True)
+            path.write_text("earlier")
+        return nodes, earlier
+
+    def check_failure_changes_nothing(self, **environment):
+        files = lambda: {path: path.read_bytes() for path in [*BACKUPS.iterdir(), *BACKUP_METRICS.parent.iterdir()]}
+        before = files()
+        self.assertNotEqual(run_backup_service(**environment), 0)
+        self.assertEqual(files(), before)
+
+    def test_last_seven_are_kept_and_new_one_restores(self):
+        _, earlier = self.prepare(1)
+        (foreign := BACKUPS / "dynakv-before-upgrade.backup.gz").touch()
+        self.assertEqual(run_backup_service(), 0)
+        *kept, newest, last = sorted(BACKUPS.iterdir())
+        self.assertEqual([kept, last], [earlier[2:], foreign])
+        self.assertEqual([path.stat().st_mode & 0o777 for path in (newest, BACKUP_METRICS)], [0o600, 0o644])
+        self.assertRegex(BACKUP_METRICS.read_text(), r"\ndynakv_backup_last_success_timestamp_seconds \d{10}\n$")
+        self.assertIn(b'"kept"', gzip.decompress(newest.read_bytes()))
+        self.dynakv("delete", "kept")
+        self.dynakv("restore", newest, "--overwrite")
+        self.assertEqual(self.dynakv("get", "kept").strip(), b"yes")
+
+    def test_new_backup_stays_after_clock_was_set_back(self):
+        _, earlier = self.prepare(1, year=9001)
+        self.assertEqual(run_backup_service(), 0)
+        newest, *kept = sorted(BACKUPS.iterdir())
+        self.assertNotIn(newest, earlier)
+        self.assertEqual(kept, earlier[2:])
+
+    def test_backup_without_majority_or_nodes_changes_nothing(self):
+        nodes, _ = self.prepare(3)
+        wait_for(run_backup_service, 0)
+        for lost in nodes[1:], nodes[:1]:
+            for node in lost:
+                node.kill()
+                node.wait()
+            self.check_failure_changes_nothing()
+
+    def test_damaged_backup_changes_nothing(self):
+        self.prepare(1)
+        os.mkdir("bin")
+        pathlib.Path("bin/gzip").write_text(f"#!/bin/sh\nsed s/kept/lost/ | {shutil.which('gzip')}\n")
+        os.chmod("bin/gzip", 0o755)
+        self.check_failure_changes_nothing(PATH=f"{os.getcwd()}/bin:{os.environ['PATH']}")
+        self.assertEqual(run_backup_service(), 0)
+
+    def test_systemd_accepts_units(self):
+        service = install("dynakv-backup.service").replace("/usr/local/bin/dynakv-backup", str(BACKUP_SCRIPT))
+        pathlib.Path("dynakv-backup.service").write_text(service)
+        install("dynakv-backup.timer")
+        result = subprocess.run(["systemd-analyze", "verify", "./dynakv-backup.service", "./dynakv-backup.timer"],
+                                capture_output=True, text=True)
+        # A wrong setting is only a warning.
+        self.assertEqual([result.returncode, re.findall(".*dynakv-backup.*", result.stderr)], [0, []], result.stderr)
 
 
 real_nodes.main()

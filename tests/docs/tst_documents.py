@@ -73,6 +73,7 @@ NOT_RUN = {
     "build/release": "needs ./run.sh, which builds DynaKV",
     "| install |": "installs packages, see installer/tests",
     "docker ": "needs Docker",
+    "dynakv-backup.timer": "needs systemd, see tests/deploy",
     "consul kv": "needs Consul and etcd",
 }
 PAGES_NOT_RUN = {

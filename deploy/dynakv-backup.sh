@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Saves a compressed backup in DIRECTORY, checks it, and keeps the last seven. Then it writes the time to
+# METRICS-FILE, for the textfile collector of node_exporter. A failed or incomplete backup changes nothing.
+# DYNAKV_ACCESS_FILE or DYNAKV_NODE names the cluster. See "Daily backups" in docs/operations.md.
+set -euo pipefail
+readonly keep=7
+
+fail() {
+    echo "dynakv-backup: $1" >&2
+    exit 1
+}
+
+(($# == 1 || $# == 2)) || fail "usage: dynakv-backup DIRECTORY [METRICS-FILE]"
+readonly directory=$1 metrics=${2:-} partial=$1/dynakv.partial
+
+# A backup has all values, so only its owner may read it.
+umask 077
+mkdir -p "$directory"
+exec {lock}<"$directory"
+flock --nonblock "$lock" || fail "another backup is being written to $directory"
+trap 'rm -f "$partial"' EXIT
+
+dynakv backup - | gzip >"$partial"
+report=$(dynakvd verify "$partial") || fail "the backup did not pass its check. $report"
+# Without a majority, both commands succeed and only warn that the file may lack writes.
+if grep '^warning.*no majority' <<<"$report" >&2; then
+    fail "the backup is incomplete, so it was not kept"
+fi
+
+# The new backup must be on the disk before an old one is deleted.
+newest=$directory/dynakv-$(date -u +%Y%m%dT%H%M%SZ).backup.gz
+sync "$partial"
+mv "$partial" "$newest"
+sync "$directory"
+
+# The names sort by time. The new backup always stays, even if the clock was set back.
+others=()
+for file in "$directory"/dynakv-????????T??????Z.backup.gz; do
+    if [[ "$file" != "$newest" ]]; then others+=("$file"); fi
+done
+for ((i = 0; i < ${#others[@]} - (keep - 1); i++)); do
+    rm "${others[i]}"
+done
+echo "saved $newest"
+
+if [[ -n "$metrics" ]]; then
+    # node_exporter reads only files that end with .prom, so it never sees a half-written one.
+    name=dynakv_backup_last_success_timestamp_seconds
+    printf '%s\n' "# HELP $name When the last complete backup was finished." "# TYPE $name gauge" \
+        "$name $(date +%s)" >"$metrics.partial"
+    chmod 644 "$metrics.partial"
+    mv "$metrics.partial" "$metrics"
+fi
