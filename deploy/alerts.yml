@@ -44,7 +44,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The cluster reports {{ $labels.code }}. `dynakv status` names the node."}
-      - alert: DynaKVNoRoomForLoss
+      - alert: DynaKVNoCapacityForLoss
         expr: min by (job) (dynakv_placement_survives_loss) == 0
         for: 1h
         labels: {severity: warning}
