@@ -39,8 +39,9 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} refuses writes. `dynakv status` says why."}
+      # An expiring token has its own alert, which names the token.
       - alert: DynaKVNeedsAttention
-        expr: max by (job, code) (dynakv_cluster_problems) > 0
+        expr: max by (job, code) (dynakv_cluster_problems{code!="token_expiring"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The cluster reports {{ $labels.code }}. `dynakv status` names the node."}
@@ -53,3 +54,16 @@ groups:
         expr: increase(dynakv_storage_sync_failures_total[5m]) > 0
         labels: {severity: critical}
         annotations: {summary: "The disk of {{ $labels.instance }} has errors."}
+      - alert: DynaKVTokenExpires
+        expr: max by (job, token, name) (dynakv_token_expiring) == 1
+        labels: {severity: warning}
+        annotations: {summary: "The token {{ $labels.name }} ({{ $labels.token }}) is in use and expires soon."}
+      # node_exporter reports the time that dynakv-backup.sh writes. The metric is absent if no backup has ever
+      # succeeded, or if that machine is down. Remove this rule if you make backups in another way.
+      - alert: DynaKVBackupIsOld
+        expr: >
+          absent(dynakv_backup_last_success_timestamp_seconds)
+          or (time() - dynakv_backup_last_success_timestamp_seconds) / 3600 > 26
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "No complete backup was reported in the last 26 hours."}

@@ -7,3 +7,6 @@ scrape_configs:
     scheme: https
     tls_config: {ca_file: prometheus.access, server_name: node.dynakv.internal}
     authorization: {credentials_file: prometheus.token}
+  # node_exporter on the machine that runs dynakv-backup.timer. It reports the time of the last backup.
+  - job_name: node
+    static_configs: [{targets: ["10.0.0.1:9100"]}]

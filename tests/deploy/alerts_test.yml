@@ -106,3 +106,47 @@ tests:
     alert_rule_test:
       - {eval_time: 5m, alertname: DynaKVRestErrors}
       - {eval_time: 5m, alertname: DynaKVRedisErrors}
+
+  - name: an expiring token fires one alert, which names it
+    interval: 15s
+    input_series:
+      - {series: 'dynakv_token_expiring{job="dynakv", instance="a", token="1f", name="shop"}', values: 1x40}
+      - {series: 'dynakv_token_expiring{job="dynakv", instance="b", token="1f", name="shop"}', values: 1x40}
+      - {series: 'dynakv_token_expiring{job="dynakv", instance="a", token="2e", name="ci"}', values: 0x40}
+      - {series: 'dynakv_cluster_problems{job="dynakv", instance="a", code="token_expiring"}', values: 2x40}
+      - {series: 'dynakv_cluster_problems{job="dynakv", instance="a", code="disk_slow"}', values: 1x40}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: DynaKVTokenExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dynakv, token: 1f, name: shop}
+            exp_annotations: {summary: The token shop (1f) is in use and expires soon.}
+      - eval_time: 10m
+        alertname: DynaKVNeedsAttention
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dynakv, code: disk_slow}
+            exp_annotations: {summary: The cluster reports disk_slow. `dynakv status` names the node.}
+
+  - name: an old backup fires until the next one, although another machine has a recent backup
+    interval: 1m
+    input_series:
+      - {series: 'dynakv_backup_last_success_timestamp_seconds{job="node", instance="a"}', values: 0x1619 97200x10}
+      - {series: 'dynakv_backup_last_success_timestamp_seconds{job="node", instance="z"}', values: 0+60x1630}
+    alert_rule_test:
+      - {eval_time: 26h, alertname: DynaKVBackupIsOld}
+      - eval_time: 26h16m
+        alertname: DynaKVBackupIsOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: node, instance: a}
+            exp_annotations: &no_backup {summary: No complete backup was reported in the last 26 hours.}
+      - {eval_time: 27h1m, alertname: DynaKVBackupIsOld}
+
+  - name: a missing time of the last backup fires, but not during a short restart
+    interval: 1m
+    input_series:
+      - {series: 'dynakv_backup_last_success_timestamp_seconds{job="node"}', values: _x20 0x9 stale _x9 0x10}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: DynaKVBackupIsOld
+        exp_alerts: [{exp_labels: {severity: warning}, exp_annotations: *no_backup}]
+      - {eval_time: 39m, alertname: DynaKVBackupIsOld}

@@ -2,6 +2,7 @@
 """Runs the files of deploy/, and the generated client of tests/examples, with real nodes."""
 
 import csv
+import glob
 import gzip
 import json
 import os
@@ -12,6 +13,7 @@ import socket
 import ssl
 import subprocess
 import sys
+import unittest.mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / "support"), str(HERE.parent / "redis")]
@@ -19,6 +21,7 @@ import real_nodes
 import resp
 from real_nodes import wait_for
 
+HOST = real_nodes.ADDRESSES[0].split(":")[0]
 BACKUP_SCRIPT = real_nodes.ROOT / "deploy/dynakv-backup.sh"
 BACKUPS = pathlib.Path("dynakv-backup")
 BACKUP_METRICS = pathlib.Path("node-exporter/dynakv-backup.prom")
@@ -46,9 +49,15 @@ def run_backup_service(**environment):
     return subprocess.call([BACKUP_SCRIPT, *arguments], env={**os.environ, name: value, **environment})
 
 
+def token_in(access_file):
+    return pathlib.Path(access_file).read_text().split()[2]
+
+
 def query(expression):
+    """Returns the labels of each result. A quantile without any samples is NaN, and does not count."""
     answer = shell(f"curl -sf 127.0.0.1:9090/api/v1/query --data-urlencode 'query={expression}'")
-    return [row["metric"] for row in json.loads(answer)["data"]["result"]] if answer else []
+    rows = json.loads(answer)["data"]["result"] if answer else []
+    return [row["metric"] for row in rows if row["value"][1] != "NaN"]
 
 
 def firing_alerts():
@@ -75,12 +84,23 @@ class Deploy(real_nodes.NodeTest):
     def start_monitored_cluster(self):
         nodes = self.start_cluster("--redis-port", str(resp.PORT))
         self.dynakv("token", "prometheus.access", "--monitor")
-        pathlib.Path("prometheus.token").write_text(pathlib.Path("prometheus.access").read_text().split()[2])
+        pathlib.Path("prometheus.token").write_text(token_in("prometheus.access"))
+        self.dynakv("token", "backup.access", "--read-all")
+        wait_for(run_backup_service, 0)
+        self.start("prometheus-node-exporter", "--collector.disable-defaults", "--collector.textfile",
+                   f"--collector.textfile.directory={BACKUP_METRICS.parent}", "--log.level=error")
         install("prometheus.yml")
         install("alerts.yml")
         self.start("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", "--log.level=error")
-        wait_for(lambda: len(query("up == 1")), 3)
+        wait_for(lambda: len(query("up == 1")), 4)
         return nodes
+
+    def connect_to_redis(self, access_file):
+        """Connects to the first node."""
+        redis = resp.Connection(HOST, tls=ssl.create_default_context(cafile="prometheus.access"))
+        self.addCleanup(redis.close)
+        self.assertEqual(redis.call("AUTH", token_in(access_file)).value, b"OK")
+        return redis
 
     def test_each_query_has_data_and_lost_node_warns(self):
         nodes = self.start_monitored_cluster()
@@ -88,25 +108,58 @@ class Deploy(real_nodes.NodeTest):
         self.assertEqual(len(rules), install("alerts.yml").count("alert:"))
         # Without its threshold or its absent(), each rule must have data in a healthy cluster.
         queries = [re.sub(r"^absent| (==|>) [\d.]+$", "", rule["query"]) for rule in rules]
-        queries += [panel["targets"][0]["expr"] for panel in json.loads(install("grafana.json"))["panels"]]
+        panels = json.loads(install("grafana.json"))["panels"]
+        queries += [target["expr"] for panel in panels for target in panel["targets"]]
         queries = [each.replace("$job", "dynakv").replace("$__rate_interval", "1m") for each in queries]
-        wait_for(lambda: [each for each in queries if not query(each)], [])
+        self.dynakv("token", "app.access")
+        redis = self.connect_to_redis("app.access")
+
+        def queries_without_data():
+            redis.call("INCR", "calls")
+            self.dynakv("put", "k", "1")
+            return [each for each in queries if not query(each)]
+
+        wait_for(queries_without_data, [])
         nodes[0].kill()
         wait_for(firing_alerts, {"DynaKVNodeDown": "warning", "DynaKVNeedsAttention": "warning"})
+
+    def test_alert_names_expiring_token(self):
+        self.start_monitored_cluster()
+        # This token was made 85 days ago, so it has five days left.
+        past = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": "-85d",
+                "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+        with unittest.mock.patch.dict(os.environ, past):
+            self.dynakv("token", "shop.access", "--expires", "90d")
+        self.connect_to_redis("shop.access").call("GET", "k")
+        wait_for(lambda: [alert["name"] for alert in query('ALERTS{alertname="DynaKVTokenExpires"}')], ["shop"])
+        wait_for(lambda: bool(query('dynakv_cluster_problems{code="token_expiring"} > 0')))
+        self.assertEqual(query('ALERTS{code="token_expiring"}'), [])
+
+    def test_redis_exporter_reports_keys_and_memory(self):
+        self.start("dynakvd", "127.0.0.1:6660", "--redis-port", str(resp.PORT), "--log-level", "warning")
+        shell("dynakv health --wait 2m")
+        redis = resp.Connection("127.0.0.1")
+        self.addCleanup(redis.close)
+        redis.pipeline([["SET", "a", 1], ["SET", "b", 2], ["SELECT", 3], ["SET", "c", 3]])
+        self.start("prometheus-redis-exporter", "-redis.addr", f"redis://127.0.0.1:{resp.PORT}")
+
+        def read(*names):
+            samples = dict(re.findall(r"^(redis_\S+) (\S+)$", shell("curl -sf 127.0.0.1:9121/metrics"), re.M))
+            return [float(samples.get(name, 0)) for name in names]
+
+        wait_for(lambda: read("redis_up", 'redis_db_keys{db="db0"}', 'redis_db_keys{db="db3"}'), [1, 2, 1])
+        self.assertNotIn(0, read("redis_memory_used_bytes", "redis_memory_max_bytes", "redis_commands_processed_total"))
 
     def test_lost_majority_and_failed_requests_are_critical(self):
         nodes = self.start_monitored_cluster()
         self.dynakv("token", "app.access")
-        host = real_nodes.ADDRESSES[0].split(":")[0]
-        redis = resp.Connection(host, tls=ssl.create_default_context(cafile="app.access"))
-        self.addCleanup(redis.close)
-        self.assertEqual(redis.call("AUTH", pathlib.Path("app.access").read_text().split()[2]).value, b"OK")
+        redis = self.connect_to_redis("app.access")
 
         def critical_alerts():
             return {name for name, severity in firing_alerts().items() if severity == "critical"}
 
         def count():
-            shell(f"curl -s --cacert app.access -H @app.access -X POST https://{host}:6660/key/calls?add=1")
+            shell(f"curl -s --cacert app.access -H @app.access -X POST https://{HOST}:6660/key/calls?add=1")
             redis.call("INCR", "calls")
 
         wait_for(lambda: query("dynakv_ready == 1") and critical_alerts(), set())
