@@ -1,5 +1,6 @@
 dynakv_library(dynakv_admin_dialogs
     SOURCES
+        bulk_job.h bulk_job.cpp
         command_palette.h command_palette.cpp
         key_job.h key_job.cpp
         new_key_dialog.h new_key_dialog.cpp
@@ -7,4 +8,4 @@ dynakv_library(dynakv_admin_dialogs
         connection_dialog.h connection_dialog.cpp
         compare_dialog.h compare_dialog.cpp
         token_dialog.h token_dialog.cpp
-    LINK dynakv_admin_values dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)
+    LINK dynakv_bulk dynakv_admin_values dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)

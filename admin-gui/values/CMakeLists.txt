@@ -18,9 +18,4 @@ dynakv_library(dynakv_admin_values
         value_unpack.h value_unpack.cpp
         value_view.h value_view.cpp
         value_viewer.h value_viewer.cpp value_viewer_accessible.cpp
-    LINK dynakv_admin_widgets dynakv_admin_models dynakv_client dynakv_text Qt6::Widgets ZLIB::ZLIB)
-
-find_path(YAML_INCLUDE_DIR yaml.h REQUIRED)
-find_library(YAML_LIBRARY yaml REQUIRED)
-target_include_directories(dynakv_admin_values SYSTEM PRIVATE "${YAML_INCLUDE_DIR}")
-target_link_libraries(dynakv_admin_values PRIVATE "${YAML_LIBRARY}")
+    LINK dynakv_admin_widgets dynakv_admin_models dynakv_bulk dynakv_client dynakv_text Qt6::Widgets ZLIB::ZLIB)

@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/key_actions.h"
 
+#include "admin-gui/dialogs/bulk_job.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
-#include "shared/base/api/hidden_keys.h"
+#include "shared/bulk/file_source.h"
 #include "shared/client/api.h"
 #include "shared/client/node_job.h"
 #include "shared/text/strict_json.h"
 #include "shared/transfer/export_file.h"
-#include "shared/transfer/import_source.h"
 
 #include <QClipboard>
 #include <QGuiApplication>
 #include <QLineEdit>
-#include <QSet>
 
 #include <utility>
 
@@ -58,29 +57,6 @@ QString shellWord(const QByteArray &bytes)
     return text.contains(u'\\')
                ? QLatin1String("$'%1'").arg(text.replace(u'\'', QLatin1String("\\x27")))
                : QLatin1String("'%1'").arg(text.replace(u'\'', QLatin1String("'\\''")));
-}
-
-KeyJob::Source recordsIn(const QString &path)
-{
-    using File = base::Result<std::unique_ptr<transfer::ImportSource>>;
-    const auto file =
-        std::make_shared<File>(transfer::ImportSource::open(base::realFileSystem(), path));
-    return [file](KeyJob::Items &items, const Next &next) {
-        const auto read = file->ok() ? file->value()->next() : file->error();
-        if (read && !*read)
-            return false;
-        // Only `dynakv restore` writes the history of a backup.
-        if (const transfer::ExportRecord *each = read ? &**read : nullptr;
-            each && !base::api::isHidden(each->key))
-            items.push_back({{.key = each->key, .expiresAtMs = each->expiresAtMs},
-                             {each->value,
-                              !each->contentType.isEmpty(),
-                              each->contentType,
-                              {},
-                              each->ttlSeconds}});
-        next(read ? QByteArray() : read.error().message);
-        return true;
-    };
 }
 
 } // namespace
@@ -397,59 +373,39 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
         tr("Nothing was exported"));
 }
 
-/// Reads the file twice, so that a damaged file changes nothing. Asks only if some keys exist.
+/// Compares the whole file first, so that a damaged one changes nothing. Asks only if it would
+/// replace values.
 void KeyActions::importFrom(const QString &path)
 {
-    const auto existing = std::make_shared<qint64>(0);
-    const auto step = [=, this](const Item &item, const Next &next) {
-        findKey(item.entry.key, this, [=](bool exists, const QByteArray &error) {
-            *existing += exists ? 1 : 0;
-            next(error);
+    planChanges(
+        m_page, m_session, tr("Check the file"), bulk::fileSource(path),
+        [this](const bulk::Plan &plan) {
+            const qint64 keys = std::ssize(plan.changes) + plan.same;
+            const auto write = [=, this](bool mayReplace) {
+                std::vector<bulk::Change> changes = plan.changes;
+                std::erase_if(changes,
+                              [=](const auto &each) { return each.before && !mayReplace; });
+                writeChanges(m_page, m_session, tr("Import"), std::move(changes),
+                             [=, this](const bulk::WriteCounts &counts) {
+                                 Q_EMIT statusMessage(
+                                     tr("Imported %1, skipped %2")
+                                         .arg(displayKeyCount(counts.written),
+                                              displayCount(keys - counts.written)));
+                                 Q_EMIT keysChanged({});
+                             });
+            };
+            const qint64 differing = plan.count(bulk::Change::Kind::Update);
+            if (differing == 0)
+                return write(false);
+            ask(m_page,
+                {Tone::Accent,
+                 tr("Import %1?").arg(displayKeyCount(keys)),
+                 displayCount(differing, tr("1 of them has another value now."),
+                              tr("%1 of them have other values now.")),
+                 {{tr("Keep existing"), Question::Kind::Main, [=] { write(false); }},
+                  {tr("Replace existing"), Question::Kind::Destructive, [=] { write(true); }},
+                  {tr("Cancel")}}});
         });
-    };
-    new KeyJob(
-        m_page, tr("Check the file"), recordsIn(path), step,
-        [=, this](qint64 count, bool isComplete) {
-            const auto keep = [=, this] { writeRecords(path, false); };
-            const auto replace = [=, this] { writeRecords(path, true); };
-            if (!isComplete)
-                return;
-            if (*existing == 0)
-                return keep();
-            ask(m_page, {Tone::Accent,
-                         tr("Import %1?").arg(displayKeyCount(count)),
-                         displayCount(*existing, tr("1 of them exists already."),
-                                      tr("%1 of them exist already.")),
-                         {{tr("Keep existing"), Question::Kind::Main, keep},
-                          {tr("Replace existing"), Question::Kind::Destructive, replace},
-                          {tr("Cancel")}}});
-        },
-        tr("Nothing was imported"));
-}
-
-void KeyActions::writeRecords(const QString &path, bool mayReplace)
-{
-    const auto written = std::make_shared<qint64>(0);
-    const auto created = std::make_shared<QSet<QByteArray>>(); // A later line replaces these.
-    const auto step = [=, this](const Item &item, const Next &next) {
-        const auto done = [=, key = item.entry.key](const client::Result<client::Receipt> &answer) {
-            *written += answer.ok() ? 1 : 0;
-            if (answer.ok() && !mayReplace)
-                created->insert(key);
-            endStep(next, {})(answer);
-        };
-        if (item.entry.expiresAtMs && *item.entry.expiresAtMs <= m_session.status().timeMs)
-            next({});
-        else if (mayReplace || created->contains(item.entry.key))
-            m_session.client()->put(item.entry.key, withExpiry(item), this, done);
-        else
-            m_session.client()->create(item.entry.key, withExpiry(item), this, done);
-    };
-    new KeyJob(m_page, tr("Import"), recordsIn(path), step, [=, this](qint64 count, bool) {
-        Q_EMIT statusMessage(tr("Imported %1, skipped %2")
-                                 .arg(displayKeyCount(*written), displayCount(count - *written)));
-        Q_EMIT keysChanged({});
-    });
 }
 
 } // namespace dynakv::admin

@@ -44,7 +44,6 @@ private:
     void removeKey(const base::api::KeyEntry &entry, bool hasCopy, const KeyJob::Next &next,
                    int attempt = 1);
     void countAndRemove(Ranges ranges, std::size_t at);
-    void writeRecords(const QString &path, bool mayReplace);
     [[nodiscard]] client::Value withExpiry(const client::ListedValue &item) const;
 
     Session &m_session;

@@ -23,6 +23,10 @@ dynakv_library(dynakv_cli
         cluster/secret_commands.cpp
         cluster/top_command.cpp
         cluster/use_command.cpp
+        config/apply_command.cpp
+        config/exec_command.cpp
+        config/pull_command.cpp
+        config/pulled_folder.h config/pulled_folder.cpp
         keys/delete_command.cpp
         keys/history_commands.cpp
         keys/key_commands.cpp
@@ -39,10 +43,11 @@ dynakv_library(dynakv_cli
         transfer/export_command.cpp
         transfer/import_command.cpp
         transfer/import_progress.h transfer/import_progress.cpp
-        transfer/import_writer.h transfer/import_writer.cpp
+        transfer/importer.h transfer/importer.cpp
+        transfer/plan_output.h transfer/plan_output.cpp
         transfer/transfer_command.h transfer/transfer_command.cpp
         transfer/transfer_pace.h transfer/transfer_pace.cpp
-    LINK dynakv_client dynakv_console dynakv_transfer dynakv_security dynakv_text dynakv_base dynakv_commit
+    LINK dynakv_bulk dynakv_client dynakv_console dynakv_transfer dynakv_security dynakv_text dynakv_base dynakv_commit
         Qt6::Core Qt6::Network)
 
 qt_add_executable(dynakv main.cpp)

@@ -52,6 +52,9 @@ Command listCommand();    // list_command.cpp
 Command watchCommand();   // watch_command.cpp
 Command lockCommand();    // lock_commands.cpp
 Command leaderCommand();  // lock_commands.cpp
+Command applyCommand();   // apply_command.cpp
+Command pullCommand();    // pull_command.cpp
+Command execCommand();    // exec_command.cpp
 Command exportCommand();  // export_command.cpp
 Command importCommand();  // import_command.cpp
 

@@ -26,7 +26,7 @@ constexpr const char *kNodes =
     "DYNAKV_LISTEN. The default is 127.0.0.1:6660. If a node does not answer, the next one is "
     "asked.";
 
-constexpr std::array<std::pair<const char *, const char *>, 10> kCodes{{
+constexpr std::array<std::pair<const char *, const char *>, 11> kCodes{{
     {"0", "done"},
     {"1", "no such key or node; status and health: something needs attention; import: some "
           "records were refused"},
@@ -35,6 +35,7 @@ constexpr std::array<std::pair<const char *, const char *>, 10> kCodes{{
     {"4", "refused by the node"},
     {"5", "a write may have been stored or not; read the key to find out"},
     {"7", "no node can be reached"},
+    {"10", "--dry-run of apply, import, restore and revert: there are differences"},
     {"65", "a file is damaged or belongs to another cluster"},
     {"73, 74", "a file cannot be opened, read or written"},
     {"75", "export or import stopped before the end, and --resume continues; lock: it was lost"},

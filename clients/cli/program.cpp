@@ -13,15 +13,15 @@ namespace dynakv::cli {
 
 std::vector<Command> allCommands()
 {
-    return {getCommand(),       putCommand(),     deleteCommand(), editCommand(),
-            addCommand(),       mergeCommand(),   listCommand(),   watchCommand(),
-            historyCommand(),   revertCommand(),  lockCommand(),   leaderCommand(),
-            exportCommand(),    importCommand(),  statusCommand(), membersCommand(),
-            replicasCommand(),  healthCommand(),  topCommand(),    usageCommand(),
-            backupCommand(),    restoreCommand(), repairCommand(), compactCommand(),
-            logLevelCommand(),  copiesCommand(),  leaveCommand(),  forgetCommand(),
-            secretCommand(),    tokenCommand(),   revokeCommand(), useCommand(),
-            completionCommand()};
+    return {getCommand(),     putCommand(),    deleteCommand(),  editCommand(),
+            addCommand(),     mergeCommand(),  listCommand(),    watchCommand(),
+            historyCommand(), revertCommand(), lockCommand(),    leaderCommand(),
+            applyCommand(),   pullCommand(),   execCommand(),    exportCommand(),
+            importCommand(),  statusCommand(), membersCommand(), replicasCommand(),
+            healthCommand(),  topCommand(),    usageCommand(),   backupCommand(),
+            restoreCommand(), repairCommand(), compactCommand(), logLevelCommand(),
+            copiesCommand(),  leaveCommand(),  forgetCommand(),  secretCommand(),
+            tokenCommand(),   revokeCommand(), useCommand(),     completionCommand()};
 }
 
 namespace {

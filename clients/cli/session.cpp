@@ -90,6 +90,27 @@ Response Session::askOnly(const base::Endpoint &node, client::Request request)
     return ask(std::move(request));
 }
 
+Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values)
+{
+    client::ListQuery query{
+        .prefix = prefix, .limit = base::limits::kPageKeysMax, .hasValues = true};
+    for (bool isStale = false;;) {
+        client::Request request = client::listRequest(query);
+        request.isPoor = isStale ? nullptr : client::isStaleResponse;
+        Response response = ask(request);
+        const auto page = client::resultOf(response, client::readValuePage);
+        response.failure = page.failure;
+        isStale = response.isStale |= isStale;
+        if (!isDone(response))
+            return response;
+        for (const auto &[entry, value] : page.value->keys)
+            values[entry.key.mid(prefix.size())] = value;
+        query.after = page.value->next;
+        if (query.after.isEmpty())
+            return response;
+    }
+}
+
 JobResult Session::runToEnd(client::Request request, const QByteArray &verb)
 {
     JobResult result;

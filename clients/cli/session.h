@@ -54,6 +54,9 @@ public:
     /// Sends \a request to \a node only. It is sent once, unless it names a member: a load balancer
     /// may choose that one later.
     Response askOnly(const base::Endpoint &node, client::Request request);
+    /// Reads all keys of \a prefix into \a values, by the rest of their names. Returns the first
+    /// response that has failed, or else the last one. That one is stale if any page was.
+    Response askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values);
     /// Sends \a request. If the node starts a job for it, shows the progress until the job has
     /// ended. \a verb says what the job does, for example `deleted`. After stop(), the node is
     /// asked to stop the job.

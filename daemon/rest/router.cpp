@@ -54,7 +54,7 @@ constexpr std::array kRoutes{
           "/v1/batch",
           postBatch,
           Permission::AnyToken,
-          {"r", "w", "durability", "timeout", "node"}},
+          {"r", "w", "durability", "timeout", "meta", "node"}},
     Route{Method::Get,
           "/v1/watch",
           getWatch,

@@ -3,8 +3,11 @@
 
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/api/json_reader.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/limits.h"
 #include "shared/client/result_reader.h"
+
+#include <QJsonDocument>
 
 #include <algorithm>
 
@@ -51,6 +54,41 @@ Request getRequest(const QByteArray &key, const QByteArray &replicas)
     addParameter(request.target, "meta", "true");
     addParameter(request.target, "r", replicas);
     return request;
+}
+
+Request readKeysRequest(const std::vector<QByteArray> &keys)
+{
+    base::api::JsonWriter lines;
+    for (const QByteArray &key : keys)
+        lines.beginObject().text("op", "get").bytes("key", key).endObject().endLine();
+    return {.method = Method::Post,
+            .target = "/v1/batch?r=quorum&meta=true",
+            .body = lines.take(),
+            .contentType = "application/x-ndjson",
+            .responseBytesMax = 2 * base::limits::kBatchBytesMax,
+            .isDryRun = true};
+}
+
+base::Result<std::vector<KeyRead>> readKeyReads(const Response &response)
+{
+    std::vector<KeyRead> reads;
+    for (const QByteArray &line : response.body.trimmed().split('\n')) {
+        const auto members = text::parseJsonObject(line);
+        const text::JsonMember *const status =
+            members ? text::findMember(*members, "status") : nullptr;
+        if (!status)
+            return {base::ErrorCode::Invalid, "a line of the batch has no status"};
+        KeyRead &read = reads.emplace_back(KeyRead{status->text.toByteArray().toInt()});
+        if (read.status == 200) {
+            auto value = storedValueFrom(*members);
+            if (!value)
+                return value.error();
+            read.value = *std::move(value);
+        } else if (read.status != 404) {
+            read.detail = QJsonDocument::fromJson(line)[u"error"][u"detail"].toString().toUtf8();
+        }
+    }
+    return reads;
 }
 
 Request listRequest(const ListQuery &query)

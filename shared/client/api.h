@@ -19,6 +19,18 @@ namespace dynakv::client {
 /// Reads \a key with its version and its times. \a replicas is the parameter `r`, such as `quorum`,
 /// or empty for the default. The reader is readValue().
 Request getRequest(const QByteArray &key, const QByteArray &replicas = {});
+/// What a majority has for one key.
+struct KeyRead
+{
+    int status = 0;                  ///< The HTTP status: 200 with a value, 404 without one.
+    std::optional<Value> value = {}; ///< It has its version, the time of its write, and its expiry.
+    QByteArray detail = {};          ///< Why the key was not read, for people.
+};
+/// Reads up to limits::kBatchLinesMax \a keys from a majority. A key that does not fit into the
+/// response gets the status 413.
+Request readKeysRequest(const std::vector<QByteArray> &keys);
+base::Result<std::vector<KeyRead>> readKeyReads(const Response &response);
+
 /// Lists one page. The reader is readPage(), or readValuePage() if the query asks for values.
 Request listRequest(const ListQuery &query);
 /// Follows the changes of the keys that begin with \a prefix. The request needs a sink.

@@ -44,6 +44,13 @@ Request keepRequest(const QByteArray &prefix, qint64 keep)
                       "&keep=" + QByteArray::number(keep)};
 }
 
+QByteArray whyHistoryBeginsWith(const HistoryEntry &oldest)
+{
+    return oldest.isCreation ? "the key did not exist before that"
+           : oldest.isFound  ? "history was off before that"
+                             : "older versions were dropped";
+}
+
 void sortByTime(std::vector<HistoryEntry> &entries)
 {
     std::ranges::stable_sort(entries, std::greater(), &HistoryEntry::version);

@@ -17,6 +17,8 @@ struct HistoryEntry
     QByteArray name = {};            ///< Name of that token, or `secret`. Can be empty.
     std::optional<Value> value = {}; ///< Only of a put, and only if values were asked for.
     QByteArray json = {};            ///< The entry as the node has sent it.
+    bool isCreation = false;         ///< The key had neither a value nor a history before.
+    bool isFound = false;            ///< The version was written while history was off.
     bool operator==(const HistoryEntry &) const = default;
 };
 
@@ -50,6 +52,10 @@ Request eraseRequest(const HistoryQuery &query);
 Request historyRulesRequest();
 /// Lets the keys of \a prefix keep so many versions.
 Request keepRequest(const QByteArray &prefix, qint64 keep);
+
+/// Says why the history of a key has no version from before \a oldest, which is its oldest entry.
+/// The text is a clause, such as "older versions were dropped".
+QByteArray whyHistoryBeginsWith(const HistoryEntry &oldest);
 
 /// Sorts entries of several keys, the newest first.
 void sortByTime(std::vector<HistoryEntry> &entries);

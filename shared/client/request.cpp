@@ -58,7 +58,8 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs)
     return request;
 }
 
-std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate)
+std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate,
+                                    const QByteArray &ifVersion)
 {
     if (!value.isRaw && (value.bytes.contains('\n') || text::findJsonFault(value.bytes)))
         return std::nullopt;
@@ -70,12 +71,21 @@ std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, b
         json.timestamp("expires_at", value.expiresAtMs);
     if (isCreate)
         json.text("if_none_match", "*");
+    if (!ifVersion.isEmpty())
+        json.text("if_match", ifVersion);
     if (value.isRaw && !value.contentType.isEmpty())
         json.text("content_type", value.contentType);
     if (value.isRaw)
         json.base64("value_b64", value.bytes);
     else
         json.raw("value", value.bytes);
+    return json.endObject().endLine().take();
+}
+
+QByteArray deleteLine(const QByteArray &key, const QByteArray &version)
+{
+    base::api::JsonWriter json;
+    json.beginObject().text("op", "delete").bytes("key", key).text("if_match", version);
     return json.endObject().endLine().take();
 }
 

@@ -103,9 +103,12 @@ QByteArray keyTarget(const QByteArray &key, const QByteArray &path = "/key");
 Request putRequest(const QByteArray &key, const Value &value, int timeoutMs = 0);
 
 /// Returns the line of `POST /v1/batch` that stores \a value under \a key, with the line break at
-/// its end. With \a isCreate, the write fails if the key exists.
-/// Returns nullopt if \a value does not fit into a line: its JSON text contains a line break, which
-/// must not be changed, or is not exactly one value.
-std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate);
+/// its end. With \a isCreate, the write fails if the key exists. With \a ifVersion, it fails unless
+/// that version is stored. Returns nullopt if \a value does not fit into a line: its JSON text
+/// contains a line break, which must not be changed, or is not exactly one value.
+std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate,
+                                    const QByteArray &ifVersion = {});
+/// Returns the line that deletes \a key if it has \a version.
+QByteArray deleteLine(const QByteArray &key, const QByteArray &version);
 
 } // namespace dynakv::client

@@ -66,7 +66,7 @@ void RestClient::useNextNode()
 
 void RestClient::ask(Request request, QObject *context, std::function<void(const Response &)> done)
 {
-    if (m_isReadOnly && request.method != Method::Get) {
+    if (m_isReadOnly && request.isWrite()) {
         const Response refused{.failure = {FailureKind::Refused, "This connection is read only."}};
         QMetaObject::invokeMethod(
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);

@@ -102,6 +102,22 @@ base::Result<Value> readValue(const Response &response)
     return value;
 }
 
+base::Result<Value> storedValueFrom(const std::vector<text::JsonMember> &members)
+{
+    const QByteArray exactJson = text::stringMember(members, "json_b64");
+    auto value = exactJson.isEmpty() ? valueFrom(members)
+                                     : Value{.bytes = QByteArray::fromBase64(exactJson)};
+    if (!value)
+        return value;
+    value->version = text::stringMember(members, "version");
+    for (const auto &[name, field] : {std::pair("updated_at", &Value::updatedAtMs),
+                                      std::pair("expires_at", &Value::expiresAtMs)}) {
+        if (const auto at = base::api::timestampFromText(text::stringMember(members, name)))
+            (*value).*field = *at;
+    }
+    return value;
+}
+
 base::Result<ValuePage> readValuePage(const Response &response)
 {
     const auto members = text::parseJsonObject(response.body, 3);
@@ -155,7 +171,9 @@ base::Result<HistoryPage> readHistoryPage(const Response &response)
                            textOf("token"),
                            textOf("name"),
                            {},
-                           row.text.toByteArray()};
+                           row.text.toByteArray(),
+                           object[u"created"].toBool(),
+                           object[u"found"].toBool()};
         if (object.contains(u"value")) {
             auto value = valueFrom(row.parts);
             if (!value)

@@ -6,6 +6,7 @@
 #include "shared/client/result.h"
 #include "shared/client/history.h"
 #include "shared/client/request.h"
+#include "shared/text/strict_json.h"
 
 #include <map>
 #include <vector>
@@ -19,6 +20,8 @@ QJsonObject objectOf(const Response &response);
 base::Result<base::api::ClusterStatus> readCluster(const Response &response);
 base::Result<base::api::KeyPage> readPage(const Response &response);
 base::Result<Value> readValue(const Response &response);
+/// Reads a value with its version and its times from the \a members of a response with `meta`.
+base::Result<Value> storedValueFrom(const std::vector<text::JsonMember> &members);
 base::Result<ValuePage> readValuePage(const Response &response);
 base::Result<HistoryPage> readHistoryPage(const Response &response);
 /// Returns for each prefix how many versions it keeps.

@@ -19,6 +19,7 @@ enum class ExitCode : int {
     Refused = 4,        ///< `dynakv`: the node answered with an error.
     OutcomeUnknown = 5, ///< `dynakv`: a write may have been stored or not.
     NoConnection = 7,   ///< `dynakv`: no node answers.
+    Differs = 10,       ///< `--dry-run`: the command would change something.
     BadData = 65,       ///< storage.db or an export is damaged, or newer than this program.
     Unavailable = 69,   ///< The address is in use, not allowed or not of this machine.
     CannotCreate = 73,  ///< The data directory cannot be created, written or locked.
@@ -28,7 +29,7 @@ enum class ExitCode : int {
     Unsafe = 78,        ///< Refused, because it is open to the network or harmful.
     BadSecret = 78,    ///< The cluster secret or a certificate's key cannot be read, is invalid, or
                        ///< every user can read it.
-    CannotRun = 127,   ///< `lock`: the command cannot be started.
+    CannotRun = 127,   ///< `lock`, `exec`: the command cannot be started.
     Interrupted = 130, ///< Ended by Ctrl-C or another signal.
 };
 

@@ -74,6 +74,8 @@ NOT_RUN = {
     "| install |": "installs packages, see installer/tests",
     "docker ": "needs Docker",
     "dynakv-backup.timer": "needs systemd, see tests/deploy",
+    "runs-on:": "needs GitHub Actions",
+    "[Service]": "needs systemd",
     "consul kv": "needs Consul and etcd",
 }
 PAGES_NOT_RUN = {

@@ -4,6 +4,8 @@
 #include "clients/cli/keys/key_history.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
+#include "clients/cli/transfer/plan_output.h"
+#include "shared/bulk/revert_plan.h"
 #include "shared/client/result_reader.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
@@ -129,6 +131,11 @@ QByteArray changeTable(const std::vector<HistoryEntry> &entries)
     return table(rows);
 }
 
+bool isSameValue(const client::Value &one, const client::Value &other)
+{
+    return one.bytes == other.bytes && one.contentType == other.contentType;
+}
+
 /// Prints the first \a count of the \a entries of one key, each with its difference.
 ExitCode printLog(Session &session, const std::vector<HistoryEntry> &entries, std::size_t count)
 {
@@ -136,12 +143,16 @@ ExitCode printLog(Session &session, const std::vector<HistoryEntry> &entries, st
     if (const auto *const code = std::get_if<ExitCode>(&read))
         return *code;
     const auto &current = std::get<std::optional<client::Value>>(read);
-    if (current ? current->version > entries.front().version : !entries.front().isDelete)
+    const HistoryEntry &newest = entries.front();
+    // A restore gives the value a new version, but no new entry.
+    const bool isRestored = current && newest.value && isSameValue(*current, *newest.value);
+    if (current ? current->version > newest.version && !isRestored : !newest.isDelete)
         printNote(current ? "the current value is not in the history"
                           : "the key has no value now, for example because it has expired");
     for (std::size_t i = 0; i < count; ++i) {
         const HistoryEntry &entry = entries[i];
-        const bool isCurrent = current && current->version == entry.version;
+        const bool isCurrent =
+            current && (current->version == entry.version || (i == 0 && isRestored));
         const QByteArray author = authorOf(entry);
         const auto before = i + 1 < entries.size() ? entries[i + 1].value : std::nullopt;
         print((i > 0 ? "\nversion " : "version ") + safe(entry.version) +
@@ -160,7 +171,11 @@ ExitCode showHistory(Session &session, client::HistoryQuery query, const History
         return *code;
     auto &[keep, entries, next] = std::get<HistoryPage>(history);
     if (entries.empty())
-        return failWithoutVersion(query.name.isEmpty() ? "all keys" : query.name, "version", keep);
+        return query.isPrefix && keep > 0
+                   ? fail(ExitCode::NotFound,
+                          "no key there has changed since history was turned on")
+                   : failWithoutVersion(session, query.name.isEmpty() ? "all keys" : query.name,
+                                        "version", {keep});
     client::sortByTime(entries);
     const auto limit = static_cast<std::size_t>(options.limit);
     const std::size_t count = limit > 0 ? std::min(limit, entries.size()) : entries.size();
@@ -200,13 +215,8 @@ struct RevertOptions
     QByteArray key = {};
     std::optional<Moment> to = {};
     WriteOptions write = {};
-    bool isConfirmed = false;
+    PlanOptions plan = {};
 };
-
-bool isSameValue(const client::Value &one, const client::Value &other)
-{
-    return one.bytes == other.bytes && one.contentType == other.contentType;
-}
 
 /// Returns the last entry of \a key that is older than \a current, and has another value.
 OrExit<HistoryEntry> previousEntry(Session &session, const QByteArray &key,
@@ -221,12 +231,25 @@ OrExit<HistoryEntry> previousEntry(Session &session, const QByteArray &key,
                                          !isSameValue(*entry.value, *current))))
             return entry;
     }
-    return failWithoutVersion(key, "earlier value", page.keep);
+    return failWithoutVersion(session, key, "earlier value", page);
+}
+
+ExitCode revertFolder(Session &session, const RevertOptions &options)
+{
+    if (!options.to || !options.to->version.isEmpty() || !options.write.version.isEmpty())
+        return fail(ExitCode::Usage, "a folder goes back to a time, not to a version; name one, "
+                                     "such as --to 10m. `dynakv history " +
+                                         options.key + "` lists the changes");
+    return carryOut(session, options.plan, [&](QObject *context, const auto &done) {
+        bulk::planRevert(session.client(), options.key, options.to->unixMs, context, done);
+    });
 }
 
 ExitCode runRevert(Session &session, RevertOptions options)
 {
     const QByteArray &key = options.key;
+    if (key.endsWith('/'))
+        return revertFolder(session, options);
     const auto read = readCurrent(session, key, true);
     if (const auto *const code = std::get_if<ExitCode>(&read))
         return *code;
@@ -244,7 +267,9 @@ ExitCode runRevert(Session &session, RevertOptions options)
         return print(safe(key) + " has this value already; nothing was changed\n");
 
     print(differenceText(current, value));
-    if (!options.isConfirmed && console::isTerminal(stdin) &&
+    if (options.plan.isDryRun)
+        return ExitCode::Differs;
+    if (!options.plan.isConfirmed && console::isTerminal(stdin) &&
         !isConfirmed("Store this in " + key + '?', "--yes"))
         return ExitCode::Usage;
     // The condition makes sure that the write replaces only the value that was printed.
@@ -313,25 +338,31 @@ Command historyCommand()
 Command revertCommand()
 {
     const auto options = std::make_shared<RevertOptions>();
-    return {.name = "revert",
-            .summary = "give a key an earlier value, or bring a deleted key back",
-            .details =
-                "Prints the difference, and asks if it runs in a terminal. If another client "
-                "changes the key\nfirst, nothing is reverted. The key keeps its expiry. "
-                "A deleted key returns without one.",
-            .options = {keyOption(options->key),
-                        {.name = "to",
-                         .form = Option::Word,
-                         .store = into(options->to, parseMoment),
-                         .value = "VERSION",
-                         .help = "a version from `dynakv history`, or a time as for `get --at` "
-                                 "(default: the value before the current one)"},
-                        ifVersionOption(options->write),
-                        toggle("yes", options->isConfirmed, "do it without a question")},
-            .examples = {{"revert flags/beta", "take the last change back"},
-                         {"revert config/shop --to 2h", "go back to the value of two hours ago"}},
-            .synonyms = {"undo", "rollback", "undelete"},
-            .run = [options](Session &session) { return runRevert(session, *options); }};
+    return {
+        .name = "revert",
+        .summary = "give a key or a folder earlier values, or bring deleted keys back",
+        .details =
+            "Prints the difference, and asks if it runs in a terminal. If another client "
+            "changes the key\nfirst, nothing is reverted. The key keeps its expiry. "
+            "A deleted key returns without one.\n"
+            "A KEY that ends with / is a folder, and needs a time. Keys that were created since "
+            "are deleted.\n"
+            "A key whose history does not reach back so far is left alone, and the exit code is 1.",
+        .options = {keyOption(options->key),
+                    {.name = "to",
+                     .form = Option::Word,
+                     .store = into(options->to, parseMoment),
+                     .value = "VERSION",
+                     .help = "a version from `dynakv history`, or a time as for `get --at` "
+                             "(default: the value before the current one)"},
+                    ifVersionOption(options->write),
+                    dryRunOption(options->plan.isDryRun),
+                    toggle("yes", options->plan.isConfirmed, "do it without a question")},
+        .examples = {{"revert flags/beta", "take the last change back"},
+                     {"revert config/shop --to 2h", "go back to the value of two hours ago"},
+                     {"revert config/ --to 10m", "take all changes of a folder back"}},
+        .synonyms = {"undo", "rollback", "undelete"},
+        .run = [options](Session &session) { return runRevert(session, *options); }};
 }
 
 } // namespace dynakv::cli

@@ -5,6 +5,7 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "shared/client/result_reader.h"
+#include "shared/text/field_text.h"
 #include "shared/text/line_diff.h"
 
 #include <QDateTime>
@@ -33,6 +34,10 @@ base::Result<Moment> parseMoment(const QByteArray &text)
     const QString typed = QString::fromUtf8(text);
     if (version.match(typed).hasMatch())
         return Moment{text};
+    if (text::decimalFrom(text))
+        return {base::ErrorCode::Invalid, "'" + text + "' has no unit. Write a time ago such as " +
+                                              text + "m or " + text +
+                                              "h, a date, or a version from `dynakv history`"};
     if (const auto seconds = parseDuration(text))
         return Moment{{}, QDateTime::currentMSecsSinceEpoch() - *seconds * 1000};
     if (const QDateTime time = QDateTime::fromString(typed, Qt::ISODateWithMs); time.isValid()) {
@@ -85,17 +90,21 @@ OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, co
     const auto history = readHistory(session, {.name = key, .hasValues = true});
     if (const auto *const code = std::get_if<ExitCode>(&history))
         return *code;
-    const auto &[keep, entries, next] = std::get<client::HistoryPage>(history);
-    const auto found = std::ranges::find_if(entries, [&](const client::HistoryEntry &each) {
+    const auto &page = std::get<client::HistoryPage>(history);
+    const auto found = std::ranges::find_if(page.entries, [&](const client::HistoryEntry &each) {
         return moment.version.isEmpty() ? each.updatedAtMs <= moment.unixMs
                                         : each.version == moment.version;
     });
-    if (found == entries.end()) {
-        return failWithoutVersion(key,
+    if (found == page.entries.end() && !moment.version.isEmpty() && !page.entries.empty() &&
+        moment.version > page.entries.back().version)
+        return fail(ExitCode::NotFound, key + " never had the version " + moment.version +
+                                            ", or got it while history was off");
+    if (found == page.entries.end()) {
+        return failWithoutVersion(session, key,
                                   moment.version.isEmpty()
                                       ? "version of " + timeText(moment.unixMs) + " or earlier"
                                       : "version " + moment.version,
-                                  keep);
+                                  page);
     }
     if (!found->value)
         return fail(ExitCode::NotFound,
@@ -103,12 +112,21 @@ OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, co
     return *found;
 }
 
-ExitCode failWithoutVersion(const QByteArray &key, const QByteArray &what, int keep)
+ExitCode failWithoutVersion(Session &session, const QByteArray &key, const QByteArray &what,
+                            const client::HistoryPage &history)
 {
-    if (keep > 0)
+    const QByteArray start = "the history of " + key + " has no " + what;
+    if (!history.entries.empty()) {
+        const client::HistoryEntry &oldest = history.entries.back();
+        return fail(ExitCode::NotFound, start + ". It begins at " + timeText(oldest.updatedAtMs) +
+                                            ", and " + client::whyHistoryBeginsWith(oldest));
+    }
+    if (history.keep > 0) {
+        const bool exists = isDone(session.ask(client::getRequest(key)));
         return fail(ExitCode::NotFound,
-                    "the history of " + key + " has no " + what +
-                        "; it begins with the first change after it was turned on");
+                    start + (exists ? ": history was off when the key was last written"
+                                    : ": no such key has existed since history was turned on"));
+    }
     const QByteArray folder = key.left(key.lastIndexOf('/') + 1);
     const std::vector<QByteArray> command{"dynakv", "history", "--keep", "10",
                                           folder.isEmpty() ? key : folder};

@@ -31,7 +31,8 @@ OrExit<std::optional<client::Value>> readCurrent(Session &session, const QByteAr
 OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, const Moment &moment);
 
 /// Says that \a key has no such version as \a what, and why. Returns the exit code.
-ExitCode failWithoutVersion(const QByteArray &key, const QByteArray &what, int keep);
+ExitCode failWithoutVersion(Session &session, const QByteArray &key, const QByteArray &what,
+                            const client::HistoryPage &history);
 /// Returns the changed lines with some others around them. A missing value has no lines.
 QByteArray differenceText(const std::optional<client::Value> &before,
                           const std::optional<client::Value> &after);

@@ -65,6 +65,43 @@ Option yesOption(bool &isConfirmed)
     return toggle("yes", isConfirmed, "do it without a question; scripts need this");
 }
 
+Option dryRunOption(bool &isDryRun)
+{
+    return toggle("dry-run", isDryRun,
+                  "only show the differences; the exit code is 10 if there are any");
+}
+
+Option folderOption(QByteArray &prefix)
+{
+    // `config` would also name the keys of `config-old/`.
+    const auto parse = [](const QByteArray &text) -> Result<QByteArray> {
+        if (text.isEmpty() || !QByteArrayView("/:").contains(text.back()))
+            return {ErrorCode::Invalid, "the prefix must end with / or :, such as " + text + '/'};
+        return text;
+    };
+    return {.name = "prefix",
+            .form = Option::Word,
+            .store = into(prefix, parse),
+            .isRequired = true,
+            .help = "a folder of keys, such as config/"};
+}
+
+Option commandOption(const std::shared_ptr<QStringList> &words)
+{
+    const auto addWord = [words](const QByteArray &text) -> Result<void> {
+        if (!text.isValidUtf8())
+            return {ErrorCode::Invalid, "the text is not UTF-8"};
+        words->append(QString::fromUtf8(text));
+        return {};
+    };
+    return {.name = "command",
+            .form = Option::Words,
+            .store = addWord,
+            .isRequired = true,
+            .canBeEmpty = true,
+            .help = "a program and its arguments; no shell reads them"};
+}
+
 Option progressOption(bool &showsProgress)
 {
     return toggle("progress", showsProgress,

@@ -3,6 +3,8 @@
 
 #include "clients/cli/command.h"
 
+#include <QStringList>
+
 /// Options that several commands have.
 namespace dynakv::cli {
 
@@ -16,6 +18,11 @@ Option keyOption(QByteArray &key);
 /// [PREFIX], the first argument.
 Option prefixOption(QByteArray &prefix);
 Option yesOption(bool &isConfirmed);
+Option dryRunOption(bool &isDryRun);
+/// A required PREFIX that is a folder: it ends with a separator such as `/`.
+Option folderOption(QByteArray &prefix);
+/// The words of a command that follow `--`.
+Option commandOption(const std::shared_ptr<QStringList> &words);
 Option progressOption(bool &showsProgress);
 
 /// The conditions of a write.

@@ -136,7 +136,9 @@ void Lease::onCreated(const Response &response)
 {
     if (!isDone(response)) {
         m_spreadMs = std::min(m_spreadMs * 2, kLockSpreadMsMax);
-        return m_mayBeStored ? m_next.start(0) : waitForRelease(); // A read shows who has it.
+        // A read shows who has it, and whether it is a lock.
+        return m_mayBeStored || !std::exchange(m_hasReadKey, true) ? m_next.start(0)
+                                                                   : waitForRelease();
     }
     const auto receipt = client::readReceipt(response);
     if (!receipt) {
@@ -154,8 +156,17 @@ void Lease::onRead(const Response &response)
     else if (const auto value = client::readValue(response); value && value->bytes == m_value)
         m_version = value->version; // Its age is unknown, so a renewal must confirm it.
     else
-        return waitForRelease();
+        return value && value->ttlSeconds == 0 ? onPermanentKey() : waitForRelease();
     m_next.start(0);
+}
+
+/// A person may have set the key to keep the command from running, so the wait goes on.
+void Lease::onPermanentKey()
+{
+    if (!std::exchange(m_hasNotedPermanentKey, true) && !console::isBlocked(stderr))
+        printNote(m_options.key + " is no lock: it has a value that will never expire. Choose "
+                                  "another key, or delete this one");
+    waitForRelease();
 }
 
 void Lease::onRenewed(const Response &response)
@@ -174,7 +185,13 @@ void Lease::onDeleted(const Response &response)
     if (!isDone(response) && !isMismatch(response))
         printNote("cannot release the lock, so it stays until it expires: " +
                   response.failure.message);
-    Q_EMIT released();
+    // The other clients leave a lock free for 0.4 s after each 2 s, so that a loop cannot keep it.
+    // This program remembers no earlier run, so it pauses as often on average.
+    constexpr int kTurnMs = 2000;
+    constexpr int kFreeMs = 400;
+    const bool pauses = m_acquiredMs && QRandomGenerator::global()->bounded(kTurnMs) <
+                                            m_options.clockMs() - *m_acquiredMs;
+    QTimer::singleShot(pauses ? kFreeMs : 0, this, &Lease::released);
 }
 
 void Lease::onFailure(const Response &response)
@@ -207,6 +224,7 @@ void Lease::confirm()
     m_next.start(static_cast<int>(leftPercent * m_options.ttlSeconds * 10));
     if (std::exchange(m_state, State::Holding) == State::Holding)
         return;
+    m_acquiredMs = m_options.clockMs();
     Q_EMIT acquired();
 }
 

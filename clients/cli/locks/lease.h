@@ -60,6 +60,7 @@ private:
     void send(client::Request request, Handler handler);
     void onCreated(const Response &response);
     void onRead(const Response &response);
+    void onPermanentKey();
     void onRenewed(const Response &response);
     void onDeleted(const Response &response);
     void onFailure(const Response &response);
@@ -79,10 +80,13 @@ private:
     bool m_mayBeStored = false; ///< An attempt to take the lock had an unknown outcome.
     qint64 m_sentMs = 0;
     qint64 m_confirmedMs = 0;
+    std::optional<qint64> m_acquiredMs = {};
     bool m_seemsFree = true;
     /// Limit of the random pause before an attempt. It grows with each refused attempt, and shrinks
     /// when another client wins during the pause. So only a few of many waiting clients try.
     int m_spreadMs = 5;
+    bool m_hasReadKey = false;
+    bool m_hasNotedPermanentKey = false;
     bool m_hasReachedNode = false;
     int m_failures = 0; ///< Failed requests in a row.
     QByteArray m_problem = {};

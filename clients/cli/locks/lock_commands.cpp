@@ -192,12 +192,6 @@ Command lockCommand()
 {
     const auto options = std::make_shared<LeaseOptions>();
     const auto words = std::make_shared<QStringList>();
-    const auto addWord = [words](const QByteArray &text) -> base::Result<void> {
-        if (const auto checked = parseUtf8(text); !checked)
-            return checked.error();
-        words->append(QString::fromUtf8(text));
-        return {};
-    };
     return {
         .name = "lock",
         .summary = "run a command while holding a lock",
@@ -211,12 +205,7 @@ Command lockCommand()
             "The exit code is that of the command, or 3 if the lock stayed taken, 75 if it was "
             "lost, and 127\nif the command cannot be started.",
         .options = {keyOption(options->key),
-                    {.name = "command",
-                     .form = Option::Words,
-                     .store = addWord,
-                     .isRequired = true,
-                     .canBeEmpty = true,
-                     .help = "a program and its arguments; no shell reads them"},
+                    commandOption(words),
                     option("ttl", "TIME", into(options->ttlSeconds, parseLockTtl),
                            "the lock expires this long after its last renewal (default: 15s)"),
                     option("wait", "TIME", into(options->waitSeconds, parseDuration),

@@ -3,6 +3,9 @@
 
 #include "shared/base/result.h"
 
+#include <QStringList>
+
+#include <map>
 #include <memory>
 
 class QProcess;
@@ -43,6 +46,13 @@ private:
 
 /// Returns the exit code of \a command as a shell reports it.
 int exitCodeOf(const QProcess &command);
+
+/// Replaces this process with the program \a words, which also gets the \a variables. Windows
+/// cannot do that, so there it waits for the program and returns its exit code.
+base::Result<int> becomeProgram(const QStringList &words,
+                                const std::map<QByteArray, QByteArray> &variables);
+/// Lets the shell of the system run \a line. Returns its exit code, or 127 if there is no shell.
+int runInShell(const QString &line);
 
 /// Returns the time of a monotonic clock that also runs while the machine is suspended.
 qint64 sinceBootMs();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/locks/process_group.h"
 
+#include "clients/cli/without_glib.h"
 #include "shared/console/core_dumps.h"
 
 #include <QFile>
@@ -203,6 +204,35 @@ int exitCodeOf(const QProcess &command)
 {
     // After a signal, Qt has its number as the exit code.
     return command.exitCode() + (command.exitStatus() == QProcess::CrashExit ? 128 : 0);
+}
+
+base::Result<int> becomeProgram(const QStringList &words,
+                                const std::map<QByteArray, QByteArray> &variables)
+{
+    restoreEnvironment();
+    for (const auto &[name, value] : variables)
+        qputenv(name.constData(), value);
+    std::vector<QByteArray> bytes;
+    std::vector<char *> arguments;
+    bytes.reserve(static_cast<std::size_t>(words.size()));
+    for (const QString &word : words)
+        arguments.push_back(bytes.emplace_back(word.toUtf8()).data());
+    arguments.push_back(nullptr);
+    std::signal(SIGPIPE, SIG_DFL); // Qt ignores it, and a program would inherit that.
+    console::restoreCoreDumps();
+    ::execvp(arguments.front(), arguments.data());
+    return {base::ErrorCode::Io, qt_error_string(errno).toUtf8()};
+}
+
+int runInShell(const QString &line)
+{
+    restoreEnvironment();
+    QProcess shell;
+    shell.setProcessChannelMode(QProcess::ForwardedChannels);
+    shell.setStandardInputFile(QProcess::nullDevice());
+    shell.setChildProcessModifier(console::restoreCoreDumps);
+    shell.start(QStringLiteral("/bin/sh"), {QStringLiteral("-c"), line});
+    return shell.waitForFinished(-1) ? exitCodeOf(shell) : 127;
 }
 
 qint64 sinceBootMs()

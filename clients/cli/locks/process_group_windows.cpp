@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/locks/process_group.h"
 
+#include "clients/cli/without_glib.h"
+
 #include <QProcess>
 
 #include <windows.h>
@@ -70,6 +72,39 @@ void ProcessGroup::passOnInterrupt(const QProcess &) const {}
 int exitCodeOf(const QProcess &command)
 {
     return command.exitCode();
+}
+
+base::Result<int> becomeProgram(const QStringList &words,
+                                const std::map<QByteArray, QByteArray> &variables)
+{
+    restoreEnvironment();
+    QProcessEnvironment environment = QProcessEnvironment::systemEnvironment();
+    for (const auto &[name, value] : variables)
+        environment.insert(QString::fromUtf8(name), QString::fromUtf8(value));
+    QProcess program;
+    program.setProgram(words.first());
+    program.setArguments(words.mid(1));
+    program.setProcessEnvironment(environment);
+    program.setProcessChannelMode(QProcess::ForwardedChannels);
+    program.setInputChannelMode(QProcess::ForwardedInputChannel);
+    ProcessGroup group;
+    if (const auto started = group.start(program); !started)
+        return started.error();
+    // The program gets Ctrl-C from the console too, and decides when to end.
+    ::SetConsoleCtrlHandler(nullptr, TRUE);
+    program.waitForFinished(-1);
+    return exitCodeOf(program);
+}
+
+int runInShell(const QString &line)
+{
+    restoreEnvironment();
+    QProcess shell;
+    shell.setProcessChannelMode(QProcess::ForwardedChannels);
+    shell.setStandardInputFile(QProcess::nullDevice());
+    shell.setNativeArguments(QStringLiteral("/d /s /c \"%1\"").arg(line));
+    shell.start(qEnvironmentVariable("ComSpec", QStringLiteral("cmd.exe")), {});
+    return shell.waitForFinished(-1) ? exitCodeOf(shell) : 127;
 }
 
 qint64 sinceBootMs()

@@ -17,20 +17,23 @@ using Mode = base::FileSystem::OpenMode;
 
 constexpr qint64 kFileBytesMax = 4096;
 constexpr qint64 kForm = 1;
-constexpr std::array<std::pair<const char *, qint64 ImportCounts::*>, 6> kCounts{{
-    {"written", &ImportCounts::written},
-    {"existing", &ImportCounts::existing},
-    {"expired", &ImportCounts::expired},
-    {"failed", &ImportCounts::failed},
-    {"other_prefix", &ImportCounts::otherPrefix},
-    {"entries", &ImportCounts::entries},
+constexpr std::array<std::pair<const char *, qint64 WriteCounts::*>, 9> kCounts{{
+    {"written", &WriteCounts::written},
+    {"existing", &WriteCounts::existing},
+    {"expired", &WriteCounts::expired},
+    {"failed", &WriteCounts::failed},
+    {"other_prefix", &WriteCounts::otherPrefix},
+    {"entries", &WriteCounts::entries},
+    {"same", &WriteCounts::same},
+    {"deleted", &WriteCounts::deleted},
+    {"conflicts", &WriteCounts::conflicts},
 }};
 
 } // namespace
 
-QByteArray toText(ImportMode mode)
+QByteArray toText(WriteMode mode)
 {
-    return mode == ImportMode::Overwrite ? "overwrite" : "only-missing";
+    return mode == WriteMode::Overwrite ? "overwrite" : "only-missing";
 }
 
 QByteArray toText(const ImportProgress &progress)
@@ -61,7 +64,7 @@ Result<ImportProgress> parseImportProgress(const QByteArray &text)
         return reader.error();
     if (form != kForm)
         return {ErrorCode::Unsupported, "import progress: it has an unknown version"};
-    for (const ImportMode each : {ImportMode::OnlyMissing, ImportMode::Overwrite}) {
+    for (const WriteMode each : {WriteMode::OnlyMissing, WriteMode::Overwrite}) {
         if (mode == toText(each)) {
             progress.mode = each;
             return progress;

@@ -2,35 +2,24 @@
 #pragma once
 
 #include "shared/base/file_system.h"
+#include "shared/bulk/change_writer.h"
 
 namespace dynakv::cli {
 
-enum class ImportMode : quint8 {
-    OnlyMissing, ///< Writes only keys that do not exist yet.
-    Overwrite,   ///< Writes every key.
-};
-QByteArray toText(ImportMode mode);
+using bulk::WriteCounts;
+using bulk::WriteMode;
 
-/// The number of records by result.
-struct ImportCounts
-{
-    qint64 written = 0;
-    qint64 existing = 0;    ///< Skipped, because the key exists.
-    qint64 expired = 0;     ///< Skipped, because they have expired.
-    qint64 failed = 0;      ///< Rejected by the node.
-    qint64 otherPrefix = 0; ///< Skipped: of another prefix, or unwanted history entries.
-    qint64 entries = 0;     ///< History entries that were written or existed.
-    bool operator==(const ImportCounts &) const = default;
-};
+/// Returns the option that chooses \a mode, without its dashes.
+QByteArray toText(WriteMode mode);
 
 /// The progress of an import, saved next to its file so that a later run can continue.
 struct ImportProgress
 {
     QByteArray clusterId = {}; ///< The cluster to import into.
-    ImportMode mode = ImportMode::OnlyMissing;
+    WriteMode mode = WriteMode::OnlyMissing;
     QByteArray sha256 = {}; ///< The hash of the file's records.
     qint64 records = 0;     ///< The first records of the file, which are done.
-    ImportCounts counts = {};
+    WriteCounts counts = {};
     bool operator==(const ImportProgress &) const = default;
 };
 

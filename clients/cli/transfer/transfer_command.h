@@ -21,13 +21,15 @@ struct TransferOptions
 {
     QString file = {};      ///< Export: empty for standard output. Import: `-` for standard input.
     QByteArray prefix = {}; ///< Only keys that begin with it.
-    ImportMode mode = ImportMode::OnlyMissing;
+    WriteMode mode = WriteMode::OnlyMissing;
     transfer::ImportFormat format = transfer::ImportFormat::Records;
     bool resumes = false;
     bool isForced = false; ///< Import: accepts a file whose end is missing.
     bool showsProgress = false;
     bool isModeNamed = false; ///< Restore: the user has chosen `mode`.
     bool isBackup = false;    ///< The command is `backup` or `restore`.
+    bool isDryRun = false;    ///< Import: only prints what it would change.
+    bool prunes = false;      ///< Import: deletes the keys of the prefix that are not in the file.
     bool operator==(const TransferOptions &) const = default;
 };
 

@@ -10,10 +10,6 @@ namespace {
 
 constexpr qint64 kPauseMs = 250;
 
-constexpr int kFirstMs = 100;
-constexpr int kGreatestMs = 5000;
-constexpr qint64 kPatienceMs = 60'000;
-
 } // namespace
 
 std::optional<QByteArray> ProgressMeter::update(qint64 done, qint64 total, qint64 nowMs)
@@ -41,22 +37,6 @@ QByteArray ProgressMeter::end()
 {
     const bool wasOpen = std::exchange(m_isLineOpen, false);
     return wasOpen ? QByteArray("\r\x1b[K") : QByteArray();
-}
-
-std::optional<int> RetryPause::refused(qint64 nowMs)
-{
-    if (!m_sinceMs)
-        m_sinceMs = nowMs;
-    m_pauseMs = m_pauseMs == 0 ? kFirstMs : std::min(2 * m_pauseMs, kGreatestMs);
-    if (nowMs + m_pauseMs - *m_sinceMs > kPatienceMs)
-        return std::nullopt;
-    return m_pauseMs;
-}
-
-void RetryPause::succeeded()
-{
-    m_sinceMs.reset();
-    m_pauseMs = 0;
 }
 
 } // namespace dynakv::cli

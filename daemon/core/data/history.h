@@ -45,6 +45,7 @@ struct HistoryEntry
     enum class Kind : quint8 {
         Put,
         Delete,
+        First, ///< A put of a key that had neither a value nor an entry.
         Found, ///< A value that had no entry when a write replaced it. It has no author.
     };
     /// The bytes after the key: a zero, inverted version, kind, time, token and name.

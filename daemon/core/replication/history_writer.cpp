@@ -25,11 +25,14 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
         return;
     const int keep = keepOf(m_node.placement.layout().history, last.key);
     Entries entries = storedEntries(last.key, keep);
+    const bool hadValue = replaced != nullptr && replaced->isLive(turn.wallMs());
     for (const auto &[record, author] : revisions) {
-        const Kind kind = record.kind == RecordKind::Value ? Kind::Put : Kind::Delete;
+        const Kind kind = record.kind != RecordKind::Value ? Kind::Delete
+                          : hadValue || !entries.empty()   ? Kind::Put
+                                                           : Kind::First;
         entries.emplace(entryKeyOf(record, kind, author), &record);
     }
-    if (replaced != nullptr && replaced->isLive(turn.wallMs())) {
+    if (hadValue) {
         if (QByteArray found = entryKeyOf(*replaced, Kind::Found); !hasEntry(found))
             entries.emplace(std::move(found), replaced);
     }

@@ -341,6 +341,16 @@ void Batch::writeRead(JsonWriter &json, const Row &row,
         return writeFault(json, row.line.key, absent);
     writeHead(json, row.line.key, 200);
     json.text("version", seen.version.toString());
+    if (m_hasMeta) {
+        json.timestamp("updated_at", core::updatedAtMsOf(*row.found));
+        if (seen.expiresAtMs != 0)
+            json.timestamp("expires_at", seen.expiresAtMs);
+        if (seen.contentType.isEmpty() &&
+            (seen.value.contains('\n') || seen.value.contains('\r'))) {
+            json.base64("json_b64", seen.value);
+            return;
+        }
+    }
     if (seen.contentType.isEmpty())
         seen.value = text::toJsonLine(std::move(seen.value));
     writeValue(json, seen);
@@ -391,6 +401,9 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
     const auto concern = readConcernOf(query, context);
     if (!concern)
         return problemResponse(400, "bad_parameter", concern.error().message);
+    const auto hasMeta = query.flag("meta");
+    if (!hasMeta)
+        return problemResponse(400, "bad_parameter", hasMeta.error().message);
     if (auto refused = refusedLines(request))
         return *std::move(refused);
     core::WriteRequest options;
@@ -400,8 +413,11 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
     if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
         return *std::move(refused);
 
-    const auto batch = std::make_shared<Batch>(request.rights->id);
+    const auto batch = std::make_shared<Batch>(request.rights->id, *hasMeta);
     const bool hasForbiddenLines = addLines(*batch, request.body, *request.rights, context);
+    if (*hasMeta && batch->hasWrites())
+        return problemResponse(400, "bad_parameter",
+                               "With 'meta', a batch has only gets; nothing was changed.");
     HandlerResult answer = runBatch(batch, *concern, options, context);
     answer.hasForbiddenLines = hasForbiddenLines;
     answer.batchKeys = batch->keys();

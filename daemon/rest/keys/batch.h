@@ -21,9 +21,11 @@ namespace dynakv::rest {
 class Batch
 {
 public:
-    /// \a token is the id of the client's token, or 0.
-    explicit Batch(quint64 token = 0)
+    /// \a token is the id of the client's token, or 0. With \a hasMeta, each get returns the times
+    /// of its value, and keeps the line breaks of JSON.
+    explicit Batch(quint64 token = 0, bool hasMeta = false)
         : m_token(token)
+        , m_hasMeta(hasMeta)
     {
     }
 
@@ -72,6 +74,7 @@ private:
                    core::Readiness readiness) const;
 
     quint64 m_token;
+    bool m_hasMeta;
     std::shared_ptr<base::Reservation> m_memory;
     std::vector<Row> m_rows;
     std::size_t m_writeCount = 0;

@@ -71,6 +71,10 @@ void writeEntry(JsonWriter &json, const HistoryEntry &entry, qint64 valueBytes,
     json.beginObject().bytes("key", entry.key).text("version", entry.version.toString());
     json.timestamp("updated_at", entry.updatedAtMs).flag("deleted", isDelete);
     json.integer("size", isDelete ? 0 : valueBytes);
+    if (entry.kind == HistoryEntry::Kind::First)
+        json.flag("created", true);
+    if (entry.kind == HistoryEntry::Kind::Found)
+        json.flag("found", true);
     if (entry.author.token != 0)
         json.text("token", security::tokenIdText(entry.author.token));
     if (security::isTokenName(entry.author.name))

@@ -26,7 +26,7 @@ private Q_SLOTS:
 void TestImportProgress::progressIsSavedAndLoaded()
 {
     const cli::ImportProgress progress{"00000000000000c1",
-                                       cli::ImportMode::Overwrite,
+                                       cli::WriteMode::Overwrite,
                                        QByteArray(64, 'a'),
                                        9'007'199'254'740'993,
                                        {1, 2, 3, 4}};
@@ -44,7 +44,7 @@ void TestImportProgress::progressIsSavedAndLoaded()
 
 void TestImportProgress::progressFileIsAlwaysComplete()
 {
-    cli::ImportProgress progress{"c1", cli::ImportMode::OnlyMissing, QByteArray(64, 'a'), 1, {}};
+    cli::ImportProgress progress{"c1", cli::WriteMode::OnlyMissing, QByteArray(64, 'a'), 1, {}};
     SimDisk first;
     QVERIFY(cli::ImportProgressFile(first, kPath).save(progress));
     QVERIFY(first.syncDirectory(QStringLiteral("/")));
@@ -68,7 +68,7 @@ void TestImportProgress::damagedProgressIsRefused_data()
 {
     QTest::addColumn<QByteArray>("text");
     const QByteArray good =
-        toText(cli::ImportProgress{"c1", cli::ImportMode::Overwrite, "s", 5, {}});
+        toText(cli::ImportProgress{"c1", cli::WriteMode::Overwrite, "s", 5, {}});
     QTest::newRow("nothing") << QByteArray();
     QTest::newRow("cut") << good.first(good.size() / 2);
     QTest::newRow("another mode") << QByteArray(good).replace("overwrite", "sometimes");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/transfer/transfer_pace.h"
+#include "shared/bulk/retry_pause.h"
 
 #include <QTest>
 
@@ -48,7 +49,7 @@ void TestTransferPace::terminalShowsOneLine()
 
 void TestTransferPace::pauseGrowsUpToALimit()
 {
-    cli::RetryPause pause;
+    bulk::RetryPause pause;
     qint64 nowMs = 1'000'000;
     int last = 0;
     int tries = 0;
@@ -64,7 +65,7 @@ void TestTransferPace::pauseGrowsUpToALimit()
 
 void TestTransferPace::successResetsThePause()
 {
-    cli::RetryPause pause;
+    bulk::RetryPause pause;
     (void)pause.refused(0);
     (void)pause.refused(100);
     pause.succeeded();

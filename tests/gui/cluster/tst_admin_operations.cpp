@@ -61,11 +61,11 @@ void AdminOperationsTest::exportIsImportedUnlessDamaged()
     for (const int choice : {0, 1}) {
         importFile();
         QVERIFY(!m_driver->questionTitle().isEmpty());
-        QVERIFY(m_driver->questionText().startsWith(choice == 0 ? u"1 of them" : u"2 of them"));
+        QVERIFY(m_driver->questionText().startsWith(u"1 of them"));
         confirm("Import 2 keys?", choice);
         waitForJob();
-        QVERIFY(hasSaid("Imported 1 key, skipped 1"));
-        QCOMPARE(rest().value("a?r=all"), choice == 0 ? "2" : "1");
+        VERIFY_SOON(hasSaid("Imported 1 key, skipped 1"));
+        COMPARE_SOON(rest().value("a?r=all"), choice == 0 ? "2" : "1");
         QCOMPARE(rest().get("/key/b?raw&r=all").body, "\xff");
         QVERIFY(expires("b"));
         COMPARE_SOON(m_cluster->rest(0).get("/key/b?raw").status, 200);
@@ -73,7 +73,7 @@ void AdminOperationsTest::exportIsImportedUnlessDamaged()
     write("a", "3");
     QVERIFY(file.resize(file.size() - 10));
     importFile();
-    confirm("Nothing was imported");
+    confirm("Nothing was changed");
     QCOMPARE(rest().value("a"), "3");
 }
 

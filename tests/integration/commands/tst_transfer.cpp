@@ -220,7 +220,7 @@ void TestTransfer::modeDecidesAboutExistingKeys()
     QCOMPARE(to.value("b"), QByteArray("\"to\""));
     const QByteArray before = to.get("/key/a").headers["etag"];
     const ExitResult all = run({"import", "f", "--node", address(*m_to), "--overwrite"});
-    QVERIFY2(all.err.contains("3 written, 0 skipped existing"), all.err.constData());
+    QVERIFY2(all.err.contains("1 written, 2 unchanged, 0 skipped existing"), all.err.constData());
     QCOMPARE(to.value("b"), QByteArray("\"from\""));
     QVERIFY(to.get("/key/a").headers["etag"] > before); // The import must create a new version.
 }

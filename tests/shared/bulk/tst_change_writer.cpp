@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "clients/cli/transfer/import_writer.h"
+#include "shared/bulk/change_writer.h"
 #include "tests/shared/client/fake_cluster.h"
 
 #include <QJsonDocument>
@@ -10,9 +10,9 @@
 #include <set>
 
 using namespace dynakv;
-using cli::ImportCounts;
-using cli::ImportMode;
-using cli::ImportWriter;
+using bulk::ChangeWriter;
+using bulk::WriteCounts;
+using bulk::WriteMode;
 using test::FakeNode;
 using test::FakeRequest;
 using transfer::ExportRecord;
@@ -60,7 +60,7 @@ QByteArray takenWhole(const FakeRequest &request)
     return lineByLine(request, [](const QByteArray &) { return 200; });
 }
 
-bool idles(const ImportWriter &writer)
+bool idles(const ChangeWriter &writer)
 {
     return QTest::qWaitFor([&writer] { return writer.isIdle(); }, 20'000);
 }
@@ -68,7 +68,7 @@ bool idles(const ImportWriter &writer)
 } // namespace
 
 /// Tests requests, limits and results of an import with fake nodes.
-class TestImportWriter : public QObject
+class TestChangeWriter : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
@@ -93,28 +93,27 @@ private Q_SLOTS:
     void lastOfEqualKeysWins();
 
 private:
-    std::unique_ptr<ImportWriter> makeWriter(const base::Endpoint &node,
-                                             ImportMode mode = ImportMode::Overwrite);
+    std::unique_ptr<ChangeWriter> makeWriter(const base::Endpoint &node,
+                                             WriteMode mode = WriteMode::Overwrite);
 
     qint64 m_nowMs = kNowMs;
     std::unique_ptr<client::RestClient> m_client;
 };
 
-void TestImportWriter::init()
+void TestChangeWriter::init()
 {
     m_nowMs = kNowMs;
 }
 
-std::unique_ptr<ImportWriter> TestImportWriter::makeWriter(const base::Endpoint &node,
-                                                           ImportMode mode)
+std::unique_ptr<ChangeWriter> TestChangeWriter::makeWriter(const base::Endpoint &node,
+                                                           WriteMode mode)
 {
     m_client = std::make_unique<client::RestClient>(std::vector{node});
     m_client->setDeadlineMs(60'000);
-    return std::make_unique<ImportWriter>(*m_client, mode, cli::ImportProgress{},
-                                          [this] { return m_nowMs; });
+    return std::make_unique<ChangeWriter>(*m_client, mode, [this] { return m_nowMs; });
 }
 
-void TestImportWriter::everyRecordIsWritten()
+void TestChangeWriter::everyRecordIsWritten()
 {
     test::FakeCluster cluster(1);
     const auto writer = makeWriter(cluster.endpoint(0));
@@ -122,13 +121,13 @@ void TestImportWriter::everyRecordIsWritten()
     int next = 0;
     const auto fill = [&] {
         for (; next < count && writer->hasSpace(); ++next)
-            writer->add(record(next, R"({"b":1.0,"a":12345678901234567890})"), 0);
+            writer->add(bulk::changeOf(record(next, R"({"b":1.0,"a":12345678901234567890})"), 0));
     };
-    connect(writer.get(), &ImportWriter::progressed, this, fill);
+    connect(writer.get(), &ChangeWriter::progressed, this, fill);
     fill();
     QVERIFY(QTest::qWaitFor([&] { return next == count && writer->isIdle(); }, 20'000));
     QCOMPARE(writer->done(), count);
-    QCOMPARE(writer->counts(), (ImportCounts{count, 0, 0, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{count, 0, 0, 0}));
     for (int i = 0; i < count; ++i) {
         const client::Value *const stored = cluster.find(record(i).key);
         QVERIFY(stored);
@@ -136,20 +135,20 @@ void TestImportWriter::everyRecordIsWritten()
     }
 }
 
-void TestImportWriter::onlyMissingKeepsExistingKeys()
+void TestChangeWriter::onlyMissingKeepsExistingKeys()
 {
     test::FakeCluster cluster(1);
     cluster.putJson(record(1).key, "\"old\"");
-    const auto writer = makeWriter(cluster.endpoint(0), ImportMode::OnlyMissing);
+    const auto writer = makeWriter(cluster.endpoint(0), WriteMode::OnlyMissing);
     for (int i = 0; i < 3; ++i)
-        writer->add(record(i), 0);
+        writer->add(bulk::changeOf(record(i), 0));
     QVERIFY(idles(*writer));
-    QCOMPARE(writer->counts(), (ImportCounts{2, 1, 0, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{2, 1, 0, 0}));
     QCOMPARE(cluster.find(record(1).key)->bytes, QByteArray("\"old\""));
     QCOMPARE(cluster.find(record(2).key)->bytes, QByteArray("1"));
 }
 
-void TestImportWriter::unknownOutcomeStopsTheImport()
+void TestChangeWriter::unknownOutcomeStopsTheImport()
 {
     const QByteArray unknown =
         R"({"status":503,"code":"timeout","detail":"late","outcome":"unknown"})";
@@ -162,20 +161,20 @@ void TestImportWriter::unknownOutcomeStopsTheImport()
         first.setClosing(status == 0);
         const FakeNode second(exists);
         client::RestClient nodes({first.endpoint(), second.endpoint()});
-        ImportWriter writer(nodes, ImportMode::OnlyMissing, {}, [] { return kNowMs; });
-        writer.add(record(1), 0);
+        ChangeWriter writer(nodes, WriteMode::OnlyMissing, [] { return kNowMs; });
+        writer.add(bulk::changeOf(record(1), 0));
         QVERIFY(idles(writer));
         QVERIFY(writer.isOutcomeUnknown() && writer.done() == 0 && second.seen().empty());
     }
 }
 
-void TestImportWriter::rawValuesAreWritten()
+void TestChangeWriter::rawValuesAreWritten()
 {
     test::FakeCluster cluster(1);
     const auto writer = makeWriter(cluster.endpoint(0));
     ExportRecord bytes = record(0, QByteArray("\0\xff\r\n", 4));
     bytes.contentType = "image/png";
-    writer->add(bytes, 0);
+    writer->add(bulk::changeOf(bytes, 0));
     QVERIFY(idles(*writer));
     const client::Value *const stored = cluster.find(bytes.key);
     QVERIFY(stored && stored->isRaw);
@@ -183,7 +182,7 @@ void TestImportWriter::rawValuesAreWritten()
     QCOMPARE(stored->contentType, bytes.contentType);
 }
 
-void TestImportWriter::expiryIsSentUnlessItHasPassed()
+void TestChangeWriter::expiryIsSentUnlessItHasPassed()
 {
     test::FakeCluster cluster(1);
     const auto writer = makeWriter(cluster.endpoint(0));
@@ -192,28 +191,28 @@ void TestImportWriter::expiryIsSentUnlessItHasPassed()
     for (std::size_t i = 0; i < expiries.size(); ++i) {
         ExportRecord each = record(static_cast<int>(i));
         each.expiresAtMs = expiries[i];
-        writer->add(each, 0);
+        writer->add(bulk::changeOf(each, 0));
     }
     QVERIFY(idles(*writer));
-    QCOMPARE(writer->counts(), (ImportCounts{3, 0, 2, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{3, 0, 2, 0}));
     QCOMPARE(cluster.node(0).seen().size(), std::size_t(1));
     const QByteArrayList lines = cluster.node(0).seen()[0].body.chopped(1).split('\n');
     QCOMPARE(lines.size(), 3);
     QVERIFY(lines[0].contains("\"k000002\"") && lines[0].contains("2026-01-01T00:00:00.001Z"));
 }
 
-void TestImportWriter::ttlOfPlainLineIsSent()
+void TestChangeWriter::ttlOfPlainLineIsSent()
 {
     const auto line = transfer::parseOtherRecord(R"({"key":"k","value":1,"ttl":5})");
     QVERIFY(line);
     FakeNode node(takenWhole);
     const auto writer = makeWriter(node.endpoint());
-    writer->add(line->record, 0);
+    writer->add(bulk::changeOf(line->record, 0));
     QVERIFY(idles(*writer));
     QVERIFY(node.seen().at(0).body.contains("\"ttl\":5,"));
 }
 
-void TestImportWriter::openRequestsAreLimited()
+void TestChangeWriter::openRequestsAreLimited()
 {
     FakeNode node(takenWhole);
     for (const auto &[valueBytes, least, most] : {std::array{1, 4000, 4000}, {10'000, 400, 420}}) {
@@ -223,7 +222,7 @@ void TestImportWriter::openRequestsAreLimited()
         auto round = [&, next = 0]() mutable {
             const int first = next;
             while (writer->hasSpace() && next - first < 10'000)
-                writer->add(record(next++, '"' + value + '"'), 0);
+                writer->add(bulk::changeOf(record(next++, '"' + value + '"'), 0));
             return next - first;
         };
         int count = round();
@@ -237,7 +236,7 @@ void TestImportWriter::openRequestsAreLimited()
     }
 }
 
-void TestImportWriter::bytesInFlightAreLimited()
+void TestChangeWriter::bytesInFlightAreLimited()
 {
     FakeNode node(
         [](const FakeRequest &) { return FakeNode::response(200, R"({"version":"v"})"); });
@@ -247,33 +246,33 @@ void TestImportWriter::bytesInFlightAreLimited()
     for (const int expected : {1, 3}) { // At first, the speed of the line is not known.
         int count = 0;
         for (; writer->hasSpace() && count < 10; ++count)
-            writer->add(record(next++, large), 0);
+            writer->add(bulk::changeOf(record(next++, large), 0));
         QCOMPARE(count, expected);
         QVERIFY(idles(*writer));
     }
 }
 
-void TestImportWriter::largeRecordGetsItsOwnRequest()
+void TestChangeWriter::largeRecordGetsItsOwnRequest()
 {
     test::FakeCluster cluster(1);
-    const auto writer = makeWriter(cluster.endpoint(0), ImportMode::OnlyMissing);
+    const auto writer = makeWriter(cluster.endpoint(0), WriteMode::OnlyMissing);
     const QByteArray broken = "{\n \"a\": 1\n}";
     const QByteArray large = '"' + QByteArray(2'000'000, 'x') + '"';
     cluster.putJson(record(3).key, "\"old\"");
-    writer->add(record(0), 0);
-    writer->add(record(1, broken), 0);
-    writer->add(record(2, large), 0);
-    writer->add(record(3, broken), 0);
-    writer->add(record(4), 0);
+    writer->add(bulk::changeOf(record(0), 0));
+    writer->add(bulk::changeOf(record(1, broken), 0));
+    writer->add(bulk::changeOf(record(2, large), 0));
+    writer->add(bulk::changeOf(record(3, broken), 0));
+    writer->add(bulk::changeOf(record(4), 0));
     QVERIFY(idles(*writer));
-    QCOMPARE(writer->counts(), (ImportCounts{4, 1, 0, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{4, 1, 0, 0}));
     QCOMPARE(cluster.find(record(1).key)->bytes, broken);
     QCOMPARE(cluster.find(record(2).key)->bytes, large);
     QCOMPARE(cluster.find(record(3).key)->bytes, QByteArray("\"old\""));
     QCOMPARE(cluster.node(0).seen().size(), std::size_t(4));
 }
 
-void TestImportWriter::unavailableNodeIsTriedAgain()
+void TestChangeWriter::unavailableNodeIsTriedAgain()
 {
     int refusals = 0;
     FakeNode node([&](const FakeRequest &request) {
@@ -281,13 +280,13 @@ void TestImportWriter::unavailableNodeIsTriedAgain()
     });
     const auto writer = makeWriter(node.endpoint());
     for (int i = 0; i < 1500; ++i)
-        writer->add(record(i), 0);
+        writer->add(bulk::changeOf(record(i), 0));
     QVERIFY(idles(*writer));
     QVERIFY2(writer->stopReason().isEmpty(), writer->stopReason().constData());
-    QCOMPARE(writer->counts(), (ImportCounts{1500, 0, 0, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{1500, 0, 0, 0}));
 }
 
-void TestImportWriter::unavailableLinesAreSentAgain()
+void TestChangeWriter::unavailableLinesAreSentAgain()
 {
     std::set<QByteArray> refused;
     FakeNode node([&](const FakeRequest &request) {
@@ -297,27 +296,27 @@ void TestImportWriter::unavailableLinesAreSentAgain()
     });
     const auto writer = makeWriter(node.endpoint());
     for (int i = 0; i < 100; ++i)
-        writer->add(record(i), 0);
+        writer->add(bulk::changeOf(record(i), 0));
     QVERIFY(idles(*writer));
-    QCOMPARE(writer->counts(), (ImportCounts{100, 0, 0, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{100, 0, 0, 0}));
     QCOMPARE(node.seen().size(), std::size_t(2));
     QCOMPARE(keysOf(node.seen()[1]).size(), 10); // Only the refused ones.
 }
 
-void TestImportWriter::unavailableLinesGoToOtherNode()
+void TestChangeWriter::unavailableLinesGoToOtherNode()
 {
     const FakeNode full([](const FakeRequest &request) {
         return lineByLine(request, [](const QByteArray &) { return 503; });
     });
     const FakeNode healthy(takenWhole);
     client::RestClient nodes({full.endpoint(), healthy.endpoint()});
-    ImportWriter writer(nodes, ImportMode::Overwrite, {}, [] { return kNowMs; });
-    writer.add(record(1), 0);
+    ChangeWriter writer(nodes, WriteMode::Overwrite, [] { return kNowMs; });
+    writer.add(bulk::changeOf(record(1), 0));
     QVERIFY(idles(writer));
-    QCOMPARE(writer.counts(), (ImportCounts{1, 0, 0, 0}));
+    QCOMPARE(writer.counts(), (WriteCounts{1, 0, 0, 0}));
 }
 
-void TestImportWriter::invalidAnswerStopsTheImport()
+void TestChangeWriter::invalidAnswerStopsTheImport()
 {
     for (const QByteArray &body : {QByteArray("{\"status\":200}\n"), QByteArray("{}\n{}\n"),
                                    QByteArray("<html>\n\n"), QByteArray()}) {
@@ -325,15 +324,15 @@ void TestImportWriter::invalidAnswerStopsTheImport()
             return FakeNode::response(200, body, {}, "application/x-ndjson");
         });
         const auto writer = makeWriter(node.endpoint());
-        writer->add(record(0), 0);
-        writer->add(record(1), 0);
+        writer->add(bulk::changeOf(record(0), 0));
+        writer->add(bulk::changeOf(record(1), 0));
         QVERIFY(idles(*writer));
         QVERIFY(!writer->stopReason().isEmpty());
         QCOMPARE(writer->done(), 0);
     }
 }
 
-void TestImportWriter::refusedRecordDoesNotStopTheImport()
+void TestChangeWriter::refusedRecordDoesNotStopTheImport()
 {
     FakeNode node([](const FakeRequest &request) {
         return lineByLine(request, [](const QByteArray &key) {
@@ -342,45 +341,45 @@ void TestImportWriter::refusedRecordDoesNotStopTheImport()
     });
     const auto writer = makeWriter(node.endpoint());
     QList<qint64> lines;
-    connect(writer.get(), &ImportWriter::recordRefused, this,
+    connect(writer.get(), &ChangeWriter::recordRefused, this,
             [&](qint64 line, const QByteArray &key, const QByteArray &why) {
                 lines += line;
                 QVERIFY(key.endsWith("3"));
                 QCOMPARE(why, QByteArray("because"));
             });
     for (int i = 0; i < 20; ++i)
-        writer->add(record(i), i + 2);
+        writer->add(bulk::changeOf(record(i), i + 2));
     QVERIFY(idles(*writer));
-    QCOMPARE(writer->counts(), (ImportCounts{18, 0, 0, 2}));
+    QCOMPARE(writer->counts(), (WriteCounts{18, 0, 0, 2}));
     QCOMPARE(lines, (QList<qint64>{5, 15}));
 }
 
-void TestImportWriter::largeTextIsRefusedWithItsSize()
+void TestChangeWriter::largeTextIsRefusedWithItsSize()
 {
     FakeNode node([](const FakeRequest &request) {
         return lineByLine(request, [](const QByteArray &) { return 413; });
     });
     const auto writer = makeWriter(node.endpoint());
     QByteArray reason;
-    connect(writer.get(), &ImportWriter::recordRefused, this,
+    connect(writer.get(), &ChangeWriter::recordRefused, this,
             [&](qint64, const QByteArray &, const QByteArray &why) { reason = why; });
-    writer->add(record(0, "\"\\n\\n\""), 1);
+    writer->add(bulk::changeOf(record(0, "\"\\n\\n\""), 1));
     QVERIFY(idles(*writer));
     QVERIFY2(reason.startsWith("because (as JSON, this text has 6 bytes"), reason.constData());
 }
 
-void TestImportWriter::errorForAllRecordsStopsTheImport()
+void TestChangeWriter::errorForAllRecordsStopsTheImport()
 {
     FakeNode node([](const FakeRequest &) { return refusal(421); });
     const auto writer = makeWriter(node.endpoint());
-    writer->add(record(0), 0);
+    writer->add(bulk::changeOf(record(0), 0));
     QVERIFY(idles(*writer));
     QCOMPARE(writer->stopReason(), QByteArray("because"));
     QVERIFY(!writer->hasSpace());
     QCOMPARE(writer->done(), 0);
 }
 
-void TestImportWriter::doneWaitsForEarlierRecords()
+void TestChangeWriter::doneWaitsForEarlierRecords()
 {
     int before = -1; // Records before the batch that gets no answer.
     FakeNode node([&before](const FakeRequest &request) {
@@ -391,13 +390,13 @@ void TestImportWriter::doneWaitsForEarlierRecords()
     });
     const auto writer = makeWriter(node.endpoint());
     for (int i = 0; i < 4000; ++i)
-        writer->add(record(i), 0);
+        writer->add(bulk::changeOf(record(i), 0));
     QVERIFY(QTest::qWaitFor([&] { return writer->done() == before; }, 20'000));
     QVERIFY(!writer->isIdle());
-    QCOMPARE(writer->counts(), (ImportCounts{before, 0, 0, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{before, 0, 0, 0}));
 }
 
-void TestImportWriter::lastOfEqualKeysWins()
+void TestChangeWriter::lastOfEqualKeysWins()
 {
     // The first batch fails at first, so a second one could overtake it.
     int requests = 0;
@@ -414,16 +413,16 @@ void TestImportWriter::lastOfEqualKeysWins()
     int next = 0;
     const auto fill = [&] {
         for (; next < count && writer->hasSpace(); ++next)
-            writer->add(record(1, QByteArray::number(next)), next);
+            writer->add(bulk::changeOf(record(1, QByteArray::number(next)), next));
     };
-    connect(writer.get(), &ImportWriter::progressed, this, fill);
+    connect(writer.get(), &ChangeWriter::progressed, this, fill);
     fill();
     QVERIFY(next < count); // It takes no more until the first one is done.
     QVERIFY(QTest::qWaitFor([&] { return next == count && writer->isIdle(); }, 20'000));
-    QCOMPARE(writer->counts(), (ImportCounts{count, 0, 0, 0}));
+    QCOMPARE(writer->counts(), (WriteCounts{count, 0, 0, 0}));
     QCOMPARE(written, (QByteArrayList{"\"value\":0}", "\"value\":1}", "\"value\":2}",
                                       "\"value\":3}", "\"value\":4}"}));
 }
 
-QTEST_GUILESS_MAIN(TestImportWriter)
-#include "tst_import_writer.moc"
+QTEST_GUILESS_MAIN(TestChangeWriter)
+#include "tst_change_writer.moc"

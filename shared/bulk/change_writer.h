@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "clients/cli/transfer/import_progress.h"
-#include "clients/cli/transfer/transfer_pace.h"
+#include "shared/bulk/change.h"
+#include "shared/bulk/retry_pause.h"
 #include "shared/client/rest_client.h"
-#include "shared/transfer/export_line.h"
 
 #include <QElapsedTimer>
 #include <QObject>
@@ -15,7 +14,29 @@
 #include <functional>
 #include <vector>
 
-namespace dynakv::cli {
+namespace dynakv::bulk {
+
+/// The condition of each put. A delete always needs the version of Change::before.
+enum class WriteMode : quint8 {
+    OnlyMissing, ///< The key does not exist.
+    Overwrite,   ///< There is no condition.
+    AsPlanned,   ///< The key is still as the planner has found it.
+};
+
+/// The number of records by result.
+struct WriteCounts
+{
+    qint64 written = 0;
+    qint64 existing = 0;    ///< Skipped by WriteMode::OnlyMissing.
+    qint64 expired = 0;     ///< Skipped, because they have expired.
+    qint64 failed = 0;      ///< Rejected by the node.
+    qint64 otherPrefix = 0; ///< Skipped: of another prefix, or unwanted history entries.
+    qint64 entries = 0;     ///< History entries that were written or existed.
+    qint64 same = 0;        ///< Skipped, because the key has this value.
+    qint64 deleted = 0;
+    qint64 conflicts = 0; ///< Left alone, because another client has changed the key meanwhile.
+    bool operator==(const WriteCounts &) const = default;
+};
 
 /// Writes records to a cluster in batches, through REST. Limits the number of open requests and
 /// their bytes. A record that does not fit into a batch gets its own request. Lines that a node
@@ -24,17 +45,20 @@ namespace dynakv::cli {
 ///
 /// Records can be written in another order than they were added, but those of one key never are.
 /// Needs a running event loop.
-class ImportWriter final : public QObject
+class ChangeWriter final : public QObject
 {
     Q_OBJECT
 public:
-    /// Starts after \a begin.records. \a wallMs returns the Unix time, to skip expired records.
-    ImportWriter(client::RestClient &client, ImportMode mode, const ImportProgress &begin,
-                 std::function<qint64()> wallMs);
+    /// \a wallMs returns the Unix time, to skip expired records. \a done and \a counts are those of
+    /// an earlier run.
+    ChangeWriter(client::RestClient &client, WriteMode mode, std::function<qint64()> wallMs,
+                 qint64 done = 0, const WriteCounts &counts = {});
 
     [[nodiscard]] bool hasSpace() const;
-    /// Adds the next record, which is in \a line of the file.
-    void add(transfer::ExportRecord record, qint64 line);
+    /// Adds the next record. Call it only while hasSpace().
+    void add(Change change);
+    /// Adds all \a changes as space becomes free. The writer is idle again when they are done.
+    void addAll(std::vector<Change> changes);
     /// Counts the next record as done, without writing it.
     void skip();
     /// Stops sending. Open requests still finish, see isIdle(). Only the first reason counts.
@@ -50,31 +74,32 @@ public:
     /// The first records of the file, which are all done.
     [[nodiscard]] qint64 done() const { return m_done; }
     /// Of the first done() records.
-    [[nodiscard]] const ImportCounts &counts() const { return m_counts; }
+    [[nodiscard]] const WriteCounts &counts() const { return m_counts; }
     /// The written records whose batch no majority of the replicas has confirmed.
     [[nodiscard]] qint64 onMinority() const { return m_onMinority; }
 
 Q_SIGNALS:
-    /// Emitted after each response: hasRoom() and isIdle() may have changed.
+    /// Emitted after each response: hasSpace() and isIdle() may have changed.
     void progressed();
     void recordRefused(qint64 line, const QByteArray &key, const QByteArray &why);
+    void conflicted(const QByteArray &key);
     /// The cluster cannot take records now. They are sent again after a pause.
     void paused(const QByteArray &why);
 
 private:
-    using Result = qint64 ImportCounts::*;
+    using Result = qint64 WriteCounts::*;
     struct Slot
     {
-        transfer::ExportRecord record = {};
-        qint64 line = 0;
+        Change change = {};
         Result result = nullptr; ///< Null until the record is done.
     };
 
     // Records are identified by their number in the file, which begins at 1.
     Slot &slot(qint64 number);
+    void addQueued();
     void begin(qint64 number);
     void collect(qint64 number);
-    void sendAlone(qint64 number, const client::Value &value);
+    void sendAlone(qint64 number);
     void sendCollected();
     void growBatches(qsizetype bytes, int tookMs);
     void onBatchAnswer(const std::vector<qint64> &numbers,
@@ -84,12 +109,13 @@ private:
     void sendAgain();
     void close(qint64 number, Result result);
 
-    const ImportMode m_mode;
+    const WriteMode m_mode;
     std::function<qint64()> m_wallMs;
     client::RestClient &m_client;
-    std::deque<Slot> m_slots; ///< The records after the first m_done.
+    std::deque<Change> m_queued; ///< See addAll().
+    std::deque<Slot> m_slots;    ///< The records after the first m_done.
     qint64 m_done = 0;
-    ImportCounts m_counts = {};
+    WriteCounts m_counts = {};
     qint64 m_onMinority = 0;
     QSet<QByteArray> m_openKeys; ///< The keys of the records that were begun and are not done.
     qint64 m_waiting = 0;        ///< The last record, if its key is open. It must win. 0 if not.
@@ -107,4 +133,4 @@ private:
     bool m_isOutcomeUnknown = false;
 };
 
-} // namespace dynakv::cli
+} // namespace dynakv::bulk

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "clients/cli/transfer/import_writer.h"
+#include "shared/bulk/change_writer.h"
 
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/limits.h"
 #include "shared/client/result_reader.h"
 
 #include <utility>
+#include <algorithm>
 
-namespace dynakv::cli {
+namespace dynakv::bulk {
 namespace {
 
 /// Enough requests to keep the node busy: one is being synced, one waits, and two are in transit.
@@ -28,34 +29,40 @@ constexpr int kPreconditionFailed = 412;
 constexpr int kTooLarge = 413;
 constexpr int kUnsupportedType = 415;
 
-QByteArray refusalText(const transfer::ExportRecord &record, const client::LineResult &answer)
+QByteArray refusalText(const Change &change, const client::LineResult &answer)
 {
+    const client::Value value = change.after.value_or(client::Value());
     // Escapes can make a text much larger than it was in etcd or Consul.
-    if (answer.status != kTooLarge || !record.value.startsWith('"') ||
-        !record.contentType.isEmpty())
+    if (answer.status != kTooLarge || !value.bytes.startsWith('"') || value.isRaw)
         return answer.detail;
-    return answer.detail + " (as JSON, this text has " + QByteArray::number(record.value.size()) +
+    return answer.detail + " (as JSON, this text has " + QByteArray::number(value.bytes.size()) +
            " bytes; `dynakv put --type text/plain` stores it unchanged)";
+}
+
+qsizetype bytesOf(const Change &change)
+{
+    return change.after ? change.after->bytes.size() : 0;
 }
 
 } // namespace
 
-ImportWriter::ImportWriter(client::RestClient &client, ImportMode mode, const ImportProgress &begin,
-                           std::function<qint64()> wallMs)
+ChangeWriter::ChangeWriter(client::RestClient &client, WriteMode mode,
+                           std::function<qint64()> wallMs, qint64 done, const WriteCounts &counts)
     : m_mode(mode)
     , m_wallMs(std::move(wallMs))
     , m_client(client)
-    , m_done(begin.records)
-    , m_counts(begin.counts)
+    , m_done(done)
+    , m_counts(counts)
 {
     m_elapsed.start();
+    connect(this, &ChangeWriter::progressed, this, &ChangeWriter::addQueued); // Before all others.
     m_pauseTimer.setSingleShot(true);
-    connect(&m_pauseTimer, &QTimer::timeout, this, &ImportWriter::sendAgain);
+    connect(&m_pauseTimer, &QTimer::timeout, this, &ChangeWriter::sendAgain);
     m_collectTimer.setSingleShot(true);
-    connect(&m_collectTimer, &QTimer::timeout, this, &ImportWriter::sendCollected);
+    connect(&m_collectTimer, &QTimer::timeout, this, &ChangeWriter::sendCollected);
 }
 
-bool ImportWriter::hasSpace() const
+bool ChangeWriter::hasSpace() const
 {
     // While batches are small, the line may be slow. Large values must then not share it.
     const qint64 bytesMax =
@@ -64,27 +71,46 @@ bool ImportWriter::hasSpace() const
            m_bytesInFlight < bytesMax && m_slots.size() < kSlotsMax && m_waiting == 0;
 }
 
-ImportWriter::Slot &ImportWriter::slot(qint64 number)
+ChangeWriter::Slot &ChangeWriter::slot(qint64 number)
 {
     return m_slots[static_cast<std::size_t>(number - m_done - 1)];
 }
 
-void ImportWriter::add(transfer::ExportRecord record, qint64 line)
+void ChangeWriter::add(Change change)
 {
-    m_bytesInFlight += record.value.size();
-    m_slots.push_back({std::move(record), line});
-    begin(m_done + static_cast<qint64>(m_slots.size()));
+    const bool exists = m_mode == WriteMode::OnlyMissing && change.after && change.before;
+    const bool isSame = change.kind == Change::Kind::Same;
+    const qint64 number = m_done + std::ssize(m_slots) + 1;
+    if (!exists && !isSame) {
+        m_bytesInFlight += bytesOf(change);
+        m_slots.push_back({std::move(change)});
+        return begin(number);
+    }
+    m_slots.emplace_back();
+    close(number, exists ? &WriteCounts::existing : &WriteCounts::same);
 }
 
-void ImportWriter::skip()
+void ChangeWriter::addAll(std::vector<Change> changes)
+{
+    std::ranges::move(changes, std::back_inserter(m_queued));
+    QTimer::singleShot(0, this, &ChangeWriter::progressed);
+}
+
+void ChangeWriter::addQueued()
+{
+    for (; !m_queued.empty() && hasSpace(); m_queued.pop_front())
+        add(std::move(m_queued.front()));
+}
+
+void ChangeWriter::skip()
 {
     m_slots.emplace_back();
-    close(m_done + static_cast<qint64>(m_slots.size()), &ImportCounts::otherPrefix);
+    close(m_done + static_cast<qint64>(m_slots.size()), &WriteCounts::otherPrefix);
 }
 
-void ImportWriter::begin(qint64 number)
+void ChangeWriter::begin(qint64 number)
 {
-    const QByteArray &key = slot(number).record.key;
+    const QByteArray &key = slot(number).change.key;
     m_waiting = m_openKeys.contains(key) ? number : 0;
     if (m_waiting != 0)
         return;
@@ -92,24 +118,26 @@ void ImportWriter::begin(qint64 number)
     collect(number);
 }
 
-void ImportWriter::collect(qint64 number)
+void ChangeWriter::collect(qint64 number)
 {
-    const transfer::ExportRecord &record = slot(number).record;
-    const qint64 wallMs = m_wallMs();
-    if (record.expiresAtMs && *record.expiresAtMs <= wallMs)
-        return close(number, &ImportCounts::expired);
-    if (record.key.isEmpty() || record.key.size() > base::limits::kKeyBytesMax)
+    const Change &change = slot(number).change;
+    if (change.hasExpired(m_wallMs()))
+        return close(number, &WriteCounts::expired);
+    if (change.key.isEmpty() || change.key.size() > base::limits::kKeyBytesMax)
         return onAnswer(number, {kBadRequest, {}, "a key has 1 to 1024 bytes", false});
-    const client::Value value{.bytes = record.value,
-                              .isRaw = !record.contentType.isEmpty(),
-                              .contentType = record.contentType,
-                              .ttlSeconds = record.ttlSeconds,
-                              .expiresAtMs = record.expiresAtMs.value_or(0)};
-    const auto text = value.bytes.size() < kBatchBytesMax
-                          ? client::batchLine(record.key, value, m_mode == ImportMode::OnlyMissing)
-                          : std::nullopt;
+    const QByteArray version = change.before ? change.before->version : QByteArray();
+    const bool isAsPlanned = m_mode == WriteMode::AsPlanned;
+    // A line of a batch cannot keep an expiry.
+    const bool hasExpiry = change.before && change.before->expiresAtMs != 0;
+    std::optional<QByteArray> text;
+    if (!change.after)
+        text = client::deleteLine(change.key, version);
+    else if (bytesOf(change) < kBatchBytesMax && !(change.after->keepsExpiry && hasExpiry))
+        text = client::batchLine(change.key, *change.after,
+                                 isAsPlanned ? !change.before : m_mode == WriteMode::OnlyMissing,
+                                 isAsPlanned ? version : QByteArray());
     if (!text)
-        return sendAlone(number, value);
+        return sendAlone(number);
     if (m_collected.size() + text->size() > m_batchBytes)
         sendCollected();
     m_collected += *text;
@@ -120,8 +148,11 @@ void ImportWriter::collect(qint64 number)
         m_collectTimer.start(0);
 }
 
-void ImportWriter::sendAlone(qint64 number, const client::Value &value)
+void ChangeWriter::sendAlone(qint64 number)
 {
+    const Change &change = slot(number).change;
+    client::Value value = *change.after;
+    value.keepsExpiry &= change.before.has_value();
     ++m_inFlight;
     const auto done = [this, number,
                        bytes = value.bytes.size()](const client::Result<client::Receipt> &answer) {
@@ -138,14 +169,15 @@ void ImportWriter::sendAlone(qint64 number, const client::Value &value)
                           answer.ok() ? answer.value->durability : QByteArray()});
         Q_EMIT progressed();
     };
-    const QByteArray &key = slot(number).record.key;
-    if (m_mode == ImportMode::Overwrite)
-        m_client.put(key, value, this, done);
+    if (m_mode == WriteMode::Overwrite)
+        m_client.put(change.key, value, this, done);
+    else if (change.before)
+        m_client.replace(change.key, change.before->version, value, this, done);
     else
-        m_client.create(key, value, this, done);
+        m_client.create(change.key, value, this, done);
 }
 
-void ImportWriter::sendCollected()
+void ChangeWriter::sendCollected()
 {
     m_collectTimer.stop();
     if (m_collected.isEmpty())
@@ -164,13 +196,13 @@ void ImportWriter::sendCollected()
 }
 
 /// Notes that a request of \a bytes has taken \a tookMs.
-void ImportWriter::growBatches(qsizetype bytes, int tookMs)
+void ChangeWriter::growBatches(qsizetype bytes, int tookMs)
 {
     const qsizetype possible = std::min(2 * bytes, bytes * kBatchMs / std::max(tookMs, 1));
     m_batchBytes = std::clamp(possible, m_batchBytes, kBatchBytesMax);
 }
 
-void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
+void ChangeWriter::onBatchAnswer(const std::vector<qint64> &numbers,
                                  const client::Result<std::vector<client::LineResult>> &answer)
 {
     m_isOutcomeUnknown |= answer.failure.outcomeUnknown;
@@ -180,37 +212,40 @@ void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
         onAnswer(numbers[i], (*answer.value)[i]);
 }
 
-void ImportWriter::onAnswer(qint64 number, const client::LineResult &answer)
+void ChangeWriter::onAnswer(qint64 number, const client::LineResult &answer)
 {
     m_isOutcomeUnknown |= answer.outcomeUnknown;
     if (answer.outcomeUnknown)
         return stop(answer.detail);
+    const Change &change = slot(number).change;
     switch (answer.status) {
     case kOk:
         m_pause.succeeded();
         // A conditional write has needed a majority anyway.
         m_onMinority +=
-            m_mode == ImportMode::Overwrite && client::isMinority(answer.durability) ? 1 : 0;
-        return close(number, &ImportCounts::written);
+            m_mode == WriteMode::Overwrite && client::isMinority(answer.durability) ? 1 : 0;
+        return close(number, change.after ? &WriteCounts::written : &WriteCounts::deleted);
     case client::kUnavailable:
         return tryAgain(number, answer.detail);
     case kPreconditionFailed:
         m_pause.succeeded();
-        return close(number, &ImportCounts::existing);
+        if (m_mode == WriteMode::OnlyMissing && change.after)
+            return close(number, &WriteCounts::existing);
+        Q_EMIT conflicted(change.key);
+        return close(number, &WriteCounts::conflicts);
     case kBadRequest:
     case kForbidden: // The token allows only some keys.
     case kTooLarge:
     case kUnsupportedType:
-        Q_EMIT recordRefused(slot(number).line, slot(number).record.key,
-                             refusalText(slot(number).record, answer));
-        return close(number, &ImportCounts::failed);
+        Q_EMIT recordRefused(change.line, change.key, refusalText(change, answer));
+        return close(number, &WriteCounts::failed);
     default:
         // The error is not about this record, so the next ones would fail too.
         stop(answer.detail);
     }
 }
 
-void ImportWriter::tryAgain(qint64 number, const QByteArray &why)
+void ChangeWriter::tryAgain(qint64 number, const QByteArray &why)
 {
     if (!m_stopReason.isEmpty())
         return;
@@ -224,7 +259,7 @@ void ImportWriter::tryAgain(qint64 number, const QByteArray &why)
     Q_EMIT paused(why);
 }
 
-void ImportWriter::sendAgain()
+void ChangeWriter::sendAgain()
 {
     m_client.useNextNode();
     for (const qint64 number : std::exchange(m_again, {}))
@@ -232,14 +267,14 @@ void ImportWriter::sendAgain()
     Q_EMIT progressed();
 }
 
-void ImportWriter::close(qint64 number, Result result)
+void ChangeWriter::close(qint64 number, Result result)
 {
     Slot &closed = slot(number);
-    if (base::api::isHidden(closed.record.key) && result != &ImportCounts::failed)
-        result = &ImportCounts::entries;
-    m_bytesInFlight -= closed.record.value.size();
-    m_openKeys.remove(closed.record.key);
-    closed = {{}, closed.line, result};
+    if (base::api::isHidden(closed.change.key) && result != &WriteCounts::failed)
+        result = &WriteCounts::entries;
+    m_bytesInFlight -= bytesOf(closed.change);
+    m_openKeys.remove(closed.change.key);
+    closed = {{}, result};
     for (; !m_slots.empty() && m_slots.front().result; m_slots.pop_front()) {
         ++(m_counts.*m_slots.front().result);
         ++m_done;
@@ -248,12 +283,13 @@ void ImportWriter::close(qint64 number, Result result)
         begin(m_waiting);
 }
 
-void ImportWriter::stop(const QByteArray &why)
+void ChangeWriter::stop(const QByteArray &why)
 {
     if (!m_stopReason.isEmpty())
         return;
     m_stopReason = why;
     m_waiting = 0;
+    m_queued.clear();
     m_pauseTimer.stop();
     m_again.clear();
     m_collectTimer.stop();
@@ -261,4 +297,4 @@ void ImportWriter::stop(const QByteArray &why)
     m_collectedNumbers.clear();
 }
 
-} // namespace dynakv::cli
+} // namespace dynakv::bulk

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <QDir>
+
+#include <map>
+#include <set>
+
+namespace dynakv::cli {
+
+/// The folder that `dynakv pull` writes. Its hidden file .dynakv-pull lists the files that were
+/// written there, so that no other file is ever deleted. Nothing outside of the folder is touched,
+/// also not through a symbolic link.
+class PulledFolder
+{
+public:
+    /// The wanted content of each file, by its relative path.
+    using Files = std::map<QByteArray, QByteArray>;
+    struct Outcome
+    {
+        qint64 written = 0;
+        qint64 deleted = 0;
+        std::vector<QByteArray> faults = {}; ///< Why some files were skipped, for people.
+    };
+
+    explicit PulledFolder(const QString &path);
+
+    /// Writes the \a files that differ, each one atomically. Deletes the files that an earlier call
+    /// has written, and that are no longer wanted. Fails if the folder or its list cannot be used.
+    base::Result<Outcome> update(const Files &files);
+
+private:
+    using Paths = std::set<QByteArray>;
+
+    [[nodiscard]] base::Result<Paths> readList() const;
+    [[nodiscard]] base::Result<void> writeList(const Paths &paths) const;
+    [[nodiscard]] QString fileAt(const QByteArray &path) const;
+    [[nodiscard]] QByteArray whyUnsafe(const QByteArray &path) const;
+    [[nodiscard]] bool remove(const QByteArray &path) const;
+
+    const QDir m_folder;
+};
+
+} // namespace dynakv::cli

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/transfer/plan_output.h"
+
+#include "clients/cli/keys/key_history.h"
+#include "clients/cli/keys/value_text.h"
+#include "clients/cli/output.h"
+
+#include <QEventLoop>
+
+namespace dynakv::cli {
+namespace {
+
+using Kind = bulk::Change::Kind;
+
+QByteArray expiryText(const client::Value &value)
+{
+    return value.ttlSeconds > 0    ? "in " + durationText(value.ttlSeconds * 1000)
+           : value.expiresAtMs > 0 ? timeText(value.expiresAtMs)
+                                   : QByteArray("never");
+}
+
+/// Returns lines for the differences that the text of two values does not show.
+QByteArray otherDifferences(const client::Value &before, const client::Value &after)
+{
+    QByteArray lines;
+    if (kindOf(before) != kindOf(after) && (before.isRaw || after.isRaw))
+        lines += "  type: " + safe(kindOf(before)) + " -> " + safe(kindOf(after)) + '\n';
+    if (!after.keepsExpiry && expiryText(before) != expiryText(after))
+        lines += "  expires: " + expiryText(before) + " -> " + expiryText(after) + '\n';
+    return lines;
+}
+
+ExitCode writeChanges(Session &session, std::vector<bulk::Change> changes)
+{
+    const qint64 total = std::ssize(changes);
+    bulk::ChangeWriter writer(session.client(), bulk::WriteMode::AsPlanned, [] { return 0; });
+    QEventLoop loop;
+    QObject::connect(&writer, &bulk::ChangeWriter::conflicted, &loop,
+                     [](const QByteArray &key) { printNote(conflictText(key)); });
+    QObject::connect(&writer, &bulk::ChangeWriter::recordRefused, &loop,
+                     [](qint64, const QByteArray &key, const QByteArray &why) {
+                         printNote(key + " was refused: " + why);
+                     });
+    QObject::connect(
+        &writer, &bulk::ChangeWriter::paused, &loop,
+        [](const QByteArray &why) { printNote("trying again for up to a minute: " + why); },
+        Qt::SingleShotConnection);
+    QObject::connect(&writer, &bulk::ChangeWriter::progressed, &loop, [&] {
+        if (writer.isIdle())
+            loop.quit();
+    });
+    writer.addAll(std::move(changes));
+    loop.exec();
+    const bulk::WriteCounts &counts = writer.counts();
+    const qint64 done = counts.written + counts.deleted;
+    if (!writer.stopReason().isEmpty())
+        return fail(writer.isOutcomeUnknown() ? ExitCode::OutcomeUnknown : ExitCode::Refused,
+                    writer.stopReason() + "; only some keys may have been changed. Run the "
+                                          "command again to change the others");
+    if (done < total)
+        return fail(exitCodeOf(counts),
+                    "changed only " + QByteArray::number(done) + " of " + countText(total, "key"));
+    return print("Changed " + countText(done, "key") + ".\n");
+}
+
+} // namespace
+
+void PlanCounts::add(Kind kind)
+{
+    ++(kind == Kind::Create   ? created
+       : kind == Kind::Update ? changed
+       : kind == Kind::Delete ? deleted
+                              : same);
+}
+
+QByteArray PlanCounts::text() const
+{
+    const auto number = [](qint64 count) { return QByteArray::number(count); };
+    if (isEmpty())
+        return "Nothing to change: " + number(same) + " unchanged.\n";
+    return number(created) + " to create, " + number(changed) + " to change, " + number(deleted) +
+           " to delete, " + number(same) + " unchanged.\n";
+}
+
+QByteArray changeText(const bulk::Change &change)
+{
+    const char *const verb = change.kind == Kind::Create   ? "create "
+                             : change.kind == Kind::Delete ? "delete "
+                                                           : "change ";
+    return verb + safe(change.key) + '\n' + differenceText(change.before, change.after) +
+           (change.before && change.after ? otherDifferences(*change.before, *change.after)
+                                          : QByteArray()) +
+           '\n';
+}
+
+QByteArray conflictText(const QByteArray &key)
+{
+    return key + " was changed by another client meanwhile, so it was left alone";
+}
+
+ExitCode exitCodeOf(const bulk::WriteCounts &counts)
+{
+    return counts.failed > 0      ? ExitCode::SomeRefused
+           : counts.conflicts > 0 ? ExitCode::Conflict
+                                  : ExitCode::Done;
+}
+
+ExitCode carryOut(Session &session, const PlanOptions &options,
+                  const std::function<void(QObject *, client::Callback<bulk::Plan>)> &makePlan)
+{
+    if (const Response found = session.askCluster(true); !isDone(found))
+        return fail(found);
+    QEventLoop loop;
+    client::Result<bulk::Plan> result;
+    makePlan(&loop, [&](const client::Result<bulk::Plan> &made) {
+        result = made;
+        loop.quit();
+    });
+    loop.exec();
+    if (!result.ok()) {
+        QByteArray why = result.failure.message;
+        return fail(ExitCode::Refused,
+                    why.chopped(why.endsWith('.') ? 1 : 0) + "; nothing was changed");
+    }
+    bulk::Plan &plan = *result.value;
+    PlanCounts counts{.same = plan.same};
+    for (const bulk::Change &change : plan.changes) {
+        counts.add(change.kind);
+        print(changeText(change));
+    }
+    for (const auto &[key, why] : plan.leftAlone)
+        printNote(key + " is left alone, because " + why);
+    print(counts.text());
+    const ExitCode complete = plan.leftAlone.empty() ? ExitCode::Done : ExitCode::SomeRefused;
+    if (counts.isEmpty() || options.isDryRun)
+        return counts.isEmpty() ? complete : ExitCode::Differs;
+    if (!options.isConfirmed && console::isTerminal(stdin) &&
+        !isConfirmed("Make these changes?", "--yes"))
+        return ExitCode::Usage;
+    const ExitCode written = writeChanges(session, std::move(plan.changes));
+    return written == ExitCode::Done ? complete : written;
+}
+
+} // namespace dynakv::cli

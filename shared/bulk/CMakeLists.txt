@@ -1,0 +1,17 @@
+# Changes many keys: compares a source with the cluster, and writes what differs. Begin with planner.h.
+dynakv_library(dynakv_bulk
+    SOURCES
+        change.h change.cpp
+        change_writer.h change_writer.cpp
+        file_source.h file_source.cpp
+        folder_source.h folder_source.cpp
+        planner.h planner.cpp
+        retry_pause.h retry_pause.cpp
+        revert_plan.h revert_plan.cpp
+        yaml_fault.h yaml_fault.cpp
+    LINK dynakv_client dynakv_transfer dynakv_text dynakv_base Qt6::Core)
+
+find_path(YAML_INCLUDE_DIR yaml.h REQUIRED)
+find_library(YAML_LIBRARY yaml REQUIRED)
+target_include_directories(dynakv_bulk SYSTEM PRIVATE "${YAML_INCLUDE_DIR}")
+target_link_libraries(dynakv_bulk PRIVATE "${YAML_LIBRARY}")

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/bulk/file_source.h"
+
+#include "shared/base/api/hidden_keys.h"
+#include "shared/transfer/import_source.h"
+
+namespace dynakv::bulk {
+
+Source fileSource(const QString &path, const QByteArray &prefix)
+{
+    using File = base::Result<std::unique_ptr<transfer::ImportSource>>;
+    const auto file =
+        std::make_shared<File>(transfer::ImportSource::open(base::realFileSystem(), path));
+    return [file, prefix](const client::Callback<Page> &done) {
+        Page page;
+        for (std::size_t i = 0; i < Page::kKeysMax && !page.isFull() && !page.isLast; ++i) {
+            auto record = file->ok() ? file->value()->next() : file->error();
+            if (!record)
+                return done(failedPage(record.error().message));
+            page.isLast = !*record;
+            if (*record && (*record)->key.startsWith(prefix) &&
+                !base::api::isHidden((*record)->key))
+                page.add(changeOf(**std::move(record), file->value()->line()));
+        }
+        done({std::move(page)});
+    };
+}
+
+} // namespace dynakv::bulk

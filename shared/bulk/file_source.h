@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/bulk/planner.h"
+
+namespace dynakv::bulk {
+
+/// Returns the records of the export, backup or other file at \a path whose keys begin with
+/// \a prefix, without history entries. See transfer::ImportSource.
+Source fileSource(const QString &path, const QByteArray &prefix = {});
+
+} // namespace dynakv::bulk

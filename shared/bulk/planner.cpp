@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/bulk/planner.h"
+
+#include "shared/base/api/hidden_keys.h"
+#include "shared/client/api.h"
+#include "shared/client/result_reader.h"
+
+#include <QPointer>
+#include <QTimer>
+
+#include <algorithm>
+#include <map>
+
+namespace dynakv::bulk {
+namespace {
+
+using Kind = Change::Kind;
+
+/// If two keys have one hash, a key is written without need, or is not pruned.
+std::size_t hashOf(const QByteArray &key)
+{
+    return qHash(key, QHashSeed::globalSeed());
+}
+
+base::Result<client::Value> readStoredValue(const client::Response &response)
+{
+    const auto members = text::parseJsonObject(response.body);
+    return members ? client::storedValueFrom(*members) : members.error();
+}
+
+} // namespace
+
+/// A page of the source while its keys are read.
+struct Planner::Comparison
+{
+    Page page;
+    client::Callback<Page> done;
+    std::vector<Change *> large = {}; ///< Their values did not fit into the response of the batch.
+};
+
+struct Planner::Collection
+{
+    qint64 nowMs;
+    client::Callback<Plan> done;
+    std::function<void(qint64)> progressed;
+    std::map<QByteArray, Change> changes = {};
+    qint64 keys = 0;
+    qint64 same = 0;
+};
+
+void Page::add(Change change)
+{
+    bytes += change.after ? change.after->bytes.size() : 0;
+    changes.push_back(std::move(change));
+}
+
+client::Result<Page> failedPage(const QByteArray &why)
+{
+    return {.failure = {client::FailureKind::Refused, why}};
+}
+
+qint64 Plan::count(Kind kind) const
+{
+    return std::ranges::count(changes, kind, &Change::kind);
+}
+
+Planner::Planner(client::RestClient &client, Options options, Source source, QObject *parent)
+    : QObject(parent)
+    , m_client(client)
+    , m_options(std::move(options))
+    , m_source(std::move(source))
+{
+}
+
+void Planner::spare(const QByteArray &key)
+{
+    if (m_options.prunes && !base::api::isHidden(key))
+        m_spared.insert(hashOf(key));
+}
+
+void Planner::next(client::Callback<Page> done)
+{
+    if (m_hasSourceEnded)
+        return listOthers(done);
+    if (m_wasEmpty)
+        return QTimer::singleShot(0, this, [this, done] { readSource(done); });
+    m_client.ask(client::listRequest({.prefix = m_options.prefix, .limit = 1}), this,
+                 [this, done](const client::Response &response) {
+                     const auto page = client::resultOf(response, client::readPage);
+                     m_wasEmpty = page.ok() && page.value->keys.empty() &&
+                                  page.value->next.isEmpty() && !response.isStale;
+                     readSource(done);
+                 });
+}
+
+void Planner::readSource(const client::Callback<Page> &done)
+{
+    m_source([self = QPointer(this), done](const client::Result<Page> &page) {
+        if (self && page.ok())
+            self->compare(std::make_shared<Comparison>(Comparison{*page.value, done}));
+        else if (self)
+            done(page);
+    });
+}
+
+void Planner::compare(const std::shared_ptr<Comparison> &comparison)
+{
+    std::vector<Change *> asked;
+    std::vector<QByteArray> keys;
+    for (Change &change : comparison->page.changes) {
+        if (change.key.isEmpty() || change.key.size() > base::limits::kKeyBytesMax) {
+            change.fault = "a key has 1 to 1024 bytes";
+            continue;
+        }
+        if (base::api::isHidden(change.key))
+            continue;
+        spare(change.key);
+        if (*m_wasEmpty) {
+            change.compareWith({});
+        } else {
+            asked.push_back(&change);
+            keys.push_back(change.key);
+        }
+    }
+    if (asked.empty())
+        return finish(*comparison);
+    const auto take = [=, this](const client::Result<std::vector<client::KeyRead>> &reads) {
+        constexpr int kTooLarge = 413;
+        const bool isComplete = reads.ok() && reads.value->size() == asked.size();
+        for (std::size_t i = 0; i < asked.size(); ++i) {
+            const client::KeyRead read =
+                isComplete ? (*reads.value)[i] : client::KeyRead{0, {}, reads.failure.message};
+            if (read.value || read.status == 404)
+                asked[i]->compareWith(read.value);
+            else if (read.status == kTooLarge)
+                comparison->large.push_back(asked[i]);
+            else
+                asked[i]->fault = read.detail;
+        }
+        readLargeValues(comparison);
+    };
+    m_client.send(client::readKeysRequest(keys), client::readKeyReads, this, take);
+}
+
+void Planner::readLargeValues(const std::shared_ptr<Comparison> &comparison)
+{
+    if (comparison->large.empty())
+        return finish(*comparison);
+    Change *const change = comparison->large.back();
+    comparison->large.pop_back();
+    m_client.send(client::getRequest(change->key, "quorum"), readStoredValue, this,
+                  [=, this](const client::Result<client::Value> &read) {
+                      if (read.ok() || read.hasStatus(404))
+                          change->compareWith(read.value);
+                      else
+                          change->fault = read.failure.message;
+                      readLargeValues(comparison);
+                  });
+}
+
+void Planner::finish(Comparison &comparison)
+{
+    Page &page = comparison.page;
+    for (Change &change : page.changes) {
+        // The read may have come before the write of an earlier value of this key.
+        if (change.kind == Kind::Same && change.before && m_changed.contains(hashOf(change.key)))
+            change.kind = Kind::Update;
+        else if (change.kind != Kind::Same && !*m_wasEmpty)
+            m_changed.insert(hashOf(change.key));
+    }
+    m_hasSourceEnded = page.isLast;
+    page.isLast &= *m_wasEmpty || m_spared.isEmpty();
+    comparison.done({std::move(page)});
+}
+
+void Planner::listOthers(const client::Callback<Page> &done)
+{
+    const auto take = [this, done](const client::Result<client::ValuePage> &listed) {
+        if (!listed.ok())
+            return done({.failure = listed.failure});
+        if (listed.value->coverage.withoutMajority > 0)
+            return done(
+                failedPage("too few members answer to list the keys of " + m_options.prefix));
+        m_after = listed.value->next;
+        Page page{.isLast = m_after.isEmpty()};
+        for (auto [entry, value] : listed.value->keys) {
+            if (m_spared.contains(hashOf(entry.key)))
+                continue;
+            value.updatedAtMs = entry.updatedAtMs;
+            value.expiresAtMs = entry.expiresAtMs.value_or(0);
+            page.changes.emplace_back(Change{entry.key}).compareWith(std::move(value));
+        }
+        done({std::move(page)});
+    };
+    m_client.valuesOfMajority(
+        {.prefix = m_options.prefix, .after = m_after, .limit = base::limits::kPageKeysMax}, true,
+        this, take);
+}
+
+void Planner::planAll(qint64 nowMs, client::Callback<Plan> done,
+                      std::function<void(qint64)> progressed)
+{
+    collect(
+        std::make_shared<Collection>(Collection{nowMs, std::move(done), std::move(progressed)}));
+}
+
+void Planner::collect(const std::shared_ptr<Collection> &collection)
+{
+    next([this, collection](const client::Result<Page> &page) {
+        if (!page.ok())
+            return collection->done({.failure = page.failure});
+        for (const Change &change : page.value->changes) {
+            if (base::api::isHidden(change.key))
+                continue;
+            if (change.kind == Kind::Unread)
+                return collection->done(
+                    {.failure = {client::FailureKind::Refused,
+                                 "cannot read " + change.key.left(128) + ": " + change.fault}});
+            ++collection->keys;
+            if (change.kind == Kind::Same)
+                ++collection->same;
+            else if (!change.hasExpired(collection->nowMs))
+                collection->changes.insert_or_assign(change.key, change);
+        }
+        collection->progressed(collection->keys);
+        if (!page.value->isLast)
+            return collect(collection);
+        Plan plan{.same = collection->same};
+        for (auto &[key, change] : collection->changes)
+            plan.changes.push_back(std::move(change));
+        collection->done({std::move(plan)});
+    });
+}
+
+} // namespace dynakv::bulk

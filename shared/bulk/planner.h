@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/bulk/change.h"
+#include "shared/client/rest_client.h"
+
+#include <QObject>
+#include <QSet>
+
+namespace dynakv::bulk {
+
+/// Some keys of a source, or of a plan.
+struct Page
+{
+    static constexpr std::size_t kKeysMax = 1000;
+    static constexpr qsizetype kBytesMax = qsizetype{4} << 20;
+
+    std::vector<Change> changes = {};
+    bool isLast = false;
+    qsizetype bytes = 0; ///< The size of the wanted values.
+
+    void add(Change change);
+    /// A source ends its page when this is true.
+    [[nodiscard]] bool isFull() const { return changes.size() >= kKeysMax || bytes >= kBytesMax; }
+};
+
+/// Passes its next page to the callback, now or later. It is not called after its last page or
+/// after a failure. A key may come several times, and then its last value counts.
+using Source = std::function<void(client::Callback<Page>)>;
+/// Returns the result of a source that fails for the reason \a why.
+client::Result<Page> failedPage(const QByteArray &why);
+
+/// Everything that has to change, in memory.
+struct Plan
+{
+    /// The keys to create, change and delete, each once and in byte order.
+    std::vector<Change> changes = {};
+    qint64 same = 0; ///< The keys that need no change.
+    /// The keys that cannot be changed, each with the reason as a clause.
+    std::vector<std::pair<QByteArray, QByteArray>> leftAlone = {};
+
+    [[nodiscard]] qint64 count(Change::Kind kind) const;
+};
+
+/// Compares a source with the cluster, page by page, and yields the keys to create, change and
+/// delete. It reads from a majority, and writes nothing: see ChangeWriter. Besides one page, it
+/// needs only a hash for each key.
+///
+/// Callbacks run after the call has returned, and not after the planner is deleted.
+class Planner final : public QObject
+{
+public:
+    struct Options
+    {
+        QByteArray prefix = {}; ///< All keys of the source begin with it, except history entries.
+        /// The other keys of the prefix are to be deleted. A source without keys deletes nothing.
+        bool prunes = false;
+    };
+
+    /// \a client outlives the planner.
+    Planner(client::RestClient &client, Options options, Source source, QObject *parent = nullptr);
+
+    /// Yields each key of the source in its order, and then the keys to prune. A key that cannot be
+    /// read stays Change::Kind::Unread, as history entries do. Fails if the source fails, or if no
+    /// majority lists the keys to prune. Call it again only after its callback.
+    void next(client::Callback<Page> done);
+    /// Collects all pages. Fails if a key cannot be read. \a progressed gets the number of keys so
+    /// far. Values that have expired at the Unix time \a nowMs are left out.
+    void planAll(
+        qint64 nowMs, client::Callback<Plan> done,
+        std::function<void(qint64)> progressed = [](qint64) {});
+    /// Counts \a key as part of the source, so that it is not pruned.
+    void spare(const QByteArray &key);
+
+private:
+    struct Comparison;
+    struct Collection;
+
+    void readSource(const client::Callback<Page> &done);
+    void compare(const std::shared_ptr<Comparison> &comparison);
+    void readLargeValues(const std::shared_ptr<Comparison> &comparison);
+    void finish(Comparison &comparison);
+    void listOthers(const client::Callback<Page> &done);
+    void collect(const std::shared_ptr<Collection> &collection);
+
+    client::RestClient &m_client;
+    const Options m_options;
+    Source m_source;
+    std::optional<bool> m_wasEmpty = {}; ///< The prefix had no keys at the start, so none is read.
+    bool m_hasSourceEnded = false;
+    QByteArray m_after = {};     ///< The cursor of the listing for pruning.
+    QSet<std::size_t> m_spared;  ///< The hashes of the keys that are not pruned.
+    QSet<std::size_t> m_changed; ///< The hashes of the keys that an earlier change may write.
+};
+
+} // namespace dynakv::bulk

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/bulk/planner.h"
+
+namespace dynakv::bulk {
+
+/// Plans to give the keys of \a prefix the values that they had at the Unix time \a unixMs.
+///
+/// A key is deleted only if its history says that it had no value then. A key is left alone if it
+/// has changed since and its history does not reach back so far, or if it has expired. Keys keep
+/// their expiry. \a done does not run if \a context is deleted first.
+void planRevert(client::RestClient &client, const QByteArray &prefix, qint64 unixMs,
+                QObject *context, client::Callback<Plan> done);
+
+} // namespace dynakv::bulk

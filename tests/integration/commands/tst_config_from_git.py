@@ -1,0 +1,254 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests `dynakv apply`, `pull`, `exec` and `revert`, and the plans of `import` and `restore`, with real nodes."""
+
+import datetime
+import http.client
+import json
+import os
+import pathlib
+import pty
+import re
+import shutil
+import signal
+import subprocess
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent.parent / "support"))
+import real_nodes
+from real_nodes import wait_for
+
+ACCESS = ["--node", ",".join(real_nodes.ADDRESSES), "--access-file", "cluster.secret"]
+DIFFERS = 10
+
+
+def write(files, folder="."):
+    for name, content in files.items():
+        path = pathlib.Path(folder, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content if isinstance(content, bytes) else content.encode())
+
+
+def read(folder):
+    """Returns the bytes of each file that is not hidden, by its path."""
+    return {str(path.relative_to(folder)): path.read_bytes() for path in pathlib.Path(folder).rglob("[!.]*")
+            if path.is_file()}
+
+
+class ConfigFromGit(real_nodes.NodeTest):
+    def expect(self, code, command, *arguments, **options):
+        """Runs a command once, checks its exit code, and returns all that it has printed."""
+        options.setdefault("input", "")
+        result = subprocess.run(["dynakv", command, *ACCESS, *arguments], capture_output=True, text=True, **options)
+        self.assertEqual(result.returncode, code, result.stdout + result.stderr)
+        return result.stdout + result.stderr
+
+    def values(self, prefix):
+        rows = map(json.loads, self.dynakv("list", prefix, "--values", "--json").splitlines())
+        return {row["key"].removeprefix(prefix): row["value"] for row in rows}
+
+    def time_of(self, key):
+        """Returns when a key was written, and waits until later writes get a later time."""
+        text = json.loads(self.dynakv("get", key, "--json"))["updated_at"]
+        written = datetime.datetime.fromisoformat(text.replace("Z", "+00:00"))
+        wait_for(lambda: datetime.datetime.now(datetime.timezone.utc) > written + datetime.timedelta(milliseconds=10))
+        return text
+
+    def test_apply_shows_and_writes_only_differences(self):
+        self.start_cluster()
+        self.dynakv("history", "--keep", "10", "config/")
+        write({"beta": "true\n", "db/host": "a\n", "shop.json": '{\n  "tax": 19\n}\n', ".git/HEAD": "x"}, "git")
+        self.assertIn("3 to create", self.expect(DIFFERS, "apply", "git", "config/", "--dry-run"))
+        self.assertEqual(self.values("config/"), {})
+        for _ in range(3):
+            self.expect(0, "apply", "git", "config/")
+        self.expect(0, "apply", "git", "config/", "--dry-run")
+        self.assertEqual(self.values("config/"), {"beta": True, "db/host": "a\n", "shop.json": {"tax": 19}})
+        self.assertEqual(len(self.dynakv("history", "config/", "--json").splitlines()), 3)
+
+        write({"shop.json": '{\n  "tax": 20\n}\n'}, "git")
+        os.remove("git/beta")
+        self.dynakv("put", "config/.own", "1")
+        self.assertIn('+   "tax": 20', self.expect(0, "apply", "git", "config/"))
+        self.assertIn("beta", self.values("config/"))
+        self.assertIn("delete config/beta", self.expect(0, "apply", "git", "config/", "--prune"))
+        self.assertEqual(set(self.values("config/")), {".own", "db/host", "shop.json"})
+
+    def test_bad_folder_changes_nothing(self):
+        self.start_cluster(size=1)
+        self.dynakv("put", "config/kept", "1")
+        write({".hidden": "1"}, "empty")
+        self.expect(1, "apply", "empty", "config/", "--prune")
+        self.expect(73, "apply", "missing", "config/", "--prune")
+        self.expect(2, "apply", "empty", "config", "--prune")
+        for name, content in (("z.json", "{a: 1}"), ("z.yaml", "a: [1"), ("z.yml", "a: 1\na: 2\n")):
+            write({f"{number}": "1" for number in range(1500)} | {name: content}, name + ".d")
+            self.assertIn(f"{name} is not valid", self.expect(4, "apply", name + ".d", "config/", "--prune"))
+        self.assertEqual(self.values("config/"), {"kept": 1})
+
+    def test_key_that_changes_after_the_preview_is_left_alone(self):
+        self.start_cluster(size=1)
+        for key in ("changed", "lines.json", "pruned"):
+            self.dynakv("put", f"config/{key}", "1")
+        write({"changed": "2", "created": "2", "lines.json": "[\n2]", "other": "2"}, "git")
+        keyboard, terminal = pty.openpty()
+        process = self.start("dynakv", "apply", "git", "config/", "--prune", *ACCESS, stdin=terminal,
+                             stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        next(line for line in process.stdout if "2 to create, 2 to change, 1 to delete" in line)
+        raced = {key: 3 for key in ("changed", "created", "lines.json", "pruned")}
+        for key in raced:
+            self.dynakv("put", f"config/{key}", "3")
+        os.write(keyboard, b"y\n")
+        self.assertEqual(process.communicate()[1].count("by another client"), 4)
+        self.assertEqual(process.returncode, 3)
+        self.assertEqual(self.values("config/"), raced | {"other": 2})
+
+    def test_pull_touches_only_its_own_files(self):
+        self.start_cluster(size=1)
+        write({"own": "mine", "same": "2\n"}, "out")
+        write({"secret": "outside"}, "elsewhere")
+        os.symlink("../elsewhere", "out/link")
+        for key in ("a/b", "same", "../escape", "/absolute", ".ssh/key", "link/secret", "line\nbreak"):
+            self.dynakv("put", f"config/{key}", "2")
+        self.assertEqual(self.expect(1, "pull", "config/", "out").count("skipped"), 5)
+        self.assertEqual(read("elsewhere"), {"secret": b"outside"})
+        self.assertFalse(os.path.exists("escape") or os.path.exists("out/.ssh"))
+        self.assertEqual(pathlib.Path("out/a/b").read_text(), "2\n")
+
+        self.dynakv("delete", "--prefix", "config/", "--yes")
+        self.assertIn("no key begins", self.expect(1, "pull", "config/", "out"))
+        self.assertTrue(os.path.exists("out/a/b"))
+        self.dynakv("put", "config/a", "now a file")
+        self.expect(5, "pull", "config/", "out", "--exec", "exit 5")
+        self.expect(0, "pull", "config/", "out", "--exec", "exit 5")  # Nothing has changed.
+        os.remove("out/link")
+        self.assertEqual(read("out"), {"own": b"mine", "same": b"2\n", "a": b"now a file"})
+
+    def test_nginx_follows_a_change_and_its_revert(self):
+        nodes = self.start_cluster()
+        self.dynakv("history", "--keep", "10", "nginx/")
+        shutil.copytree("/etc/nginx", "git")
+        self.expect(0, "apply", "git", "nginx/")
+        self.expect(0, "pull", "nginx/", "out")
+        self.assertGreater(len(read("git")), 10)
+        self.assertEqual(read("out"), read("git"))
+
+        site = "server { listen 8080; return 200 %s; }\n"
+        temporary = "".join(f"{name}_temp_path {os.getcwd()};" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        write({"test.conf": f"user root; daemon off; pid {os.getcwd()}/nginx.pid; events {{}}\n"
+                            f"http {{ include mime.types; access_log off; {temporary} include sites/*; }}\n",
+               "sites/a": site % "good"}, "git")
+        self.expect(0, "apply", "git", "nginx/")
+        good = max(self.time_of("nginx/sites/a"), self.time_of("nginx/test.conf"))
+        self.expect(0, "pull", "nginx/", "out")
+        nginx = self.start("nginx", "-e", "stderr", "-c", os.path.abspath("out/test.conf"))
+        self.addCleanup(nginx.wait)
+        self.addCleanup(nginx.terminate)
+
+        def page():
+            connection = http.client.HTTPConnection("127.0.0.1", 8080)
+            try:
+                connection.request("GET", "/")
+                return connection.getresponse().read().decode()
+            except OSError:
+                return None
+            finally:
+                connection.close()
+
+        wait_for(page, "good")
+        puller = self.start("dynakv", "pull", "nginx/", "out", "--watch", "--exec", f"kill -HUP {nginx.pid}", *ACCESS,
+                            stderr=subprocess.PIPE)
+        self.assertIn("0 written", puller.stderr.readline())
+        os.remove("git/sites/a")
+        write({"sites/b": site % "bad"}, "git")
+        self.expect(0, "apply", "git", "nginx/", "--prune")
+        wait_for(page, "bad")
+
+        for node in nodes:
+            node.kill()
+            node.wait()
+        next(line for line in puller.stderr if "the files stay as they are" in line)
+        self.assertEqual(read("out"), read("git"))
+        for address in real_nodes.ADDRESSES[1:]:
+            self.start_node(address, *real_nodes.ADDRESSES)
+        self.dynakv("revert", "nginx/", "--to", good, node=real_nodes.ADDRESSES[1])
+        wait_for(page, "good")
+        self.assertEqual(os.listdir("out/sites"), ["a"])
+
+    def test_exec_becomes_the_program(self):
+        self.start_cluster(size=1)
+        write({"db/host": "db1\n", "page-size": "20\n"}, "git")
+        self.expect(0, "apply", "git", "app/")
+        self.assertEqual(self.expect(42, "exec", "app/", "--", "sh", "-c", 'echo "$DB_HOST,$PAGE_SIZE"; exit 42'), "db1,20\n")
+        program = self.start("dynakv", "exec", "app/", *ACCESS, "--", "sh", "-c", "echo up; exec sleep 1000",
+                             stdout=subprocess.PIPE)
+        program.stdout.readline()
+        program.terminate()
+        self.assertEqual(program.wait(), -signal.SIGTERM)
+        self.expect(127, "exec", "app/", "--", "no-such-program")
+        self.expect(1, "exec", "typo/", "--", "true")
+        self.dynakv("put", "app/db_host", "other")
+        self.assertIn("would both be DB_HOST", self.expect(3, "exec", "app/", "--", "true"))
+
+    def test_revert_takes_a_folder_back_as_far_as_its_history_reaches(self):
+        self.start_cluster()
+        self.dynakv("put", "c/untouched", "1")
+        self.dynakv("put", "c/off/changed", "1")
+        self.dynakv("history", "--keep", "3", "c/")
+        self.dynakv("history", "--keep", "0", "c/off/")
+        for key in ("changed", "deleted", "busy", "absent"):
+            self.dynakv("put", f"c/{key}", "1")
+        self.dynakv("delete", "c/absent")
+        self.dynakv("put", "c/expiring", "1", "--ttl", "1h")
+        then = self.time_of("c/expiring")
+        for key in ("changed", "added", "absent", "off/changed", "off/added"):
+            self.dynakv("put", f"c/{key}", "2")
+        self.dynakv("put", "c/expiring", "2", "--ttl", "1h")
+        self.dynakv("delete", "c/deleted")
+        self.dynakv("delete", "c/busy")
+        for value in "234":
+            self.dynakv("put", "c/busy", value)
+
+        for key, reason in (("added", "did not exist"), ("busy", "were dropped"), ("off/added", "history is off"),
+                            ("never", "no such key"), ("untouched", "history was off")):
+            self.assertIn(reason, self.expect(1, "get", f"c/{key}", "--at", "1h"))
+        self.assertIn("has no unit", self.expect(2, "revert", "c/", "--to", "1"))
+        self.expect(2, "revert", "c/")
+        self.expect(DIFFERS, "revert", "c/", "--to", then, "--dry-run")
+        output = self.expect(1, "revert", "c/", "--to", then)
+        self.assertEqual(re.findall(r"(\S+) is left alone", output),
+                         ["c/busy", "c/off/added", "c/off/changed"])
+        self.assertEqual(self.values("c/"), {"untouched": 1, "changed": 1, "deleted": 1, "expiring": 1,
+                                             "busy": 4, "off/changed": 2, "off/added": 2})
+        self.assertIn("expires_at", self.dynakv("get", "c/expiring", "--json").decode())
+
+    def test_import_and_restore_write_only_differences(self):
+        self.start_cluster()
+        lines = lambda *pairs: "".join(json.dumps({"key": key, "value": value}) + "\n" for key, value in pairs)
+        many = [(f"c/{number}", number) for number in range(2500)]
+        self.expect(0, "import", "-", "--overwrite", input=lines(*many, ("other", 1)))
+        self.dynakv("history", "--keep", "3", "c/")
+        self.dynakv("backup", "all.backup")
+        self.expect(0, "restore", "all.backup", "--dry-run")
+
+        # The last of two values wins, also if it is the one that the key has.
+        self.assertIn("2 written, 2499 unchanged",
+                      self.expect(0, "import", "-", "--overwrite", input=lines(("c/2499", -1), *many)))
+        self.expect(0, "import", "-", "--overwrite", input=lines(("c/0", -1), ("c/new", 1), ("outside", 1)))
+        self.assertIn("0 to create, 1 to change, 1 to delete, 2499 unchanged",
+                      self.expect(DIFFERS, "restore", "all.backup", "--prefix", "c/", "--prune", "--dry-run"))
+        self.expect(2, "restore", "all.backup", "--overwrite", "--prune")
+        # A source without keys of the prefix prunes nothing.
+        self.expect(0, "import", "-", "--overwrite", "--prefix", "c/", "--prune", input=lines(("d/1", 1)))
+        self.assertIn("1 written, 1 deleted, 2499 unchanged",
+                      self.expect(0, "restore", "all.backup", "--prefix", "c/", "--prune", "--overwrite"))
+        self.assertEqual(self.values(""), dict(many) | {"other": 1, "outside": 1})
+
+    def test_lock_says_that_a_key_is_no_lock(self):
+        self.start_cluster(size=1)
+        self.dynakv("put", "config/a", "1")
+        self.assertIn("will never expire", self.expect(3, "lock", "config/a", "--no-wait", "--", "true"))
+
+
+if __name__ == "__main__":
+    real_nodes.main()
