@@ -24,6 +24,7 @@ type Cache struct {
 	prefix   string
 	onChange func(string, Entry)
 	isLoaded bool
+	cluster  string // The id of the cluster that the entries were listed from.
 	watched  node
 	stream   *guardedBody
 	mutex    sync.RWMutex // For the fields below. Only the goroutine of the cache writes them.
@@ -99,15 +100,12 @@ func (c *Cache) open(ctx context.Context) error {
 		}
 		c.watched, c.stream = at, response.Body.(*guardedBody)
 		c.stream.silence = 3 * heartbeatTime
-		problem := c.problemOf(ctx, at)
-		if problem == nil || !c.isLoaded {
-			if err := c.load(ctx, problem != nil); err != nil {
-				c.stream.Close()
-				return err
-			}
+		if problem := c.problemOf(ctx, at); problem != nil && c.isLoaded {
+			c.setErr(problem)
+		} else if err = c.load(ctx, problem); err != nil {
+			c.stream.Close()
 		}
-		c.setErr(problem)
-		return nil
+		return err
 	})
 }
 
@@ -148,10 +146,7 @@ func (c *Cache) check(ctx context.Context) error {
 			return problem
 		}
 	} else if c.err != nil {
-		if err := c.load(ctx, false); err != nil {
-			return err
-		}
-		c.setErr(nil)
+		return c.load(ctx, nil)
 	} else if c.client.areMembersDue() {
 		c.client.learnMembers(ctx, c.client.Timeout/3, c.watched)
 	}
@@ -175,19 +170,31 @@ func (c *Cache) problemOf(ctx context.Context, at node) error {
 	return err
 }
 
-func (c *Cache) load(ctx context.Context, acceptsStale bool) error {
+// load replaces the entries, and sets Err to the problem of the watched node, which may be nil. It keeps the entries if
+// a new cluster has no key with the prefix yet.
+func (c *Cache) load(ctx context.Context, problem error) error {
+	status, err := c.ask(ctx, c.watched, request{target: "/v1/cluster"})
+	if err != nil {
+		return err
+	}
 	listed, err := listAll(c.prefix, func(target string) (answer, error) {
-		return c.ask(ctx, c.watched, request{target: target, refusesStale: !acceptsStale})
+		return c.ask(ctx, node{c.watched.url, status.ClusterID}, request{target: target, refusesStale: problem == nil})
 	})
 	if err != nil {
 		return err
+	}
+	if len(c.entries) > 0 && len(listed) == 0 && status.ClusterID != c.cluster {
+		c.setErr(&Error{Code: "new_cluster", Status: 503,
+			Detail: c.watched.url + " belongs to a new cluster that has no key with this prefix yet"})
+		return nil
 	}
 	for _, keys := range []map[string]Entry{c.entries, listed} {
 		for key := range keys {
 			c.store(key, listed[key])
 		}
 	}
-	c.isLoaded = true
+	c.cluster, c.isLoaded = status.ClusterID, true
+	c.setErr(problem)
 	return nil
 }
 

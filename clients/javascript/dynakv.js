@@ -554,6 +554,7 @@ class Cache {
   #prefix;
   #onChange;
   #entries = new Map();
+  #cluster; // The id of the cluster that the entries were listed from.
   #isLoaded = false;
   #isClosed = false;
   #stream;
@@ -603,8 +604,8 @@ class Cache {
       try {
         if (this.#isClosed) return node;
         this.#stream = await node.open(limit, { path }, () => 3000 * HEARTBEAT_SECONDS);
-        const problem = await this.#problemOf(node);
-        if (!problem || !this.#isLoaded) await this.#load(node, Boolean(problem));
+        let problem = await this.#problemOf(node);
+        if (!problem || !this.#isLoaded) problem = (await this.#load(node, Boolean(problem))) ?? problem;
         this.error = problem;
         return node;
       } catch (error) {
@@ -628,8 +629,7 @@ class Cache {
         const place = Math.floor(Math.random() * this.#route.nodes.length);
         if (!(await this.#problemOf(this.#route.nodes[place]))) return void (this.#route.place = place);
       } else if (this.error) {
-        await this.#load(node);
-        this.error = undefined;
+        this.error = await this.#load(node);
       } else if (this.#route.areMembersDue) {
         await this.#route.learnMembers(node, limitOf(this.#timeoutMs));
       }
@@ -651,10 +651,17 @@ class Cache {
     }
   }
 
+  // Replaces the entries. Keeps them and returns an error if a new cluster has no key with the prefix yet.
   async #load(node, acceptStale = false) {
-    const listed = await listAll(this.#prefix, (path) => this.#ask(node, path, { acceptStale }));
+    const cluster = (await this.#ask(node, "/v1/cluster")).cluster_id;
+    const headers = cluster ? { "DynaKV-Cluster": cluster } : {};
+    const listed = await listAll(this.#prefix, (path) => this.#ask(node, path, { headers, acceptStale }));
+    if (this.#entries.size && !listed.size && cluster !== this.#cluster) {
+      const detail = `${node.url} belongs to a new cluster that has no key with this prefix yet`;
+      return new DynaKVError("new_cluster", detail);
+    }
     for (const key of new Set([...this.#entries.keys(), ...listed.keys()])) this.#store(key, listed.get(key));
-    this.#isLoaded = true;
+    [this.#cluster, this.#isLoaded] = [cluster, true];
   }
 
   // Reads the key again if the event is older than the cached value, or lacks its value.

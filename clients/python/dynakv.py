@@ -584,6 +584,7 @@ class Cache:
         self.error = None
         self._client, self._prefix, self._on_change = client, prefix, on_change
         self._entries = {}
+        self._cluster = None  # The id of the cluster that the entries were listed from.
         self._is_loaded = self._is_closed = False
         self._socket = None
         self._start(client._call(None, self._open))
@@ -628,7 +629,7 @@ class Cache:
             self._socket.settimeout(3 * _HEARTBEAT_SECONDS)
             problem = self._problem_of(node)
             if not problem or not self._is_loaded:
-                self._load(node, accepts_stale=bool(problem))
+                problem = self._load(node, accepts_stale=bool(problem)) or problem
             self.error = problem
             return node, stream, ends.pop_all()
 
@@ -652,8 +653,7 @@ class Cache:
                         self._client._place = place
                         return
                 elif self.error:
-                    self._load(node)
-                    self.error = None
+                    self.error = self._load(node)
                 elif self._client._are_members_due():
                     self._client._learn_members(node, _Limit.of(self._client._timeout))
                 checked = time.monotonic()
@@ -670,10 +670,15 @@ class Cache:
             return error
 
     def _load(self, node, accepts_stale=False):
-        listed = _list(self._prefix, lambda target: self._ask(node, target, accepts_stale=accepts_stale))
+        """Replaces the entries. Keeps them and returns an Error if a new cluster has no key with the prefix yet."""
+        cluster = self._ask(node, "/v1/cluster").get("cluster_id")
+        headers = {"DynaKV-Cluster": cluster} if cluster else {}
+        listed = _list(self._prefix, lambda target: self._ask(node, target, headers, accepts_stale=accepts_stale))
+        if self._entries and not listed and cluster != self._cluster:
+            return Error("new_cluster", f"{node.url} belongs to a new cluster that has no key with this prefix yet")
         for key in {**self._entries, **listed}:
             self._store(key, listed.get(key))
-        self._is_loaded = True
+        self._cluster, self._is_loaded = cluster, True
 
     def _apply(self, node, name, event):
         """Reads the key again if the event is older than the cached value, or lacks its value."""

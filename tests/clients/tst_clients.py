@@ -521,7 +521,7 @@ class ClientTests:
         wait_for(lambda: list(self.call("snapshot")), ["app/large"])
         wait_for(lambda: self.call("failed"), False)
 
-    def test_cache_goes_back_after_restore(self):
+    def test_cache_keeps_its_values_until_the_restore(self):
         nodes = self.connect_to_cluster(1)
         self.write("put", "app/changed", value=1)
         self.dynakv("backup", "old.backup")
@@ -531,8 +531,34 @@ class ClientTests:
         self.stop(*nodes)
         shutil.rmtree(ADDRESSES[0])
         self.start_node(ADDRESSES[0])
+        wait_for(lambda: self.call("errorCode"), "new_cluster")
+        self.assertEqual(self.call("snapshot"), {"app/changed": 2, "app/new": 3})
         self.dynakv("restore", "old.backup")
-        wait_for(lambda: self.call("snapshot"), {"app/changed": 1})
+        wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"app/changed": 1}, False])
+
+    def test_cache_becomes_empty_only_in_the_cluster_of_its_values(self):
+        server = self.connect_to_script()
+        server.cluster["cluster_id"], server.keys = "old", [{"key": "a", "value": 1, "version": "v"}]
+        self.call("watch")
+        server.cluster["cluster_id"], server.keys = "new", []
+        for watches in 2, 3, 4:  # A second empty listing must not count as one of the same cluster.
+            server.events.put(b"")  # Ends the watch.
+            wait_for(lambda: server.watches, watches)
+            wait_for(lambda: self.call("errorCode"), "new_cluster")
+            self.assertEqual(self.call("changes"), [["a", 1]])
+        for keys, values in ([{"key": "b", "value": 2, "version": "w"}], {"b": 2}), ([], {}):
+            server.keys = keys
+            server.events.put(b"event: reset\ndata: {}\n\n")
+            wait_for(lambda: [self.call("snapshot"), self.call("failed")], [values, False])
+
+    def test_empty_cache_has_no_error_in_new_cluster(self):
+        server = self.connect_to_script()
+        server.cluster["cluster_id"] = "old"
+        self.call("watch")
+        server.cluster["cluster_id"] = "new"
+        server.events.put(b"")  # Ends the watch.
+        wait_for(lambda: server.watches, 2)
+        wait_for(lambda: self.call("failed"), False)
 
 
 class SocketClientTests(ClientTests):

@@ -159,6 +159,8 @@ func main() {
 			mutex.Unlock()
 		case "failed":
 			result = cache.Err() != nil
+		case "errorCode":
+			err = cache.Err()
 		case "close":
 			cancel()
 		}

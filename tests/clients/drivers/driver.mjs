@@ -64,6 +64,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     snapshot: async () => Object.fromEntries(cache.snapshot()),
     changes: async () => changes,
     failed: async () => cache.error !== undefined,
+    errorCode: async () => cache.error?.code,
     close: async () => {
       globalThis.gc(); // A stream must still end after a garbage collection.
       await new Promise((resolve) => setTimeout(resolve));

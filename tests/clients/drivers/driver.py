@@ -96,6 +96,7 @@ for line in sys.stdin:
         "changeCopy": lambda: change_copy(key),
         "changes": changes.copy,
         "failed": lambda: caches[0].error is not None,
+        "errorCode": lambda: getattr(caches[0].error, "code", None),
         "fork": lambda: os.fork() and os.wait()[1],  # The child takes the calls until "exit".
         "exit": lambda: os._exit(0),
         "close": lambda: caches[0].close(),
