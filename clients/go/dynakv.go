@@ -88,6 +88,7 @@ type Client struct {
 	place     int       // Where in the route the next call begins.
 	informant node      // The node that has named the members.
 	asked     time.Time // When the client last asked for them.
+	lockTurns lockTurns
 
 	accessFile string // The absolute path, if the client was made from an access file.
 	firstToken string // The token that the file had then.

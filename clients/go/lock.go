@@ -9,7 +9,14 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"sync"
 	"time"
+)
+
+const (
+	lockPollTime  = 300 * time.Millisecond // The longest time between two attempts of a waiting client.
+	lockTurnTime  = 2 * time.Second        // A client that has held a lock this long without a pause must make one.
+	lockPauseTime = 400 * time.Millisecond // Long enough for each waiting client to make an attempt.
 )
 
 // LockOptions configures WithLock. The zero value has the defaults.
@@ -23,11 +30,13 @@ type lock struct {
 	client     *Client
 	key, token string
 	ttl        time.Duration
+	taken      time.Time
 	heldUntil  time.Time
 }
 
 // WithLock waits for a lock, runs work, and releases the lock. work gets the fencing token: each later holder has a
 // greater one. The context of work ends before another client can take the lock. The error is then ErrLockLost.
+// A client that takes a lock again and again pauses every two seconds, so that others get it too.
 func (c *Client) WithLock(ctx context.Context, key string, options LockOptions,
 	work func(ctx context.Context, token string) error) error {
 	if options.TTLSeconds == 0 {
@@ -37,9 +46,12 @@ func (c *Client) WithLock(ctx context.Context, key string, options LockOptions,
 		options.Holder, _ = os.Hostname()
 	}
 	l := &lock{client: c, key: key, ttl: time.Duration(options.TTLSeconds) * time.Second}
+	sleep(ctx, c.lockTurns.pauseLeft(key))
 	if err := l.acquire(ctx, options); err != nil {
 		return err
 	}
+	turnStart := c.lockTurns.begin(key, l.taken)
+	defer c.lockTurns.record(key, turnStart)
 	// Renewals go on until work has returned, also if the caller's context has ended.
 	renewals, endRenewals := context.WithCancel(context.Background())
 	held, endWork := context.WithCancel(ctx)
@@ -70,6 +82,7 @@ func (l *lock) acquire(ctx context.Context, options LockOptions) error {
 		entry, err := l.client.Get(ctx, l.key, Options{R: "quorum"})
 		switch {
 		case errors.Is(err, ErrNotFound):
+			l.taken = time.Now()
 			_, err = l.client.Put(ctx, l.key, mine, Options{TTLSeconds: options.TTLSeconds, IfAbsent: true})
 		case err != nil:
 			return err
@@ -79,7 +92,7 @@ func (l *lock) acquire(ctx context.Context, options LockOptions) error {
 		case options.NoWait:
 			return &Error{Code: "lock_taken", Detail: "the lock " + l.key + " is taken", Status: 412}
 		default:
-			sleepUpTo(ctx, 300*time.Millisecond)
+			sleepUpTo(ctx, lockPollTime)
 		}
 		if err != nil && !errors.Is(err, ErrConflict) && !errors.Is(err, ErrOutcomeUnknown) {
 			return err
@@ -116,4 +129,52 @@ func (l *lock) send(ctx context.Context, method string, ttl time.Duration) error
 	r.isRepeatable = true
 	_, err := l.client.request(ctx, r)
 	return err
+}
+
+// lockTurns makes a client pause if it takes a lock again and again, so that others get it too.
+type lockTurns struct {
+	mutex  sync.Mutex
+	recent map[string]lockTurn // For each lock that was just released.
+}
+
+type lockTurn struct {
+	released time.Time
+	held     time.Duration // Since the last pause.
+}
+
+// pauseLeft returns how long the client must wait before it tries to take a lock.
+func (t *lockTurns) pauseLeft(key string) time.Duration {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	if last := t.recent[key]; last.held >= lockTurnTime {
+		return lockPauseTime - time.Since(last.released)
+	}
+	return 0
+}
+
+// begin returns the start of the turn. The previous holds count too, unless there was a pause or their turn is over.
+func (t *lockTurns) begin(key string, taken time.Time) time.Time {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	last := t.recent[key]
+	delete(t.recent, key)
+	if last.held < lockTurnTime && taken.Sub(last.released) < lockPauseTime {
+		return taken.Add(-last.held)
+	}
+	return taken
+}
+
+func (t *lockTurns) record(key string, start time.Time) {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	now := time.Now()
+	for each, last := range t.recent {
+		if now.Sub(last.released) >= lockPauseTime {
+			delete(t.recent, each)
+		}
+	}
+	if t.recent == nil {
+		t.recent = map[string]lockTurn{}
+	}
+	t.recent[key] = lockTurn{now, now.Sub(start)}
 }

@@ -110,6 +110,7 @@ export class Client {
   /**
    * Runs `work` while it holds a lock. Others get the lock `ttl` seconds (15) after this process has died.
    * Fails with Conflict if the lock is still taken after `wait` seconds, and with LockLost if it was lost.
+   * A client that takes a lock again and again pauses every two seconds, so that others get it too.
    */
   lock<T>(
     key: string,

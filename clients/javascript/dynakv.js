@@ -5,6 +5,9 @@ const IDLE_MS = 30_000; // A node closes an idle connection after 75 seconds.
 const HEARTBEAT_SECONDS = 2; // Of a watch.
 const CHECK_MS = 1500; // A cache checks its node at the first event or heartbeat after this time.
 const MEMBERS_MS = 10_000; // A client in use asks for the members again after this time.
+const LOCK_POLL_MS = 300; // The longest time between two attempts of a waiting client.
+const LOCK_TURN_MS = 2000; // A client that has held a lock this long without a pause must make one.
+const LOCK_PAUSE_MS = 400; // Long enough for each waiting client to make an attempt.
 const REQUESTS_MAX = 64; // Further calls wait for their turn.
 const ANSWER_LENGTH_MAX = 32 << 20;
 
@@ -388,12 +391,36 @@ async function listAll(prefix, readPage) {
   return entries;
 }
 
+// Makes a client pause if it takes a lock again and again, so that others get it too.
+class LockTurns {
+  #recent = new Map(); // For each lock that was just released: when, and how long it was held since a pause.
+
+  async pauseAfterFullTurn(key) {
+    const last = this.#recent.get(key);
+    if (last?.heldMs >= LOCK_TURN_MS) await sleep(Math.max(0, last.releasedMs + LOCK_PAUSE_MS - performance.now()));
+  }
+
+  // Returns the start of the turn. The previous holds count too, unless there was a pause or their turn is over.
+  begin(key, takenMs) {
+    const last = this.#recent.get(key);
+    this.#recent.delete(key);
+    return last?.heldMs < LOCK_TURN_MS && takenMs - last.releasedMs < LOCK_PAUSE_MS ? takenMs - last.heldMs : takenMs;
+  }
+
+  record(key, startMs) {
+    const now = performance.now();
+    for (const [each, { releasedMs }] of this.#recent) if (now - releasedMs >= LOCK_PAUSE_MS) this.#recent.delete(each);
+    this.#recent.set(key, { releasedMs: now, heldMs: now - startMs });
+  }
+}
+
 export class Client {
   #route;
   #timeoutMs;
   #token;
   #transport;
   #turns = new Turns(REQUESTS_MAX);
+  #lockTurns = new LockTurns();
 
   constructor(nodes = ["http://127.0.0.1:6660"], { token, timeout = 15, cluster } = {}) {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((url) => /^https?:\/\//.test(url))) {
@@ -476,7 +503,7 @@ export class Client {
   }
 
   async lock(key, work, { ttl = 15, wait = Infinity, holder = "JavaScript" } = {}) {
-    let token, heldUntil, timer;
+    let token, takenMs, heldUntil, timer;
     const ended = new AbortController();
     const lose = () => ended.abort(new LockLost("lock_lost", `the lock ${key} was lost`));
     const left = () => heldUntil - performance.now();
@@ -492,9 +519,12 @@ export class Client {
 
     // Only a read that shows this client's id counts, so an unknown outcome needs no special care.
     const id = Array.from({ length: 3 }, () => Math.random().toString(36).slice(2)).join("");
-    for (const deadline = performance.now() + wait * 1000; !(left() > 0); ) {
+    const deadline = performance.now() + wait * 1000;
+    await this.#lockTurns.pauseAfterFullTurn(key);
+    while (!(left() > 0)) {
       const entry = await this.get(key, { r: "quorum" });
       if (!entry) {
+        takenMs = performance.now();
         await this.put(key, { holder, id }, { ttl, ifAbsent: true }).catch(ignore(Conflict, OutcomeUnknown));
       } else if (entry.value?.id === id) {
         token = entry.version;
@@ -502,9 +532,10 @@ export class Client {
       } else if (performance.now() >= deadline) {
         throw new Conflict("lock_taken", `the lock ${key} is taken`, 412);
       } else {
-        await sleepUpTo(300);
+        await sleepUpTo(LOCK_POLL_MS);
       }
     }
+    const turnStartMs = this.#lockTurns.begin(key, takenMs);
     keep();
     try {
       const result = await work({ token, signal: ended.signal });
@@ -515,6 +546,7 @@ export class Client {
       ended.abort();
       clearTimeout(timer);
       await this.#repeat("DELETE", keyTarget(key), token).catch(ignore(DynaKVError)); // The lock then expires.
+      this.#lockTurns.record(key, turnStartMs);
     }
   }
 

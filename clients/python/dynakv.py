@@ -28,6 +28,9 @@ _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _HEARTBEAT_SECONDS = 2  # Of a watch.
 _CHECK_SECONDS = 1.5  # A cache checks its node at the first event or heartbeat after this time.
 _MEMBERS_SECONDS = 10  # A client in use asks for the members again after this time.
+_LOCK_POLL_SECONDS = 0.3  # The longest time between two attempts of a waiting client.
+_LOCK_TURN_SECONDS = 2  # A client that has held a lock this long without a pause must make one.
+_LOCK_PAUSE_SECONDS = 0.4  # Long enough for each waiting client to make an attempt.
 _ANSWER_BYTES_MAX = 32 << 20
 _NO_LINGER = struct.pack("hh" if os.name == "nt" else "ii", 1, 0)
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
@@ -339,6 +342,7 @@ class Client:
         self._place = 0  # Where in the route the next call begins.
         self._informant = None  # The node that has named the members.
         self._members_due = 0  # When to ask for them again.
+        self._lock_turns = {}  # For each lock that was just released: when, and how long it was held since a pause.
 
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
@@ -425,6 +429,7 @@ class Client:
         """Holds a Lock during a `with` block. Others get it `ttl` after this process has died.
 
         Raises Conflict if the lock is still taken after `wait`, and LockLost at the end of the block if it was lost.
+        A client that takes a lock again and again pauses every two seconds, so that others get it too.
         """
         lock = Lock(self, key, math.ceil(_seconds(ttl)))
         lock._acquire(holder or socket.gethostname(), math.inf if wait is None else _seconds(wait))
@@ -525,6 +530,7 @@ class Lock:
         self.token = None
         self._client, self._key, self._ttl = client, key, ttl
         self._held_until = 0
+        self._turn_start = 0
         self._released = threading.Event()
 
     @property
@@ -537,20 +543,41 @@ class Lock:
     def _acquire(self, holder, wait):
         """Only a read that shows this client's id counts, so an unknown outcome needs no special care."""
         mine, deadline = {"holder": holder, "id": uuid.uuid4().hex}, time.monotonic() + wait
+        self._pause_after_full_turn()
         while True:
             entry = self._client.get(self._key, r="quorum")
             with contextlib.suppress(Conflict, OutcomeUnknown):
                 if entry is None:
+                    self._turn_start = time.monotonic()
                     self._client.put(self._key, mine, ttl=self._ttl, if_absent=True)
                 elif entry.value == mine:
                     self.token = entry.version
                     self._renew(None)
                     if time.monotonic() < self._held_until:
+                        self._continue_turn()
                         return threading.Thread(target=self._keep, daemon=True).start()
             if entry and entry.value != mine:
                 if time.monotonic() >= deadline:
                     raise Conflict("lock_taken", f"the lock {self._key} is taken", 412)
-                time.sleep(random.uniform(0.05, 0.3))
+                time.sleep(random.uniform(0.05, _LOCK_POLL_SECONDS))
+
+    def _pause_after_full_turn(self):
+        released, held = self._client._lock_turns.get(self._key, (0, 0))
+        if held >= _LOCK_TURN_SECONDS:
+            time.sleep(max(0, released + _LOCK_PAUSE_SECONDS - time.monotonic()))
+
+    def _continue_turn(self):
+        """Counts the time of the previous holds too, unless there was a pause or their turn is over."""
+        released, held = self._client._lock_turns.pop(self._key, (0, 0))
+        if held < _LOCK_TURN_SECONDS and self._turn_start - released < _LOCK_PAUSE_SECONDS:
+            self._turn_start -= held
+
+    def _record_turn(self):
+        turns, now = self._client._lock_turns, time.monotonic()
+        for key, (released, _) in turns.copy().items():
+            if now - released >= _LOCK_PAUSE_SECONDS:
+                turns.pop(key, None)
+        turns[self._key] = now, now - self._turn_start
 
     def _renew(self, limit):
         sent = time.monotonic()
@@ -568,6 +595,7 @@ class Lock:
         self._released.set()
         with contextlib.suppress(Error):  # The lock then expires.
             self._send(None, "DELETE")
+        self._record_turn()
 
     def _send(self, limit, method, **query):
         target = _key_target(self._key, **query)

@@ -406,6 +406,36 @@ class ClientTests:
         self.assertEqual(tokens, sorted(set(tokens)))
         self.assertEqual([self.call("get", "app/lock-count")[0], self.call("get", "app/lock")], [8, None])
 
+    def test_lock_that_is_taken_again_and_again_is_left_free_for_waiters(self):
+        """Checks only lower limits of times, so a slow machine cannot make it fail."""
+        taken, released = [], []
+
+        class LockNode(ScriptedNode):
+            def do_GET(self):
+                if len(taken) == len(released) and self.path.startswith("/key"):
+                    return self.answer(404, {"code": "not_found", "request_id": "1"})
+                super().do_GET()
+
+            def do_PUT(self):
+                taken.append(time.monotonic())
+                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                self.server.stored = {**body, "version": "v"}
+                self.answer(*STORED)
+
+            def do_PATCH(self):
+                time.sleep(0.7)  # Three such holds are a full turn.
+                self.answer(*STORED)
+
+            def do_DELETE(self):
+                released.append(time.monotonic())
+                self.answer(*STORED)
+
+        self.connect_to_script(handler=LockNode)
+        self.assertIsNone(self.call("lockRepeatedly", "k", value=7))
+        free = [end - start for start, end in zip(released, taken[1:])]
+        for gaps in free[:3], free[3:]:
+            self.assertGreater(max(gaps), 0.3)  # A waiting client tries at least this often.
+
     def test_lock_is_renewed_at_next_node_until_it_is_lost(self):
         nodes = self.connect_to_cluster(3, named=1)
         self.write("put", "app/lock", value={"holder": "other"})

@@ -133,6 +133,11 @@ func main() {
 				return client.WithLock(ctx, call.Key, dynakv.LockOptions{TTLSeconds: 120}, step)
 			})
 			result = tokens
+		case "lockRepeatedly":
+			work := func(context.Context, string) error { return nil }
+			for count := 0.0; count < call.Value.(float64) && err == nil; count++ {
+				err = client.WithLock(ctx, call.Key, dynakv.LockOptions{TTLSeconds: 120}, work)
+			}
 		case "holdUntilLost":
 			options := dynakv.LockOptions{TTLSeconds: call.TTL, NoWait: true, Holder: "driver"}
 			err = client.WithLock(ctx, call.Key, options, func(held context.Context, _ string) error {

@@ -55,6 +55,9 @@ for await (const line of createInterface({ input: process.stdin })) {
       await atOnce(value, () => client.lock(key, step, { ttl: 120 }));
       return tokens;
     },
+    lockRepeatedly: async () => {
+      for (let count = 0; count < value; count++) await client.lock(key, () => {}, { ttl: 120 });
+    },
     holdUntilLost: () => {
       const work = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", resolve));
       return client.lock(key, work, { ttl: options.ttl, wait: 0, holder: "driver" });

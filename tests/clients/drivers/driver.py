@@ -42,6 +42,12 @@ def count_under_lock(key, count):
     return tokens
 
 
+def lock_repeatedly(key, count):
+    for _ in range(count):
+        with client.lock(key, ttl=120):
+            pass
+
+
 def hold_until_lost(key, ttl):
     with client.lock(key, ttl=ttl, wait=0, holder="driver") as lock:
         while lock.is_held:
@@ -90,6 +96,7 @@ for line in sys.stdin:
         "copy": lambda: [client.put(value + name, entry.value) for name, entry in client.list(key).items()] and None,
         "refuseLossy": refuse_lossy,
         "countUnderLock": lambda: count_under_lock(key, value),
+        "lockRepeatedly": lambda: lock_repeatedly(key, value),
         "holdUntilLost": lambda: hold_until_lost(key, ttl),
         "watch": lambda: caches.append(client.watch(key, lambda key, new: changes.append([key, new and new.value]))),
         "snapshot": lambda: caches[0].snapshot(),
