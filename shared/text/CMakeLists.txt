@@ -3,6 +3,7 @@
 dynakv_library(dynakv_text
     SOURCES
         chunked_decoder.h chunked_decoder.cpp
+        collection.h collection.cpp
         field_text.h field_text.cpp
         json_fault.h json_fault.cpp
         json_text.h json_text.cpp
@@ -14,6 +15,6 @@ dynakv_library(dynakv_text
     LINK dynakv_base Qt6::Core)
 if(DYNAKV_SANITIZE MATCHES "undefined")
     # RapidJSON 1.1 adds to the null pointer of a stack that is still empty.
-    set_source_files_properties(strict_json.cpp json_string.cpp PROPERTIES
+    set_source_files_properties(collection.cpp strict_json.cpp json_string.cpp PROPERTIES
         COMPILE_OPTIONS -fno-sanitize=pointer-overflow)
 endif()
