@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/access_log.h"
 
-#include <QLoggingCategory>
-
 #include <limits>
 
 namespace dynakv::http {
@@ -15,7 +13,7 @@ constexpr qsizetype kLoggedKeyBytes = 256;
 /// Keys are percent-encoded, so that no key can add a line to the log.
 QByteArray keysText(const AccessLog::Keys &keys)
 {
-    if (keys.count == 0 || !AccessLog::isDetailed())
+    if (keys.count == 0)
         return {};
     return ", key " + keys.first.left(kLoggedKeyBytes).toPercentEncoding("/:@") +
            (keys.first.size() > kLoggedKeyBytes ? "..." : "") +
@@ -25,14 +23,10 @@ QByteArray keysText(const AccessLog::Keys &keys)
 } // namespace
 
 AccessLog::AccessLog(base::Counter &slowRequests, int slowMs)
-    : m_slowRequests(slowRequests)
+    : m_category(lcAccess())
+    , m_slowRequests(slowRequests)
     , m_slowUs(slowMs > 0 ? qint64{slowMs} * 1000 : std::numeric_limits<qint64>::max())
 {
-}
-
-bool AccessLog::isDetailed()
-{
-    return lcAccess().isDebugEnabled();
 }
 
 void AccessLog::add(const base::api::Caller &caller, const QByteArray &request, const Keys &keys,
@@ -40,7 +34,7 @@ void AccessLog::add(const base::api::Caller &caller, const QByteArray &request, 
 {
     const QByteArray line = caller.text() + ": " + request + ' ' + result + " in " +
                             QByteArray::number(static_cast<double>(tookUs) / 1000, 'f', 1) + " ms" +
-                            keysText(keys);
+                            (isDetailed() ? keysText(keys) : QByteArray());
     qCDebug(lcAccess, "%s", line.constData());
     if (tookUs <= m_slowUs)
         return;

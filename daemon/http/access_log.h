@@ -5,6 +5,8 @@
 #include "shared/base/counter.h"
 #include "shared/base/log_throttle.h"
 
+#include <QLoggingCategory>
+
 namespace dynakv::http {
 
 /// Logs slow requests of both protocols, at most one line a second. With the log level
@@ -26,7 +28,7 @@ public:
     AccessLog(base::Counter &slowRequests, int slowMs);
 
     /// Whether the log has all requests, and their keys.
-    [[nodiscard]] static bool isDetailed();
+    [[nodiscard]] bool isDetailed() const { return m_category.isDebugEnabled(); }
     /// Whether a request that has taken \a tookUs must be passed to add().
     [[nodiscard]] bool wants(qint64 tookUs) const { return tookUs > m_slowUs || isDetailed(); }
     /// \a request is the method and the route, or the name of a command. \a result is the status,
@@ -35,6 +37,7 @@ public:
              const QByteArray &result, qint64 tookUs, qint64 nowMs);
 
 private:
+    const QLoggingCategory &m_category;
     base::Counter &m_slowRequests;
     const qint64 m_slowUs;
     base::LogThrottle m_slowLines{1000};

@@ -66,7 +66,11 @@ bool Activity::tick(qint64 nowMs)
 Activity::Responses Activity::responses(Port port) const
 {
     const Totals &totals = m_totals[static_cast<std::size_t>(port)];
-    return {totals.tookUs.counts(), totals.errors.value()};
+    base::HistogramCounts tookUs = totals.tookUs.counts();
+    const qint64 immediate = totals.immediate.value();
+    tookUs.buckets.front() += immediate;
+    tookUs.count += immediate;
+    return {tookUs, totals.errors.value()};
 }
 
 Activity::Report Activity::report() const

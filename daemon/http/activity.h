@@ -40,7 +40,10 @@ public:
     void addResponse(Port port, qint64 tookUs, bool isError)
     {
         Totals &totals = m_totals[static_cast<std::size_t>(port)];
-        totals.tookUs.add(tookUs);
+        if (tookUs == 0)
+            totals.immediate.add();
+        else
+            totals.tookUs.add(tookUs);
         if (isError)
             totals.errors.add();
     }
@@ -60,6 +63,7 @@ private:
     struct Totals
     {
         base::Histogram tookUs;
+        base::Counter immediate; ///< Responses that took no time. This is cheaper than a histogram.
         base::Counter errors;
     };
     struct Slice

@@ -49,7 +49,7 @@ void CommandLog::arrived(const Command *command, const Args *keyed, const QByteA
         command->allKeys(*keyed, [&](const QByteArray &name) {
             if (m_activity.isSampled())
                 m_activity.addSample(m_caller, prefix + name);
-            if (count++ == 0 && http::AccessLog::isDetailed())
+            if (count++ == 0 && m_accessLog.isDetailed())
                 trace.keys = {prefix + name, 1};
             else if (trace.keys.count > 0)
                 ++trace.keys.count;

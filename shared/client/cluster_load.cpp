@@ -3,37 +3,47 @@
 
 #include "shared/client/result_reader.h"
 
+#include <QTimer>
+
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::client {
 namespace {
 
 using base::api::LoadReport;
 
+/// A member that hangs must not make the figures of the others old.
+constexpr int kLoadWaitMs = 2000;
+
 /// The responses of the members so far.
 struct LoadRound
 {
     ClusterLoad load = {};
-    Failure failure = {};
+    Failure failure = {FailureKind::TimedOut, "no member has answered in time"};
     int missing = 0;
-    Callback<ClusterLoad> done = {};
+    Callback<ClusterLoad> done = {}; ///< Empty after finish().
 
-    void add(const QByteArray &address, const Result<LoadReport> &result);
+    void add(std::size_t index, const Result<LoadReport> &result);
     void finish();
 };
 
-void LoadRound::add(const QByteArray &address, const Result<LoadReport> &result)
+void LoadRound::add(std::size_t index, const Result<LoadReport> &result)
 {
+    if (!done)
+        return;
+    ClusterLoad::Node &node = load.nodes[index];
+    node.failure = result.failure.message;
+    if (node.failure.startsWith(node.address + ": "))
+        node.failure.remove(0, node.address.size() + 2);
     if (result.ok()) {
         const LoadReport &report = *result.value;
-        load.nodes.push_back({address, report.protocols});
+        node.protocols = report.protocols;
         std::ranges::copy(report.keys, std::back_inserter(load.busiest.keys));
         std::ranges::copy(report.clients, std::back_inserter(load.busiest.clients));
         load.busiest.mayHideKeys |= report.mayHideKeys;
-    } else {
-        load.nodes.push_back({address, {}, result.failure.message});
-        if (failure.kind != FailureKind::Refused) // A refusal says more than a dead node.
-            failure = result.failure;
+    } else if (failure.kind != FailureKind::Refused) { // A refusal says more than a dead node.
+        failure = result.failure;
     }
     if (--missing == 0)
         finish();
@@ -41,12 +51,15 @@ void LoadRound::add(const QByteArray &address, const Result<LoadReport> &result)
 
 void LoadRound::finish()
 {
+    const Callback<ClusterLoad> then = std::exchange(done, {});
+    if (!then)
+        return;
     if (std::ranges::none_of(load.nodes, &QByteArray::isEmpty, &ClusterLoad::Node::failure))
-        return done({{}, failure});
+        return then({{}, failure});
     std::ranges::sort(load.nodes, {}, &ClusterLoad::Node::address);
     load.busiest.keys = base::api::busiestOf(load.busiest.keys, LoadReport::kRowsMax);
     load.busiest.clients = base::api::busiestOf(load.busiest.clients, LoadReport::kRowsMax);
-    done({load});
+    then({load});
 }
 
 base::Result<LoadReport> readLoadReport(const Response &response)
@@ -62,9 +75,11 @@ void askLoad(RestClient &client, const base::api::ClusterStatus &status,
     const auto round = std::make_shared<LoadRound>(LoadRound{.done = std::move(done)});
     const auto ask = [&](const QByteArray &id, const QByteArray &address, const auto &nodes) {
         ++round->missing;
+        const std::size_t index = round->load.nodes.size();
+        round->load.nodes.push_back({address, {}, "it did not answer in time"});
         client.send({.target = "/v1/top", .nodes = nodes, .member = id, .isOneRound = true},
                     readLoadReport, context,
-                    [round, address](const auto &result) { round->add(address, result); });
+                    [round, index](const auto &result) { round->add(index, result); });
     };
     for (const base::api::MemberStatus &member : status.members) {
         const auto address = base::parseEndpoint(member.address);
@@ -82,6 +97,7 @@ void askLoad(RestClient &client, const base::api::ClusterStatus &status,
     if (const auto address = base::parseEndpoint(ownAddress); address && *address != source)
         own.push_back(*address);
     ask(status.nodeId, ownAddress.isEmpty() ? source.toString() : ownAddress, own);
+    QTimer::singleShot(kLoadWaitMs, context, [round] { round->finish(); });
 }
 
 } // namespace dynakv::client

@@ -47,6 +47,8 @@ QByteArray nodesText(const ClusterLoad &load)
     double errors = 0;
     for (const ClusterLoad::Node &node : load.nodes) {
         for (const base::api::ProtocolLoad &each : node.protocols) {
+            if (each.requestsPerSecond == 0 && &each != &node.protocols.front())
+                continue;
             rows.push_back({safe(node.address), safe(each.protocol),
                             rateText(each.requestsPerSecond), rateText(each.errorsPerSecond),
                             latencyText(each.p50Us), latencyText(each.p99Us)});
@@ -108,8 +110,8 @@ QByteArray loadJson(const ClusterLoad &load)
     return json.endObject().endLine().take();
 }
 
-/// Asks all members, and prints their load after \a start.
-ExitCode showLoad(Session &session, const TopOptions &options, const QByteArray &start)
+/// Asks all members, and prints their load. With \a isLive, that replaces what the terminal shows.
+ExitCode showLoad(Session &session, const TopOptions &options, bool isLive)
 {
     const Response found = session.askCluster();
     return withResult(found, client::readCluster, [&](const base::api::ClusterStatus &status) {
@@ -125,26 +127,25 @@ ExitCode showLoad(Session &session, const TopOptions &options, const QByteArray 
         ClusterLoad &load = *result.value;
         for (std::vector<BusyRow> *const rows : {&load.busiest.keys, &load.busiest.clients})
             rows->resize(std::min(rows->size(), static_cast<std::size_t>(options.limit)));
-        return print(options.isJson ? loadJson(load)
-                                    : start + nodesText(load) + busiestText(load.busiest));
+        if (isLive) {
+            std::fputs(console::clearScreen().constData(), stdout); // print() would escape this.
+            print(timeText(QDateTime::currentMSecsSinceEpoch()) +
+                  ", the last three seconds. Ctrl-C ends this.\n\n");
+        }
+        return print(options.isJson ? loadJson(load) : nodesText(load) + busiestText(load.busiest));
     });
 }
 
 ExitCode runTop(Session &session, const TopOptions &options)
 {
     if (options.isJson || options.isOnce || !console::isTerminal(stdout))
-        return showLoad(session, options, {});
-    const auto refresh = [&] {
-        return showLoad(session, options,
-                        console::clearScreen() + timeText(QDateTime::currentMSecsSinceEpoch()) +
-                            ", the last three seconds. Ctrl-C ends this.\n\n");
-    };
-    if (const ExitCode first = refresh(); first != ExitCode::Done)
+        return showLoad(session, options, false);
+    if (const ExitCode first = showLoad(session, options, true); first != ExitCode::Done)
         return first;
     // A later failure does not end the command, since people watch a cluster that is in trouble.
     while (true) {
         QThread::sleep(1);
-        refresh();
+        showLoad(session, options, true);
     }
 }
 

@@ -41,7 +41,7 @@ void RequestLog::arrived(const HttpRequest &request, std::span<const QByteArray>
     }
     if (batchKeys.empty() && activity.isSampled())
         activity.addSample(trace.caller, singleKeyOf(request, trace.route));
-    if (!http::AccessLog::isDetailed())
+    if (!m_accessLog.isDetailed())
         return;
     if (!batchKeys.empty())
         trace.keys = {batchKeys.front(), std::ssize(batchKeys)};

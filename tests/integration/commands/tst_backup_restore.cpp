@@ -205,7 +205,7 @@ void TestBackupRestore::restoreAmongKeysNeedsAChoice()
     QCOMPARE(values(), "2 1 ");
     QVERIFY(ends(run(node, "restore old --prefix b/"), 0, "1 written"));
     QCOMPARE(values(), "2 1 1");
-    QVERIFY(ends(run(node, "restore old --overwrite"), 0, "3 written"));
+    QVERIFY(ends(run(node, "restore old --overwrite"), 0, "1 written, 2 unchanged"));
     QCOMPARE(values(), "1 1 1");
 }
 

@@ -2,7 +2,9 @@
 """Asks a protected cluster who causes its load, what fills it, and which tokens expire."""
 
 import json
+import os
 import pathlib
+import pty
 import random
 import socket
 import ssl
@@ -128,6 +130,16 @@ class LoadAndTokens(real_nodes.NodeTest):
         nodes[1].wait()
         top = json.loads(self.dynakv("top", "--json"))
         self.assertEqual(["error" in node for node in top["nodes"]], [False, True, False])
+
+    def test_top_refreshes_in_a_terminal(self):
+        self.start_cluster(size=1)
+        screen, terminal = pty.openpty()
+        self.start("dynakv", "top", "--node", real_nodes.ADDRESSES[0], "--access-file", "cluster.secret",
+                   stdout=terminal, env=os.environ | {"TERM": "xterm"})
+        shown = b""
+        while shown.count(b"Busiest keys") < 2:
+            shown += os.read(screen, 4096)
+        self.assertGreaterEqual(shown.count(b"\x1b[H\x1b[J"), 2)
 
     def test_tokens_do_not_surprise(self):
         self.start_cluster("--redis-port", "6379")

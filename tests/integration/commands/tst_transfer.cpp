@@ -222,7 +222,7 @@ void TestTransfer::modeDecidesAboutExistingKeys()
     const ExitResult all = run({"import", "f", "--node", address(*m_to), "--overwrite"});
     QVERIFY2(all.err.contains("1 written, 2 unchanged, 0 skipped existing"), all.err.constData());
     QCOMPARE(to.value("b"), QByteArray("\"from\""));
-    QVERIFY(to.get("/key/a").headers["etag"] > before); // The import must create a new version.
+    QVERIFY(to.get("/key/a").headers["etag"] == before); // An equal value is not written.
 }
 
 void TestTransfer::exportCanBeLimitedToPrefix()
