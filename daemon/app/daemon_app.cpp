@@ -9,6 +9,7 @@
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/redis/connection.h"
+#include "daemon/redis/unsupported_commands.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/updates/functions.h"
 #include "shared/base/api/amount_text.h"
@@ -368,6 +369,7 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
     m_redis->valueBytesMax = m_options.valueBytesMax;
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
+    m_redis->allowsMultiKeyTransactions = m_options.allowsMultiKeyTransactions;
     m_redis->memory = config.server.memory;
     config.server.secondPort = redis::makePort(m_options.redisPort, *m_redis);
     config.api.process.redisStats = [this] {
@@ -376,6 +378,7 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
         for (std::size_t i = 0; const redis::Command &command : redis::commands())
             stats.commands.emplace_back(command.name.toByteArray(), m_redis->calls[i++]);
         stats.commands.emplace_back("other", m_redis->calls.back());
+        stats.unsupported = redis::unsupportedCalls();
         return stats;
     };
 }

@@ -224,6 +224,9 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
             "if that would be above 65535"),
         row("redis-port", Value, "PORT", into(options.redisPort, number(1, 65535, "port")),
             "also serve Redis clients at this port, such as 6379"),
+        row("redis-multi-key-transactions", Switch, "",
+            into(options.allowsMultiKeyTransactions, parseSwitch),
+            "let a MULTI of a Redis client use several keys. It is then atomic only for each key"),
         row("cluster-secret-file", Value, "FILE", into(options.clusterSecretFile, asPath),
             "the secret of the cluster, the same file on all nodes. Clients then need TLS and a "
             "token, and nodes encrypt what they send each other. Make it with: dynakv secret FILE"),

@@ -67,6 +67,7 @@ struct Options
     /// The cluster port that other nodes connect to. 0: the same as `clusterPort`.
     quint16 advertisedClusterPort = 0;
     quint16 redisPort = 0; ///< 0: no Redis clients are served.
+    bool allowsMultiKeyTransactions = false;
     QString clusterSecretFile = {};
     QString tlsCertificate = {};
     QString tlsKey = {};

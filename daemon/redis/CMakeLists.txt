@@ -2,6 +2,8 @@
 find_package(Lua 5.4 EXACT REQUIRED)
 dynakv_library(dynakv_redis
     SOURCES
+        collection_commands.h collection_commands.cpp
+        hash_commands.cpp list_commands.cpp set_commands.cpp sorted_set_commands.cpp
         command_log.h command_log.cpp
         command_reader.h command_reader.cpp
         commands.h commands.cpp
@@ -17,6 +19,7 @@ dynakv_library(dynakv_redis
         key_space.h
         lua_sandbox.h lua_sandbox.cpp
         new_scripts.h
+        numbers.h numbers.cpp
         pipeline.h pipeline.cpp
         program.h program.cpp
         resp.h resp.cpp
@@ -24,9 +27,10 @@ dynakv_library(dynakv_redis
         script_commands.cpp
         session.h session.cpp
         key_context.h key_context.cpp
-        split_commands.cpp
+        split_commands.h split_commands.cpp
         store.h store.cpp
         transaction_commands.cpp
+        unsupported_commands.h unsupported_commands.cpp
         value_commands.cpp
     LINK dynakv_http dynakv_table dynakv_text)
 target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA_INCLUDE_DIR}")

@@ -12,7 +12,7 @@ QByteArray loggedResultOf(QByteArrayView reply)
     if (!reply.startsWith('-'))
         return "OK";
     for (const char *const code : {"TRYAGAIN", "OOM", "NOAUTH", "NOPERM", "WRONGPASS", "NOSCRIPT",
-                                   "EXECABORT", "CROSSSLOT"}) {
+                                   "EXECABORT", "CROSSSLOT", "WRONGTYPE"}) {
         if (reply.sliced(1).startsWith(code))
             return code;
     }

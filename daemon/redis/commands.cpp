@@ -2,6 +2,7 @@
 #include "daemon/redis/commands.h"
 
 #include "daemon/redis/handlers.h"
+#include "daemon/redis/unsupported_commands.h"
 #include "shared/text/field_text.h"
 
 #include <algorithm>
@@ -24,13 +25,13 @@ constexpr Command kCommands[] = {
     {"dbsize", 1, Alone, 0, 0, nullptr, h::dbsize},
     {"decr", 2, Writes, 1, 0, h::decr},
     {"decrby", 3, Writes, 1, 0, h::decrby},
-    {"del", -2, Writes, 1, 1, h::del, h::splitDel},
+    {"del", -2, Writes, 1, 1, h::del, h::runSplit},
     {"discard", 1, NotQueued, 0, 0, nullptr, h::discard},
     {"echo", 2, 0, 0, 0, h::echo},
     {"eval", -3, Writes | Heavy | Script, 3, 1, h::eval, h::prepareEval},
     {"evalsha", -3, Writes | Heavy | Script, 3, 1, h::missingScript, h::prepareEvalsha},
     {"exec", 1, NotQueued, 0, 0, nullptr, h::exec},
-    {"exists", -2, 0, 1, 1, h::exists, h::splitExists},
+    {"exists", -2, 0, 1, 1, h::exists, h::runSplit},
     {"expire", -3, Writes, 1, 0, h::expire},
     {"expireat", -3, Writes, 1, 0, h::expireat},
     {"expiretime", 2, 0, 1, 0, h::expiretime},
@@ -41,14 +42,38 @@ constexpr Command kCommands[] = {
     {"getex", -2, Writes | Heavy, 1, 0, h::getex},
     {"getrange", 4, 0, 1, 0, h::getrange},
     {"getset", 3, Writes | Heavy, 1, 0, h::getset},
+    {"hdel", -3, Writes, 1, 0, h::hdel},
     {"hello", -1, Alone | NeedsNoToken, 0, 0, nullptr, h::hello},
+    {"hexists", 3, 0, 1, 0, h::hexists},
+    {"hget", 3, 0, 1, 0, h::hget},
+    {"hgetall", 2, 0, 1, 0, h::hgetall},
+    {"hincrby", 4, Writes, 1, 0, h::hincrby},
+    {"hincrbyfloat", 4, Writes, 1, 0, h::hincrbyfloat},
+    {"hkeys", 2, 0, 1, 0, h::hkeys},
+    {"hlen", 2, 0, 1, 0, h::hlen},
+    {"hmget", -3, 0, 1, 0, h::hmget},
+    {"hmset", -4, Writes, 1, 0, h::hmset},
+    {"hscan", -3, 0, 1, 0, h::hscan},
+    {"hset", -4, Writes, 1, 0, h::hset},
+    {"hsetnx", 4, Writes, 1, 0, h::hsetnx},
+    {"hstrlen", 3, 0, 1, 0, h::hstrlen},
+    {"hvals", 2, 0, 1, 0, h::hvals},
     {"incr", 2, Writes, 1, 0, h::incr},
     {"incrby", 3, Writes, 1, 0, h::incrby},
     {"incrbyfloat", 3, Writes, 1, 0, h::incrbyfloat},
     {"info", -1, 0, 0, 0, nullptr, h::info},
     {"keys", 2, Alone, 0, 0, nullptr, h::keys},
-    {"mget", -2, 0, 1, 1, h::mget, h::splitMget},
-    {"mset", -3, Writes, 1, 2, h::mset, h::splitMset},
+    {"lindex", 3, 0, 1, 0, h::lindex},
+    {"llen", 2, 0, 1, 0, h::llen},
+    {"lpop", -2, Writes | Heavy, 1, 0, h::lpop},
+    {"lpush", -3, Writes, 1, 0, h::lpush},
+    {"lrange", 4, 0, 1, 0, h::lrange},
+    {"lrem", 4, Writes, 1, 0, h::lrem},
+    {"lset", 4, Writes, 1, 0, h::lset},
+    {"ltrim", 4, Writes, 1, 0, h::ltrim},
+    {"mget", -2, 0, 1, 1, h::mget, h::runSplit},
+    {"mset", -3, Writes, 1, 2, h::mset, h::runSplit},
+    {"msetnx", -3, Writes, 1, 2, h::msetnx, h::prepareMsetnx},
     {"multi", 1, NotQueued, 0, 0, nullptr, h::multi},
     {"persist", 2, Writes, 1, 0, h::persist},
     {"pexpire", -3, Writes, 1, 0, h::pexpire},
@@ -58,21 +83,51 @@ constexpr Command kCommands[] = {
     {"psetex", 4, Writes | Replaces, 1, 0, h::psetex},
     {"pttl", 2, 0, 1, 0, h::pttl},
     {"quit", -1, NeedsNoToken | NotQueued, 0, 0, nullptr, h::quit},
+    {"rename", 3, Writes | Alone, 1, 1, h::rename, h::moveKey},
     {"reset", 1, Alone | NeedsNoToken | NotQueued, 0, 0, nullptr, h::reset},
+    {"rpop", -2, Writes | Heavy, 1, 0, h::rpop},
+    {"rpush", -3, Writes, 1, 0, h::rpush},
+    {"sadd", -3, Writes, 1, 0, h::sadd},
     {"scan", -2, Alone, 0, 0, nullptr, h::scan},
+    {"scard", 2, 0, 1, 0, h::scard},
     {"script", -2, Alone, 0, 0, nullptr, h::script},
     {"select", 2, 0, 0, 0, nullptr, h::select},
     {"set", -3, Writes | Replaces, 1, 0, h::set},
     {"setex", 4, Writes | Replaces, 1, 0, h::setex},
     {"setnx", 3, Writes, 1, 0, h::setnx},
     {"setrange", 4, Writes | Heavy, 1, 0, h::setrange},
+    {"sismember", 3, 0, 1, 0, h::sismember},
+    {"smembers", 2, 0, 1, 0, h::smembers},
+    {"smismember", -3, 0, 1, 0, h::smismember},
+    {"spop", -2, Writes | Heavy, 1, 0, h::spop},
+    {"srandmember", -2, 0, 1, 0, h::srandmember},
+    {"srem", -3, Writes, 1, 0, h::srem},
+    {"sscan", -3, 0, 1, 0, h::sscan},
     {"strlen", 2, 0, 1, 0, h::strlen},
     {"time", 1, 0, 0, 0, h::time},
     {"ttl", 2, 0, 1, 0, h::ttl},
     {"type", 2, 0, 1, 0, h::type},
-    {"unlink", -2, Writes, 1, 1, h::del, h::splitDel},
+    {"unlink", -2, Writes, 1, 1, h::del, h::runSplit},
     {"unwatch", 1, 0, 0, 0, h::queuedUnwatch, h::unwatch},
     {"watch", -2, Alone | NotQueued, 1, 1, nullptr, h::watch},
+    {"zadd", -4, Writes, 1, 0, h::zadd},
+    {"zcard", 2, 0, 1, 0, h::zcard},
+    {"zcount", 4, 0, 1, 0, h::zcount},
+    {"zincrby", 4, Writes, 1, 0, h::zincrby},
+    {"zmscore", -3, 0, 1, 0, h::zmscore},
+    {"zpopmax", -2, Writes | Heavy, 1, 0, h::zpopmax},
+    {"zpopmin", -2, Writes | Heavy, 1, 0, h::zpopmin},
+    {"zrange", -4, 0, 1, 0, h::zrange},
+    {"zrangebyscore", -4, 0, 1, 0, h::zrangebyscore},
+    {"zrank", 3, 0, 1, 0, h::zrank},
+    {"zrem", -3, Writes, 1, 0, h::zrem},
+    {"zremrangebyrank", 4, Writes, 1, 0, h::zremrangebyrank},
+    {"zremrangebyscore", 4, Writes, 1, 0, h::zremrangebyscore},
+    {"zrevrange", -4, 0, 1, 0, h::zrevrange},
+    {"zrevrangebyscore", -4, 0, 1, 0, h::zrevrangebyscore},
+    {"zrevrank", 3, 0, 1, 0, h::zrevrank},
+    {"zscan", -3, 0, 1, 0, h::zscan},
+    {"zscore", 3, 0, 1, 0, h::zscore},
 };
 
 /// An error repeats at most so much of the input.
@@ -84,7 +139,8 @@ std::size_t Command::keysEnd(const Args &args) const
 {
     if (has(Script)) {
         const qint64 count = toInteger(args[2]).value_or(0);
-        return count > 0 && count <= std::ssize(args) - 3 ? 3 + static_cast<std::size_t>(count) : 0;
+        // Some programs pass arguments as further keys. A script that touches those gets an error.
+        return count > 0 && count <= std::ssize(args) - 3 ? 4 : 0;
     }
     return firstKey == 0 ? 0 : keyStep == 0 ? 2 : args.size();
 }
@@ -138,11 +194,9 @@ QByteArray wrongArity(QByteArrayView name)
 
 QByteArray unknownCommand(const Args &args)
 {
-    QByteArray words;
-    for (std::size_t i = 1; i < args.size() && words.size() < kQuotedBytesMax; ++i)
-        words += '\'' + args[i].left(kQuotedBytesMax - words.size()) + "' ";
-    return "ERR unknown command '" + args[0].left(kQuotedBytesMax) +
-           "', with args beginning with: " + words;
+    // Some clients compare the beginning with the error of Redis.
+    return "ERR unknown command '" + args[0].left(kQuotedBytesMax) + "'" +
+           (noteUnsupported(args[0]) ? ": DynaKV lacks this command of Redis" : "");
 }
 
 QByteArray unknownSubcommand(const Args &args)

@@ -28,7 +28,7 @@ struct Command
         Alone = 4, ///< Begins when all earlier commands of its connection have ended.
         NeedsNoToken = 8,
         NotQueued = 16, ///< Runs immediately between MULTI and EXEC.
-        Script = 32,    ///< Its third word is the number of its keys.
+        Script = 32,    ///< Its third word is the number of its keys. Only the first one counts.
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
     };
 
@@ -72,14 +72,21 @@ bool isWord(QByteArrayView word, QByteArrayView lowerCase);
 
 /// Clients choose their commands by this version.
 inline constexpr char kRedisVersion[] = "7.0.0";
+inline constexpr int kRedisVersionNumber = 0x070000;
 inline constexpr char kSyntaxError[] = "ERR syntax error";
 inline constexpr char kNotAnInteger[] = "ERR value is not an integer or out of range";
 inline constexpr char kValueTooLarge[] =
     "ERR string exceeds maximum allowed size (--max-value-bytes)";
+inline constexpr char kCollectionTooLarge[] = "ERR the collection would exceed the maximum allowed "
+                                              "size (--max-value-bytes); nothing was changed";
+inline constexpr char kWrongType[] =
+    "WRONGTYPE Operation against a key holding the wrong kind of value";
+inline constexpr char kNoSuchKey[] = "ERR no such key";
 inline constexpr char kCrossSlot[] = "CROSSSLOT Keys in request don't hash to the same slot: in "
                                      "DynaKV a transaction or a script can use only one key";
 inline constexpr char kReplyTooLarge[] = "ERR the reply would be too large; nothing was changed";
 QByteArray wrongArity(QByteArrayView name);
+/// Also counts and logs the command, see noteUnsupported().
 QByteArray unknownCommand(const Args &args);
 /// For the second word of \a args.
 QByteArray unknownSubcommand(const Args &args);

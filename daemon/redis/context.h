@@ -28,6 +28,7 @@ struct Context
     core::Coordinator &coordinator;
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
+    bool allowsMultiKeyTransactions = false; ///< Such a transaction is atomic only for each key.
     QByteArray programVersion = {};
     qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();

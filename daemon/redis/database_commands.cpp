@@ -4,6 +4,7 @@
 #include "daemon/redis/glob.h"
 #include "daemon/redis/handlers.h"
 #include "shared/base/monotonic_clock.h"
+#include "shared/text/collection.h"
 
 #include <algorithm>
 
@@ -27,11 +28,12 @@ struct Search
     Kind kind = Kind::Keys;
     core::ListQuery query = {.limit = base::limits::kPageKeysMax};
     QByteArray pattern = "*"; ///< The pattern for the part of a key behind the prefix of the query.
+    QByteArray type = {};     ///< The TYPE of a SCAN, in lower case. Empty: any.
     int first = 0;            ///< The partitions of this search.
     int end = core::kPartitionCount;
     qint64 count = 0;
-    QByteArray found = {}; ///< The names, as replies.
-    core::Listing page = {};
+    QByteArray found = {};   ///< The names, as replies.
+    core::Listing page = {}; ///< Its last row is where the next page begins.
     std::size_t matched = 0; ///< The keys of the page that have been compared with the pattern.
     base::Reservation memory;
 };
@@ -70,8 +72,8 @@ void matchPage(const std::shared_ptr<Search> &search, Session &session)
     }
     if (search->found.size() > kFoundBytesMax) {
         session.reply().error("ERR the reply would be too large; use SCAN");
-    } else if (page.hasMore && !page.keys.empty()) {
-        search->query.after = page.keys.back().key;
+    } else if (page.hasMore && !page.lastRow.isEmpty()) {
+        search->query.after = page.lastRow;
         return searchNextPage(search, session);
     } else {
         answerSearch(*search, session);
@@ -88,13 +90,27 @@ bool reserveFor(Search &search, const core::Listing &page)
     return search.memory.reserve(bytes);
 }
 
+/// Returns the listing of \a page with only the keys that have \a type.
+core::Listing keysOfType(const core::ListedPage &page, const QByteArray &type)
+{
+    core::Listing listing{.hasMore = page.listing.hasMore};
+    if (!page.listing.keys.empty())
+        listing.lastRow = page.listing.keys.back().key;
+    for (const core::Record &record : page.values) {
+        const auto kind = text::collectionKindOf(record.contentType);
+        if (QByteArrayView(type) == (kind ? text::redisTypeOf(*kind) : "string"))
+            listing.keys.push_back({record.key});
+    }
+    return listing;
+}
+
 void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
 {
     const core::PartitionSet all = ~core::PartitionSet();
     search->query.partitions =
         all >> static_cast<std::size_t>(core::kPartitionCount - (search->end - search->first))
                    << static_cast<std::size_t>(search->first);
-    session.store.list(search->query, [search, &session](const core::Listing &page, auto &error) {
+    const auto take = [search, &session](const core::Listing &page, const QByteArray &error) {
         const int partitions = search->end - search->first;
         if (!error.isEmpty()) {
             session.reply().error(error);
@@ -106,18 +122,28 @@ void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
             session.reply().error(kNoSpace);
         } else {
             search->page = page;
+            if (search->type.isEmpty() && !page.keys.empty())
+                search->page.lastRow = page.keys.back().key;
             search->matched = 0;
             return matchPage(search, session);
         }
         session.resume();
+    };
+    if (search->type.isEmpty())
+        return session.store.list(search->query, take);
+    // Only the record of a key says which type it has.
+    session.store.listValues(search->query, [search, take](const auto &page, const auto &error) {
+        take(keysOfType(page, search->type), error);
     });
 }
 
-void beginSearch(Search::Kind kind, QByteArray pattern, int first, Session &session)
+void beginSearch(Search::Kind kind, QByteArray pattern, int first, Session &session,
+                 const QByteArray &type = {})
 {
     const auto search = std::make_shared<Search>(session);
     search->kind = kind;
     search->first = first;
+    search->type = type;
     search->query.prefix = session.state.prefix + takeLiteralStart(pattern);
     search->pattern = pattern;
     if (pattern.size() > kWildcardBytesMax)
@@ -202,12 +228,11 @@ void flush(const QByteArray &name, std::span<const QByteArray> options,
 
 void handlers::scan(Args &args, Session &session)
 {
-    bool isNumber = false;
-    const quint64 cursor = args[1].toULongLong(&isNumber);
-    if (!isNumber || args[1].trimmed() != args[1])
+    const auto cursor = toCursor(args[1]);
+    if (!cursor)
         return session.reject("ERR invalid cursor");
     QByteArray pattern = "*";
-    bool wantsStrings = true;
+    std::optional<QByteArray> type;
     for (std::size_t i = 2; i < args.size(); i += 2) {
         if (i + 1 == args.size())
             return session.reject(kSyntaxError);
@@ -215,15 +240,16 @@ void handlers::scan(Args &args, Session &session)
         if (isWord(args[i], "match"))
             pattern = args[i + 1];
         else if (isWord(args[i], "type"))
-            wantsStrings = isWord(args[i + 1], "string");
+            type = args[i + 1].left(16).toLower();
         else if (!isWord(args[i], "count") || count.value_or(1) < 1)
             return session.reject(kSyntaxError);
         else if (!count)
             return session.reject(kNotAnInteger);
     }
-    const bool isAtEnd = cursor >= core::kPartitionCount || !wantsStrings;
+    const bool isAtEnd = *cursor >= core::kPartitionCount || (type && type->isEmpty());
     beginSearch(Search::Kind::Scan, pattern,
-                isAtEnd ? core::kPartitionCount : static_cast<int>(cursor), session);
+                isAtEnd ? core::kPartitionCount : static_cast<int>(*cursor), session,
+                type.value_or(QByteArray()));
 }
 
 void handlers::keys(Args &args, Session &session)

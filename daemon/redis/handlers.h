@@ -8,12 +8,22 @@
 namespace dynakv::redis::handlers {
 
 // value_commands.cpp
-KeyHandler get, set, setex, psetex, setnx, getset, getdel, getex, mget, mset, del, exists, type,
-    strlen, append, getrange, setrange;
+KeyHandler get, set, setex, psetex, setnx, getset, getdel, getex, mget, mset, msetnx, rename, del,
+    exists, type, strlen, append, getrange, setrange;
 // counter_commands.cpp
 KeyHandler incr, decr, incrby, decrby, incrbyfloat;
+// hash_commands.cpp
+KeyHandler hset, hsetnx, hmset, hget, hmget, hgetall, hdel, hexists, hlen, hkeys, hvals, hstrlen,
+    hincrby, hincrbyfloat, hscan;
+// set_commands.cpp
+KeyHandler sadd, srem, smembers, sismember, smismember, scard, spop, srandmember, sscan;
+// sorted_set_commands.cpp
+KeyHandler zadd, zincrby, zrem, zscore, zmscore, zcard, zcount, zrank, zrevrank, zrange, zrevrange,
+    zrangebyscore, zrevrangebyscore, zremrangebyscore, zremrangebyrank, zpopmin, zpopmax, zscan;
+// list_commands.cpp
+KeyHandler lpush, rpush, lpop, rpop, llen, lrange, lindex, lset, lrem, ltrim;
 // split_commands.cpp
-SessionHandler splitMget, splitMset, splitDel, splitExists;
+SessionHandler runSplit, prepareMsetnx, moveKey;
 // expiry_commands.cpp
 KeyHandler expire, pexpire, expireat, pexpireat, ttl, pttl, expiretime, pexpiretime, persist;
 // connection_commands.cpp

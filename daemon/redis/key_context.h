@@ -3,12 +3,19 @@
 
 #include "daemon/core/data/update.h"
 #include "daemon/redis/lua_sandbox.h"
+#include "daemon/redis/resp.h"
+#include "shared/text/collection.h"
+#include <span>
 
 namespace dynakv::redis {
 
+using text::Collection;
+
 /// One key while commands run on it. It has no effect outside itself.
 ///
-/// A value is stored as JSON if it is valid JSON, no string, and has no outer white space. All
+/// A collection is parsed when a command needs it, and written once for all commands.
+///
+/// A string is stored as JSON if it is valid JSON, no string, and has no outer white space. All
 /// others are stored as raw bytes. So REST can read counters and objects, and no byte changes.
 class KeyContext
 {
@@ -27,13 +34,31 @@ public:
     [[nodiscard]] qsizetype valueBytesMax() const { return m_valueBytesMax; }
 
     [[nodiscard]] bool exists() const { return m_exists; }
-    /// Empty if the key does not exist.
+    /// Nothing for a string, and if the key does not exist.
+    [[nodiscard]] std::optional<Collection::Kind> kind() const { return m_kind; }
+    /// Returns false if the key has a collection, and then writes WRONGTYPE to \a reply.
+    [[nodiscard]] bool expectString(Reply &reply) const;
+    /// The string. Empty if the key does not exist.
     [[nodiscard]] const QByteArray &value() const { return m_value; }
     /// Unix ms. 0: never.
     [[nodiscard]] qint64 expiresAtMs() const { return m_expiresAtMs; }
 
-    /// Creates the key if needed, and returns its value for a change. The expiry stays.
+    /// Returns the collection, which is empty if the key does not exist. Returns null if the key
+    /// has another kind, and then writes WRONGTYPE to \a reply.
+    [[nodiscard]] const Collection *collection(Collection::Kind kind, Reply &reply);
+    /// A measure for the work of the commands on a collection, comparable to bytes.
+    [[nodiscard]] qsizetype collectionWork() const { return m_collectionWork; }
+    void addWork(qsizetype bytes) { m_collectionWork += bytes; }
+
+    /// Creates the key if needed, and returns its string for a change. The expiry stays.
     QByteArray &edit();
+    using CollectionEdit = std::function<bool(std::vector<Collection::Entry> &entries)>;
+    /// Lets \a edit change the entries of the last collection(). It returns whether it has changed
+    /// them, and may leave them in any order. Without entries, the key is deleted. \a added are the
+    /// words whose bytes \a edit may add. If the result would be too large, nothing is changed:
+    /// then this function writes an error to \a reply, and returns false.
+    bool editCollection(std::span<const QByteArray> added, Reply &reply,
+                        const CollectionEdit &edit);
     /// A time that has passed deletes the key. The key must exist.
     void expireAt(qint64 atMs);
     void persist();
@@ -63,6 +88,10 @@ private:
     bool m_exists = false;
     QByteArray m_value = {};
     qint64 m_expiresAtMs = 0;
+    std::optional<Collection::Kind> m_kind = {};
+    std::optional<Collection> m_collection = {}; ///< If it is set, m_value can be outdated.
+    qsizetype m_jsonBytesMax = 0;                ///< The text of m_collection is not larger.
+    qsizetype m_collectionWork = 0;
     bool m_hasNewValue = false;
     bool m_hasNewExpiry = false;
 };

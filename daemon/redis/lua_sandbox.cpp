@@ -193,6 +193,21 @@ int oldGetn(lua_State *lua)
     return 1;
 }
 
+/// Returns the greatest positive number among the keys of a table, or 0.
+int oldMaxn(lua_State *lua)
+{
+    luaL_checktype(lua, 1, LUA_TTABLE);
+    lua_settop(lua, 1);
+    lua_pushinteger(lua, 0);
+    for (lua_pushnil(lua); lua_next(lua, 1) != 0;) {
+        lua_pop(lua, 1);
+        if (lua_type(lua, -1) == LUA_TNUMBER && lua_compare(lua, 2, -1, LUA_OPLT) != 0)
+            lua_copy(lua, -1, 2);
+    }
+    LuaSandbox::of(lua).step();
+    return 1;
+}
+
 /// Loads a library, and leaves it on the stack. Only the functions in \a names stay in it.
 void openOnly(lua_State *lua, const char *library, lua_CFunction open,
               std::initializer_list<std::string_view> names)
@@ -235,6 +250,7 @@ int openLibraries(lua_State *lua)
     guard(lua, "remove", guardedTable);
     guard(lua, "sort", guardedSort);
     guard(lua, "getn", oldGetn);
+    guard(lua, "maxn", oldMaxn);
     lua_getfield(lua, -1, "unpack");
     lua_setglobal(lua, "unpack");
     luaL_requiref(lua, LUA_MATHLIBNAME, luaopen_math, 1);

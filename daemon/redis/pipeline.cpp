@@ -48,7 +48,7 @@ void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
 {
     m_answers.push_back({.parts = std::vector<QByteArray>(tasks.size()),
                          .missing = tasks.size(),
-                         .join = join,
+                         .join = std::move(join),
                          .trace = trace});
     m_answers.back().trace->beginWaiting();
     for (std::size_t part = 0; Task & task : tasks) {
@@ -215,7 +215,7 @@ void Pipeline::fill(const Waiting &task, QByteArrayView reply)
     --answer.missing;
     if (!answer.error.isEmpty())
         return;
-    if ((answer.parts.size() > 1 || answer.join != Join::Same) && reply.startsWith('-')) {
+    if ((answer.parts.size() > 1 || answer.join) && reply.startsWith('-')) {
         // The other keys of a write may have been changed, whatever this error says.
         answer.error = task.isWrite && answer.parts.size() > 1
                            ? "-ERR outcome unknown: some keys may have been changed; " +
@@ -239,17 +239,12 @@ void Pipeline::sendFinished()
             m_log.answered(*answer.trace,
                            answer.error.isEmpty() ? answer.parts.front() : answer.error);
         Reply reply(m_output, false);
-        if (!answer.error.isEmpty()) {
+        if (!answer.error.isEmpty())
             reply.encoded(answer.error);
-        } else if (answer.join == Join::Same) {
+        else if (answer.join)
+            answer.join(answer.parts, reply);
+        else
             reply.encoded(answer.parts.front());
-        } else if (answer.join == Join::Sum) {
-            reply.integer(std::ranges::count(answer.parts, QByteArrayView(":1\r\n")));
-        } else {
-            reply.array(std::ssize(answer.parts));
-            for (const QByteArray &part : answer.parts)
-                reply.encoded(part);
-        }
     }
 }
 

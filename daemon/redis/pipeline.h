@@ -52,8 +52,9 @@ public:
     };
     /// The memory that a task takes besides its key and its commands.
     static constexpr qsizetype kTaskBytes = 400;
-    /// How the replies of several tasks become one.
-    enum class Join : quint8 { Same, Array, Sum };
+    /// Writes one reply for those of several tasks, of which none is an error. Empty: the reply is
+    /// that of the first task.
+    using Join = std::function<void(std::span<const QByteArray> parts, Reply &reply)>;
 
     /// Appends replies to \a output. The references must outlive the pipeline.
     Pipeline(Store &store, QByteArray &output, PipelineHost &host, CommandLog &log);
@@ -85,7 +86,7 @@ private:
     {
         std::vector<QByteArray> parts = {};
         std::size_t missing = 0;
-        Join join = Join::Same;
+        Join join = {};
         qsizetype bytes = 0;                    ///< The size of the parts.
         QByteArray error = {};                  ///< Replaces the parts.
         std::optional<CommandTrace> trace = {}; ///< Nothing for a reply from answer().

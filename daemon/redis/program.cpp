@@ -51,7 +51,8 @@ void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply
         const qsizetype before = keyContext.value().size();
         runCommand(args, keyContext, reply);
         grownBytes += std::max<qsizetype>(keyContext.value().size() - before, 0);
-        if (grownBytes + reply.bytes() > bytesMax && keyContext.fault.isEmpty())
+        if (grownBytes + keyContext.collectionWork() + reply.bytes() > bytesMax &&
+            keyContext.fault.isEmpty())
             keyContext.reachLimit(kTooLong);
         if (!keyContext.fault.isEmpty() || reply.bytes() > program.replyBytesMax)
             return;
@@ -69,7 +70,7 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext)
         for (CommandReader reader(program.commands); const auto args = reader.next();) {
             appendSized(replies, [&] { runCommand(*args, keyContext, reply); });
             valueBytes += keyContext.value().size();
-            if (valueBytes + replies.size() >= core::kGroupBytesMax)
+            if (valueBytes + keyContext.collectionWork() + replies.size() >= core::kGroupBytesMax)
                 break;
         }
     }
@@ -88,7 +89,7 @@ void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
     else if (!command->allKeys(
                  args, [&keyContext](const QByteArray &key) { return keyContext.isNamed(key); }))
         keyContext.fault =
-            kCrossSlot + QByteArray(", which a script must get in KEYS; nothing was changed");
+            kCrossSlot + QByteArray(", which a script must get as KEYS[1]; nothing was changed");
     else
         command->onKey(args, keyContext, reply);
 }

@@ -6,14 +6,47 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cstdio>
 
 namespace dynakv::redis {
+namespace {
+
+/// Removes the first line from \a wire, and returns the number behind its type. -1: it has none.
+qint64 takeHead(QByteArrayView &wire)
+{
+    const qsizetype end = wire.indexOf("\r\n");
+    const qint64 number = end > 1 ? toInteger(wire.sliced(1, end - 1)).value_or(-1) : -1;
+    wire = end < 0 ? QByteArrayView() : wire.sliced(end + 2);
+    return number;
+}
+
+/// Removes one reply from the start of \a wire.
+void skipReply(QByteArrayView &wire)
+{
+    for (qint64 missing = 1; missing > 0 && !wire.isEmpty(); --missing) {
+        const char type = wire.front();
+        const qint64 number = std::min<qint64>(takeHead(wire), wire.size());
+        if (number >= 0 && (type == '$' || type == '='))
+            wire = wire.sliced(std::min<qint64>(number + 2, wire.size()));
+        else if (number >= 0 && (type == '*' || type == '~' || type == '%'))
+            missing += type == '%' ? 2 * number : number;
+    }
+}
+
+} // namespace
 
 std::optional<qint64> toInteger(QByteArrayView text)
 {
     if ((text.size() > 1 && text.startsWith('0')) || text.startsWith("-0"))
         return std::nullopt;
     return text::integerFrom(text);
+}
+
+std::optional<quint64> toCursor(const QByteArray &text)
+{
+    bool isNumber = false;
+    const quint64 cursor = text.toULongLong(&isNumber);
+    return isNumber && text.trimmed() == text ? std::optional(cursor) : std::nullopt;
 }
 
 qsizetype bytesOf(const Args &args)
@@ -37,6 +70,32 @@ QByteArray errorReply(QByteArrayView text)
     QByteArray wire;
     Reply(wire, false).error(text);
     return wire;
+}
+
+QByteArray scoreText(double score)
+{
+    std::array<char, 32> digits{};
+    return {digits.data(), std::snprintf(digits.data(), digits.size(), "%.17g", score)};
+}
+
+std::vector<QByteArrayView> elementsOf(QByteArrayView array)
+{
+    std::vector<QByteArrayView> elements;
+    for (qint64 count = array.startsWith('*') ? takeHead(array) : 0; count > 0 && !array.isEmpty();
+         --count) {
+        const QByteArrayView rest = array;
+        skipReply(array);
+        elements.push_back(rest.chopped(array.size()));
+    }
+    return elements;
+}
+
+void Reply::score(double number)
+{
+    if (m_isResp3)
+        line(',', scoreText(number));
+    else
+        bulk(scoreText(number));
 }
 
 void Reply::bulk(QByteArrayView bytes)

@@ -16,12 +16,19 @@ inline constexpr qsizetype kWordOverheadBytes = 64;
 
 /// Parses an integer as strictly as Redis: no plus, no leading zero, no space.
 std::optional<qint64> toInteger(QByteArrayView text);
+/// Parses the cursor of a scan.
+std::optional<quint64> toCursor(const QByteArray &text);
 /// Returns the memory that \a args take.
 qsizetype bytesOf(const Args &args);
 /// Appends \a args as a client sends them.
 void appendCommand(QByteArray &wire, const Args &args);
 /// Returns an error reply. \a text begins with the code, such as `ERR`.
 QByteArray errorReply(QByteArrayView text);
+
+/// Returns \a score as Redis 7.0 prints it.
+QByteArray scoreText(double score);
+/// Returns the elements of the \a array, a reply of RESP2 or RESP3. Empty if it is something else.
+std::vector<QByteArrayView> elementsOf(QByteArrayView array);
 
 /// Appends replies to a buffer, which must outlive it.
 class Reply
@@ -47,6 +54,10 @@ public:
     void array(qint64 size) { head('*', size); }
     /// Begins a map. Its keys and values follow in turn.
     void map(qint64 size) { m_isResp3 ? head('%', size) : head('*', 2 * size); }
+    /// Begins a set. Its members follow.
+    void set(qint64 size) { head(m_isResp3 ? '~' : '*', size); }
+    /// The score of a sorted set. RESP3 has its own type for it.
+    void score(double number);
     void encoded(QByteArrayView replies) { m_wire += replies; }
 
     [[nodiscard]] bool isResp3() const { return m_isResp3; }

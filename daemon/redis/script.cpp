@@ -107,7 +107,7 @@ void runCall(lua_State *lua, ScriptRun &run)
         return reply.error("ERR Please specify at least one argument for this redis lib call");
     const Command *const command = findCommand(run.call[0]);
     if (command == nullptr)
-        reply.error("ERR Unknown Redis command called from script");
+        reply.error(unknownCommand(run.call));
     else if (command->has(Command::Script))
         reply.error("ERR This Redis command is not allowed from script");
     else
@@ -117,6 +117,10 @@ void runCall(lua_State *lua, ScriptRun &run)
 int redisPcall(lua_State *lua)
 {
     ScriptRun &run = ScriptRun::of(lua);
+    // A command on a large collection takes as long as many steps.
+    if (run.keyContext->collectionWork() >
+        (run.keyContext->isLongRun ? 4 * base::limits::kBatchBytesMax : 2 * core::kShortBytesMax))
+        return LuaSandbox::of(lua).stop("it runs too long");
     runCall(lua, run);
     if (!run.keyContext->fault.isEmpty())
         return LuaSandbox::of(lua).stop("");
@@ -268,6 +272,10 @@ void setGlobals(lua_State *lua, const ScriptRun &run)
     constexpr luaL_Reg kProtection[] = {{"__index", missingGlobal}, {"__newindex", newGlobal}, {}};
     lua_newtable(lua);
     luaL_setfuncs(lua, kRedis, 0);
+    lua_pushstring(lua, kRedisVersion);
+    lua_setfield(lua, -2, "REDIS_VERSION");
+    lua_pushinteger(lua, kRedisVersionNumber);
+    lua_setfield(lua, -2, "REDIS_VERSION_NUM");
     lua_setglobal(lua, "redis");
     setGlobalArray(lua, "KEYS", run.keys);
     setGlobalArray(lua, "ARGV", run.arguments);

@@ -89,11 +89,7 @@ void storeScript(const QByteArray &source, bool isForever, Session &session,
 
 void runEval(const Args &args, Session &session)
 {
-    const Command &command = *findCommand(args[0]);
-    if (!session.state.transaction &&
-        !command.allKeys(args, [&args](const QByteArray &key) { return key == args[3]; }))
-        return session.reject(kCrossSlot);
-    session.runOnKey(command, args);
+    session.runOnKey(*findCommand(args[0]), args);
 }
 
 void loadNew(const QByteArray &source, Session &session)

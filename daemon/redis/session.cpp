@@ -211,7 +211,7 @@ void Session::runOnKey(const Command &command, const Args &args)
     task.isPlain = command.isPlainWrite(args);
     task.program.commands.reserve(bytesOf(args));
     appendCommand(task.program.commands, args);
-    run({&task, 1}, Pipeline::Join::Same);
+    run({&task, 1});
 }
 
 void Session::queue(const Command &command, const Args &args)

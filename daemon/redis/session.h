@@ -101,9 +101,9 @@ public:
     [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, bool isWrite) const;
     /// Runs a command with Command::onKey. After MULTI it queues the command instead.
     void runOnKey(const Command &command, const Args &args);
-    void run(std::span<Pipeline::Task> tasks, Pipeline::Join join)
+    void run(std::span<Pipeline::Task> tasks, Pipeline::Join join = {})
     {
-        m_pipeline.add(tasks, join, m_trace);
+        m_pipeline.add(tasks, std::move(join), m_trace);
     }
     /// Takes no further command until resume(). The handler answers between the two.
     void pause();

@@ -1,53 +1,120 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/split_commands.h"
+
 #include "daemon/redis/handlers.h"
+#include "daemon/redis/key_context.h"
 #include "daemon/redis/session.h"
+
+#include <algorithm>
 
 /// Commands with several keys. Each key is handled by itself, so they are not atomic.
 namespace dynakv::redis {
 namespace {
 
-/// Runs the command \a name for each group of \a words in \a args.
-void split(const Args &args, const char *name, int words, Pipeline::Join join, Session &session)
+void joinArrays(std::span<const QByteArray> parts, Reply &reply)
 {
-    const Command &command = *findCommand(name);
-    std::vector<Pipeline::Task> tasks;
-    for (auto first = args.begin() + 1; first != args.end(); first += words) {
-        Args single{name};
-        single.insert(single.end(), first, first + words);
-        tasks.push_back(
-            session.taskFor(session.state.prefix + *first, command.has(Command::Writes)));
-        tasks.back().isPlain = command.isPlainWrite(single);
-        appendCommand(tasks.back().program.commands, single);
-    }
-    session.run(tasks, join);
+    reply.array(std::ssize(parts));
+    for (const QByteArray &part : parts)
+        reply.encoded(QByteArrayView(part).sliced(part.startsWith("*1\r\n") ? 4 : 0));
+}
+
+void joinCounts(std::span<const QByteArray> parts, Reply &reply)
+{
+    reply.integer(std::ranges::count(parts, QByteArrayView(":1\r\n")));
+}
+
+/// The last step of RENAME. A client that has changed the old key meanwhile keeps it.
+void deleteOldKey(const core::Record &old, Session &session)
+{
+    Program program = session.taskFor(old.key, true).program;
+    program.isTransaction = true;
+    program.watched = KeyContext::stateOf(&old);
+    appendCommand(program.commands, {"del", nameOf(old.key).toByteArray()});
+    session.store.update(program, [&session](auto &, const QByteArray &error) {
+        if (error.isEmpty())
+            session.reply().ok();
+        else
+            session.reply().error("ERR outcome unknown: both keys may exist; " + error);
+        session.resume();
+    });
 }
 
 } // namespace
 
-void handlers::splitMget(Args &args, Session &session)
+SplitCommand splitByKey(const Command &command, const Args &args)
 {
-    split(args, "get", 1, Pipeline::Join::Array, session);
-}
-
-void handlers::splitMset(Args &args, Session &session)
-{
-    if (args.size() % 2 == 0)
-        return session.reject(wrongArity("mset"));
-    for (std::size_t i = 2; i < args.size(); i += 2) {
-        if (args[i].size() > session.context.valueBytesMax)
-            return session.reject(kValueTooLarge);
+    const bool isMset = command.name == "mset";
+    if (command.onSession != handlers::runSplit || (isMset && args.size() % 2 == 0))
+        return {{args}};
+    SplitCommand split;
+    for (auto first = args.begin() + 1; first != args.end(); first += command.keyStep) {
+        Args &part = split.parts.emplace_back(Args{isMset ? "set" : args[0]});
+        part.insert(part.end(), first, first + command.keyStep);
     }
-    split(args, "set", 2, Pipeline::Join::Same, session);
+    if (!isMset)
+        split.join = command.name == "mget" ? joinArrays : joinCounts;
+    return split;
 }
 
-void handlers::splitDel(Args &args, Session &session)
+void handlers::runSplit(Args &args, Session &session)
 {
-    split(args, "del", 1, Pipeline::Join::Sum, session);
+    const Command &whole = *findCommand(args[0]);
+    if (whole.name == "mset" && args.size() % 2 == 0)
+        return session.reject(wrongArity("mset"));
+    SplitCommand split = splitByKey(whole, args);
+    const Command &command = *findCommand(split.parts.front()[0]);
+    std::vector<Pipeline::Task> tasks;
+    for (const Args &part : split.parts) {
+        if (part.size() > 2 && part[2].size() > session.context.valueBytesMax)
+            return session.reject(kValueTooLarge);
+        tasks.push_back(
+            session.taskFor(session.state.prefix + part[1], command.has(Command::Writes)));
+        tasks.back().isPlain = command.isPlainWrite(part);
+        appendCommand(tasks.back().program.commands, part);
+    }
+    session.run(tasks, std::move(split.join));
 }
 
-void handlers::splitExists(Args &args, Session &session)
+void handlers::prepareMsetnx(Args &args, Session &session)
 {
-    split(args, "exists", 1, Pipeline::Join::Sum, session);
+    const Command &command = *findCommand(args[0]);
+    if (args.size() % 2 == 0)
+        session.reject(wrongArity("msetnx"));
+    else if (command.allKeys(args, [&args](const QByteArray &key) { return key == args[1]; }))
+        session.runOnKey(command, args);
+    else
+        session.reject("CROSSSLOT Keys in request don't hash to the same slot: in DynaKV, MSETNX "
+                       "can use only one key");
+}
+
+void handlers::moveKey(Args &args, Session &session)
+{
+    if (args[1] == args[2])
+        return session.runOnKey(*findCommand(args[0]), args);
+    const auto fail = [&session](const QByteArray &error) {
+        session.reply().error(error);
+        session.resume();
+    };
+    session.pause();
+    session.store.readQuorum(
+        session.state.prefix + args[1], [fail, &session, to = session.state.prefix + args[2]](
+                                            const Store::Found &found, const QByteArray &error) {
+            if (!error.isEmpty() || !found.record)
+                return fail(error.isEmpty() ? kNoSuchKey : error);
+            const core::Record &old = *found.record;
+            const core::WriteRequest copy{.key = to,
+                                          .value = old.value,
+                                          .contentType = old.contentType,
+                                          .concern = {core::WriteConcern::Kind::Quorum},
+                                          .expiresAtMs = old.expiresAtMs};
+            session.store.write({copy},
+                                [fail, old, &session](const std::vector<QByteArray> &errors) {
+                                    if (errors.front().isEmpty())
+                                        deleteOldKey(old, session);
+                                    else
+                                        fail(errors.front());
+                                });
+        });
 }
 
 } // namespace dynakv::redis

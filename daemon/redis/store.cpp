@@ -93,8 +93,20 @@ void Store::read(const QByteArray &key, Then<Found> then)
 {
     if (auto found = readAlone(key))
         return later([found = *std::move(found), then = std::move(then)] { then(found, {}); });
+    readFromMembers({.key = key}, std::move(then));
+}
+
+void Store::readQuorum(const QByteArray &key, Then<Found> then)
+{
+    readFromMembers({.key = key, .concern = {core::ReadConcern::Kind::Quorum}}, std::move(then));
+}
+
+void Store::readFromMembers(core::ReadRequest request, Then<Found> then)
+{
     const auto memory = std::make_shared<base::Reservation>(m_line->context.memory, author.token);
-    submit(core::ReadRequest{.key = key, .memory = memory},
+    const QByteArray key = request.key;
+    request.memory = memory;
+    submit(std::move(request),
            [this, key, memory, then = std::move(then)](core::ReadOutcome &outcome) {
                if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
                    return then({}, refusal(outcome.isStale ? kStale : outcome.detail));
@@ -129,13 +141,27 @@ void Store::list(core::ListQuery query, Then<core::Listing> then)
         return later(
             [page = m_line->context.table.list(query), then = std::move(then)] { then(page, {}); });
     }
-    submit(core::ListingRequest{std::move(query)},
-           [this, then = std::move(then)](const core::ListingOutcome &outcome) {
-               if (outcome.page && !outcome.isStale)
-                   then(outcome.page->listing, {});
-               else
-                   then({}, refusal(outcome.page ? kStale : outcome.detail));
-           });
+    listFromMembers({std::move(query)},
+                    [then = std::move(then)](const auto &page, const auto &error) {
+                        then(page.listing, error);
+                    });
+}
+
+void Store::listValues(core::ListQuery query, Then<core::ListedPage> then)
+{
+    refresh();
+    query.wallMs = m_wallMs;
+    listFromMembers({std::move(query), true}, std::move(then));
+}
+
+void Store::listFromMembers(core::ListingRequest request, Then<core::ListedPage> then)
+{
+    submit(std::move(request), [this, then = std::move(then)](const core::ListingOutcome &outcome) {
+        if (outcome.page && !outcome.isStale)
+            then(*outcome.page, {});
+        else
+            then({}, refusal(outcome.page ? kStale : outcome.detail));
+    });
 }
 
 void Store::write(std::vector<core::WriteRequest> writes,

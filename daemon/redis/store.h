@@ -58,9 +58,13 @@ public:
     /// Returns the size of the value of \a key in this node's table.
     [[nodiscard]] qsizetype valueBytesHere(const QByteArray &key) const;
     void read(const QByteArray &key, Then<Found> then);
+    /// Reads what a majority has agreed on, also if this node has a lease.
+    void readQuorum(const QByteArray &key, Then<Found> then);
     /// Runs \a program at the home of its key.
     void update(const Program &program, Then<Replies> then);
     void list(core::ListQuery query, Then<core::Listing> then);
+    /// Lists keys with their values. Such a page ends at limits::kValuePageBytesMax.
+    void listValues(core::ListQuery query, Then<core::ListedPage> then);
     /// Stores plain writes together. There must be at least one. Gives the error of each.
     void write(std::vector<core::WriteRequest> writes,
                std::function<void(const std::vector<QByteArray> &errors)> then);
@@ -78,6 +82,8 @@ private:
 
     template <typename Request>
     void submit(Request request, auto then);
+    void readFromMembers(core::ReadRequest request, Then<Found> then);
+    void listFromMembers(core::ListingRequest request, Then<core::ListedPage> then);
     [[nodiscard]] QByteArray refusal(const QByteArray &why) const;
     [[nodiscard]] QByteArray errorOf(const core::WriteOutcome &outcome) const;
 

@@ -1,9 +1,99 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/command_reader.h"
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/session.h"
 #include "daemon/redis/key_context.h"
+#include "daemon/redis/split_commands.h"
+
+#include <algorithm>
 
 namespace dynakv::redis {
+namespace {
+
+/// A transaction over several keys, as one transaction for each key.
+class SplitTransaction
+{
+public:
+    /// Returns an error if the commands cannot be split.
+    const char *add(const Args &args, const Session &session, bool isWrite);
+    /// Writes the reply of EXEC. \a replies are those of the tasks.
+    void join(std::span<const QByteArray> replies, Reply &reply) const;
+
+    std::vector<Pipeline::Task> tasks = {};
+
+private:
+    struct Queued
+    {
+        std::vector<std::size_t> tasks = {}; ///< The task of each part.
+        Pipeline::Join join = {};
+    };
+
+    QHash<QByteArray, std::size_t> m_taskOfKey = {};
+    std::vector<Queued> m_commands = {};
+};
+
+const char *SplitTransaction::add(const Args &args, const Session &session, bool isWrite)
+{
+    const SplitCommand split = splitByKey(*findCommand(args[0]), args);
+    Queued &queued = m_commands.emplace_back(Queued{{}, split.join});
+    for (const Args &part : split.parts) {
+        const Command &command = *findCommand(part[0]);
+        const bool hasKey = command.keysEnd(part) > 0;
+        const QByteArray &name = part[hasKey ? static_cast<std::size_t>(command.firstKey) : 0];
+        if (!command.allKeys(part, [&name](const QByteArray &each) { return each == name; }))
+            return "CROSSSLOT Keys in request don't hash to the same slot: in DynaKV, RENAME and "
+                   "MSETNX in a transaction can use only one key";
+        const QByteArray key = hasKey ? session.state.prefix + name : kNoKey;
+        if (!m_taskOfKey.contains(key)) {
+            if (std::ssize(tasks) == base::limits::kBatchLinesMax)
+                return "ERR a transaction has at most 10000 keys";
+            m_taskOfKey.insert(key, tasks.size());
+            // If any key is written, a failure at any key leaves the outcome unknown.
+            Program &program = tasks.emplace_back(session.taskFor(key, isWrite)).program;
+            program.isTransaction = true;
+            program.effort = core::Effort::Short;
+        }
+        queued.tasks.push_back(m_taskOfKey[key]);
+        appendCommand(tasks[queued.tasks.back()].program.commands, part);
+    }
+    return nullptr;
+}
+
+void SplitTransaction::join(std::span<const QByteArray> replies, Reply &reply) const
+{
+    std::vector<std::vector<QByteArrayView>> elements;
+    for (const QByteArray &each : replies)
+        elements.push_back(elementsOf(each));
+    std::vector<std::size_t> next(replies.size());
+    reply.array(std::ssize(m_commands));
+    for (const Queued &command : m_commands) {
+        std::vector<QByteArray> parts;
+        for (const std::size_t task : command.tasks) {
+            const std::size_t at = next[task]++;
+            parts.push_back(at < elements[task].size()
+                                ? elements[task][at].toByteArray()
+                                : errorReply("ERR outcome unknown: a member's reply is invalid"));
+        }
+        const auto failed =
+            std::ranges::find_if(parts, [](auto &part) { return part.startsWith('-'); });
+        if (failed == parts.end() && command.join)
+            command.join(parts, reply);
+        else
+            reply.encoded(failed == parts.end() ? parts.front() : *failed);
+    }
+}
+
+void execForEachKey(const Pipeline::Task &whole, Session &session)
+{
+    const auto split = std::make_shared<SplitTransaction>();
+    for (CommandReader reader(whole.program.commands); const auto args = reader.next();) {
+        if (const char *const fault = split->add(*args, session, whole.isWrite))
+            return session.reply().error(fault);
+    }
+    session.run(split->tasks, [split](auto replies, Reply &reply) { split->join(replies, reply); });
+}
+
+} // namespace
 
 void handlers::multi(Args &, Session &session)
 {
@@ -22,6 +112,14 @@ void handlers::exec(Args &, Session &session)
     if (transaction->fault != nullptr)
         return session.reply().error(transaction->fault);
     Program &program = transaction->task.program;
+    if (transaction->hasSeveralKeys && watched.key.isEmpty()) {
+        if (session.context.allowsMultiKeyTransactions)
+            return execForEachKey(transaction->task, session);
+        return session.reply().error(
+            kCrossSlot +
+            QByteArray(
+                ". Nodes with --redis-multi-key-transactions run it, atomically for each key"));
+    }
     if (transaction->hasSeveralKeys || watched.hasSeveralKeys ||
         (!watched.key.isEmpty() && !program.key.isEmpty() && watched.key != program.key))
         return session.reply().error(kCrossSlot);
@@ -33,7 +131,7 @@ void handlers::exec(Args &, Session &session)
     program.isTransaction = true;
     program.watched = watched.state;
     program.effort = core::Effort::Short;
-    session.run({&transaction->task, 1}, Pipeline::Join::Same);
+    session.run({&transaction->task, 1});
 }
 
 void handlers::discard(Args &args, Session &session)

@@ -55,7 +55,7 @@ std::optional<SetOptions> readSetOptions(const Args &args, bool isSet)
 
 void tellValue(const KeyContext &keyContext, Reply &reply)
 {
-    if (keyContext.exists())
+    if (keyContext.exists() && !keyContext.kind())
         reply.bulk(keyContext.value());
     else
         reply.null();
@@ -74,6 +74,8 @@ std::optional<bool> store(const Args &args, const QByteArray &value, const SetOp
         reply.error(kValueTooLarge);
         return std::nullopt;
     }
+    if (options.returnsOld && !keyContext.expectString(reply))
+        return std::nullopt;
     if (options.returnsOld)
         tellValue(keyContext, reply);
     if (keyContext.exists() ? options.ifMissing : options.ifPresent)
@@ -90,7 +92,8 @@ std::optional<bool> store(const Args &args, const QByteArray &value, const SetOp
 
 void handlers::get(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellValue(keyContext, reply);
+    if (keyContext.expectString(reply))
+        tellValue(keyContext, reply);
 }
 
 void handlers::set(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -132,6 +135,8 @@ void handlers::getset(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::getdel(const Args &, KeyContext &keyContext, Reply &reply)
 {
+    if (!keyContext.expectString(reply))
+        return;
     tellValue(keyContext, reply);
     keyContext.remove();
 }
@@ -143,6 +148,8 @@ void handlers::getex(const Args &args, KeyContext &keyContext, Reply &reply)
         return reply.error(kSyntaxError);
     if (!keyContext.exists())
         return reply.null();
+    if (!keyContext.expectString(reply))
+        return;
     std::optional<qint64> atMs;
     if (options->form &&
         !(atMs = readExpiry(args, options->time, *options->form, true, keyContext, reply)))
@@ -173,6 +180,23 @@ void handlers::mset(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.ok();
 }
 
+void handlers::msetnx(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (args.size() % 2 == 0)
+        reply.error(wrongArity("msetnx"));
+    else if (const auto isStored = store(args, args.back(), {.ifMissing = true}, keyContext, reply))
+        reply.integer(*isStored ? 1 : 0);
+}
+
+/// Both names are those of this key, so nothing changes.
+void handlers::rename(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    if (keyContext.exists())
+        reply.ok();
+    else
+        reply.error(kNoSuchKey);
+}
+
 void handlers::del(const Args &, KeyContext &keyContext, Reply &reply)
 {
     reply.integer(keyContext.exists() ? 1 : 0);
@@ -186,16 +210,22 @@ void handlers::exists(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::type(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    reply.status(keyContext.exists() ? "string" : "none");
+    const auto kind = keyContext.kind();
+    reply.status(kind                  ? text::redisTypeOf(*kind)
+                 : keyContext.exists() ? "string"
+                                       : QByteArrayView("none"));
 }
 
 void handlers::strlen(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    reply.integer(keyContext.value().size());
+    if (keyContext.expectString(reply))
+        reply.integer(keyContext.value().size());
 }
 
 void handlers::append(const Args &args, KeyContext &keyContext, Reply &reply)
 {
+    if (!keyContext.expectString(reply))
+        return;
     if (keyContext.value().size() + args[2].size() > keyContext.valueBytesMax())
         return reply.error(kValueTooLarge);
     reply.integer(keyContext.edit().append(args[2]).size());
@@ -207,6 +237,8 @@ void handlers::getrange(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto to = toInteger(args[3]);
     if (!from || !to)
         return reply.error(kNotAnInteger);
+    if (!keyContext.expectString(reply))
+        return;
     const qint64 size = keyContext.value().size();
     const auto indexOf = [size](qint64 at) { return std::max<qint64>(at < 0 ? size + at : at, 0); };
     const qint64 first = indexOf(*from);
@@ -224,6 +256,8 @@ void handlers::setrange(const Args &args, KeyContext &keyContext, Reply &reply)
         return reply.error(kNotAnInteger);
     if (*offset < 0)
         return reply.error("ERR offset is out of range");
+    if (!keyContext.expectString(reply))
+        return;
     if (part.isEmpty())
         return reply.integer(keyContext.value().size());
     if (*offset > keyContext.valueBytesMax() - part.size())

@@ -29,7 +29,8 @@ struct RedisStats
     qint64 clients = 0;
     qint64 refusals = 0;
     qint64 unknownOutcomes = 0;
-    std::vector<std::pair<QByteArray, qint64>> commands = {}; ///< Names, and numbers of calls.
+    std::vector<std::pair<QByteArray, qint64>> commands = {};    ///< Names, and numbers of calls.
+    std::vector<std::pair<QByteArray, qint64>> unsupported = {}; ///< The same for missing commands.
 };
 
 /// The log rules before and after a change, in the form of `--log-level`.

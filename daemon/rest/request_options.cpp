@@ -5,6 +5,7 @@
 #include "daemon/rest/http_names.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
+#include "shared/text/collection.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
 
@@ -242,6 +243,20 @@ QByteArray valueTooLargeText(qsizetype valueBytesMax)
            " bytes here; see --max-value-bytes.";
 }
 
+base::Result<void> normalizeCollection(QByteArray &value, QByteArray &contentType)
+{
+    const auto kind = text::collectionKindOf(bareType(contentType));
+    if (!kind)
+        return {};
+    const auto collection = text::Collection::fromJson(*kind, value);
+    if (!collection)
+        return {base::ErrorCode::Invalid,
+                "The value does not fit its type: " + collection.error().message + '.'};
+    value = collection->toJson();
+    contentType = text::contentTypeOf(*kind);
+    return {};
+}
+
 QByteArray bareType(const QByteArray &contentType)
 {
     const qsizetype semicolon = contentType.indexOf(';');
@@ -274,11 +289,13 @@ std::optional<HttpResponse> readPutBody(const HttpRequest &request, const Query 
         return problemResponse(400, "bad_parameter", raw.error().message);
     const QByteArray type = bareType(request.contentType);
     std::optional<QByteArray> ttl;
-    if (*raw || type == http::kBytesType) {
+    if (*raw || type == http::kBytesType || text::collectionKindOf(type)) {
         write.contentType = request.contentType.isEmpty() ? http::kBytesType : request.contentType;
         if (!text::isMediaType(write.contentType))
             return problemResponse(400, "bad_type", "Content-Type is not a media type.");
         write.value = request.body;
+        if (const auto checked = normalizeCollection(write.value, write.contentType); !checked)
+            return problemResponse(400, "bad_json", checked.error().message);
     } else {
         if (isNeverJson(type))
             return unsupported("Send {\"value\": <any JSON>} as JSON, or bytes as "

@@ -52,6 +52,8 @@ base::Result<qint64> expiresAtMsFrom(QByteArrayView text, bool hasTtl);
 QByteArray valueTooLargeText(qsizetype valueBytesMax);
 /// Returns a content type without its parameters, in lower case.
 QByteArray bareType(const QByteArray &contentType);
+/// If \a contentType names a collection, checks \a value and gives both their stored form.
+base::Result<void> normalizeCollection(QByteArray &value, QByteArray &contentType);
 /// Returns why the Content-Encoding of the body is refused. Empty: it leaves the body unchanged.
 QByteArray encodingFault(const HttpRequest &request);
 /// Returns 411 for a missing body.

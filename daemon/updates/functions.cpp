@@ -2,6 +2,7 @@
 #include "daemon/updates/functions.h"
 
 #include "shared/base/limits.h"
+#include "shared/text/collection.h"
 #include "shared/text/field_text.h"
 #include "shared/text/merge_patch.h"
 
@@ -89,6 +90,8 @@ Change merge(const WriteRequest &write, const Record *live, qint64 wallMs)
     const qint64 replyBytesMax = write.arguments[1];
     if (live == nullptr)
         return missing();
+    if (text::collectionKindOf(live->contentType))
+        return rejected("not_json", "The value is a collection of Redis, and cannot be merged");
     if (!live->contentType.isEmpty())
         return rejected("not_json", "The value is raw bytes, and only JSON can be merged");
     // RFC 7396 would replace the whole value in these cases.

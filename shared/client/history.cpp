@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/history.h"
 
+#include "shared/text/collection.h"
 #include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
 
@@ -58,7 +59,7 @@ void sortByTime(std::vector<HistoryEntry> &entries)
 
 std::optional<QByteArray> comparableText(const Value &value)
 {
-    if (value.isRaw)
+    if (value.isRaw && !text::collectionKindOf(value.contentType))
         return value.bytes.isValidUtf8() ? std::optional(value.bytes) : std::nullopt;
     // A string of one line keeps its quotes. Otherwise "1" and 1 would look the same.
     const auto plain = text::fromJsonString(value.bytes);

@@ -57,7 +57,7 @@ using Callback = std::function<void(const Result<T> &)>;
 struct Value
 {
     QByteArray bytes = {};       ///< The JSON text exactly as it was stored, or the raw bytes.
-    bool isRaw = false;          ///< The value is raw bytes, not JSON.
+    bool isRaw = false;          ///< The value has a content type: raw bytes, or a collection.
     QByteArray contentType = {}; ///< Media type of a raw value; empty for JSON.
     QByteArray version = {};
     /// Time to live, counted from the write or from the read, rounded up; 0 if it never expires.

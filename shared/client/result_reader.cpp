@@ -38,6 +38,8 @@ base::Result<Value> valueFrom(const std::vector<text::JsonMember> &members)
     Value value;
     if (!text::findMember(members, "encoding")) {
         value.bytes = json->text.toByteArray();
+        value.contentType = text::stringMember(members, "content_type"); // Of a collection.
+        value.isRaw = !value.contentType.isEmpty();
         return value;
     }
     const auto base64 = text::fromJsonString(json->text);

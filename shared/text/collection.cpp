@@ -129,8 +129,12 @@ void Collection::sort()
     const auto isBefore = [](const Entry &a, const Entry &b) {
         return a.score != b.score ? a.score < b.score : a.name < b.name;
     };
-    if (kind != Kind::List && !std::ranges::is_sorted(entries, isBefore))
-        std::ranges::sort(entries, isBefore);
+    if (kind == Kind::List)
+        return;
+    // Usually only a few new entries at the end are out of order.
+    const auto tail = std::is_sorted_until(entries.begin(), entries.end(), isBefore);
+    std::sort(tail, entries.end(), isBefore);
+    std::inplace_merge(entries.begin(), tail, entries.end(), isBefore);
 }
 
 QByteArray Collection::toJson() const

@@ -43,4 +43,11 @@ std::optional<QByteArray> jsonStringFor(const QByteArray &bytes)
     return isText ? std::optional(toJsonString(bytes)) : std::nullopt;
 }
 
+bool isStoredAsJson(const QByteArray &bytes)
+{
+    // Most texts are ruled out by their first byte, which saves the parser.
+    return !bytes.isEmpty() && QByteArrayView("{[-0123456789tfn").contains(bytes.front()) &&
+           isJsonValue(bytes);
+}
+
 } // namespace dynakv::text

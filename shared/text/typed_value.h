@@ -21,4 +21,7 @@ std::optional<QByteArray> jsonFor(const QByteArray &bytes);
 /// characters, which would need six characters each.
 std::optional<QByteArray> jsonStringFor(const QByteArray &bytes);
 
+/// Returns whether the string \a bytes of a Redis client is stored as JSON, and not as raw bytes.
+bool isStoredAsJson(const QByteArray &bytes);
+
 } // namespace dynakv::text

@@ -2,6 +2,7 @@
 #include "clients/cli/command.h"
 
 #include "clients/cli/keys/key_options.h"
+#include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/plan_output.h"
 #include "shared/bulk/folder_source.h"
@@ -34,6 +35,10 @@ ExitCode runApply(Session &session, const ApplyOptions &options)
         planner->planAll(0, [&options, done](client::Result<bulk::Plan> plan) {
             if (plan.ok()) // The keys of hidden files are not pruned either.
                 std::erase_if(plan.value->changes, [&](const bulk::Change &each) {
+                    if (each.before && isCollection(*each.before)) {
+                        printNote("skipped " + each.key + ": it is " + kindOf(*each.before));
+                        return true;
+                    }
                     return bulk::isHiddenPath(each.key.mid(options.prefix.size()));
                 });
             done(plan);

@@ -3,6 +3,7 @@
 
 #include "clients/cli/config/pulled_folder.h"
 #include "clients/cli/keys/key_options.h"
+#include "clients/cli/keys/value_text.h"
 #include "clients/cli/locks/process_group.h"
 #include "clients/cli/output.h"
 #include "shared/bulk/folder_source.h"
@@ -61,6 +62,7 @@ private:
     bool m_isOutdated = true;  ///< Keys may have changed since the last pull began.
     bool m_hasFailed = false;
     std::vector<QByteArray> m_faults = {}; ///< Those of the last pull.
+    std::set<QByteArray> m_skipped = {};   ///< The collections, which have no files.
     QElapsedTimer m_sinceEvent;
     QEventLoop m_loop;
 };
@@ -87,8 +89,12 @@ ExitCode Puller::pull()
     if (values.empty() && !m_hasPulled)
         return warnOnce(ExitCode::NotFound, "no key begins with " + m_options.prefix);
     PulledFolder::Files files;
-    for (const auto &[path, value] : values)
-        files[path] = bulk::fileOfValue(value);
+    for (const auto &[path, value] : values) {
+        if (!isCollection(value))
+            files[path] = bulk::fileOfValue(value);
+        else if (m_skipped.insert(path).second)
+            printNote("skipped " + path + ": it is " + kindOf(value));
+    }
     const auto outcome = m_folder.update(files);
     if (!outcome)
         return warnOnce(console::fileExitCode(outcome.error().code), outcome.error().message);

@@ -3,6 +3,7 @@
 
 #include "clients/cli/keys/key_history.h"
 #include "clients/cli/keys/key_options.h"
+#include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/plan_output.h"
 #include "shared/bulk/revert_plan.h"
@@ -157,7 +158,10 @@ ExitCode printLog(Session &session, const std::vector<HistoryEntry> &entries, st
         const auto before = i + 1 < entries.size() ? entries[i + 1].value : std::nullopt;
         print((i > 0 ? "\nversion " : "version ") + safe(entry.version) +
               (isCurrent ? " (current)\n" : "\n") + (entry.isDelete ? "deleted " : "written ") +
-              timeText(entry.updatedAtMs) + (author.isEmpty() ? author : " by " + author) + '\n' +
+              timeText(entry.updatedAtMs) + (author.isEmpty() ? author : " by " + author) +
+              (entry.value && isCollection(*entry.value) ? ", as " + kindOf(*entry.value)
+                                                         : QByteArray()) +
+              '\n' +
               (before || entry.value ? '\n' + differenceText(before, entry.value) : QByteArray()));
     }
     return ExitCode::Done;

@@ -72,6 +72,8 @@ ExitCode runGet(Session &session, const GetOptions &options)
     if (const auto &at = options.at; at && (at->version.isEmpty() ? value->updatedAtMs > at->unixMs
                                                                   : value->version != at->version))
         return getEarlier(session, options);
+    if (isCollection(*value) && !options.isJson && console::isTerminal(stderr))
+        printNote(options.key + " is " + kindOf(*value));
     return writeOut(options.isJson ? response.body + '\n' : plainBytes(*value), options);
 }
 

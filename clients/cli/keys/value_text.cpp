@@ -2,6 +2,7 @@
 #include "clients/cli/keys/value_text.h"
 
 #include "shared/base/limits.h"
+#include "shared/text/collection.h"
 #include "shared/text/field_text.h"
 #include "shared/text/typed_value.h"
 
@@ -32,8 +33,15 @@ Result<client::Value> valueFrom(const QByteArray &bytes, const QByteArray &type)
     return json ? client::Value{.bytes = *json} : client::Value{.bytes = bytes, .isRaw = true};
 }
 
+bool isCollection(const client::Value &value)
+{
+    return text::collectionKindOf(value.contentType).has_value();
+}
+
 QByteArray kindOf(const client::Value &value)
 {
+    if (isCollection(value))
+        return "a " + toText(*text::collectionKindOf(value.contentType)).toByteArray();
     if (value.isRaw)
         return value.contentType.isEmpty() ? QByteArray("bytes") : value.contentType;
     switch (value.bytes[0]) {

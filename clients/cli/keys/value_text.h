@@ -17,6 +17,9 @@ namespace dynakv::cli {
 /// do not have the type.
 base::Result<client::Value> valueFrom(const QByteArray &bytes, const QByteArray &type);
 
+/// Whether \a value is a hash, a set, a sorted set or a list of Redis clients.
+bool isCollection(const client::Value &value);
+
 /// Returns how \a value is stored, to end the sentence "stored as ...".
 QByteArray kindOf(const client::Value &value);
 

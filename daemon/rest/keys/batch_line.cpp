@@ -227,6 +227,8 @@ bool LineReader::takeValue()
             return false;
         if (!text::isMediaType(*type))
             return refuse(400, "bad_type", "'content_type' is no media type.");
+        if (const auto checked = normalizeCollection(*bytes, *type); !checked)
+            return refuse(400, "bad_json", checked.error().message);
         m_line.value = *std::move(bytes);
         m_line.contentType = *std::move(type);
     }

@@ -5,6 +5,7 @@
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/request_options.h"
 #include "shared/base/api/key_page.h"
+#include "shared/text/collection.h"
 #include "shared/text/field_text.h"
 
 #include <algorithm>
@@ -131,6 +132,11 @@ void writeValue(JsonWriter &json, const core::Record &record)
 {
     if (record.contentType.isEmpty()) {
         json.raw("value", record.value);
+        return;
+    }
+    if (const auto kind = text::collectionKindOf(record.contentType)) {
+        json.raw("value", record.value).text("kind", text::redisTypeOf(*kind));
+        json.text("content_type", record.contentType);
         return;
     }
     json.base64("value", record.value).text("encoding", "base64");

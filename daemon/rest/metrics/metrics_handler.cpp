@@ -140,6 +140,10 @@ void addRedis(MetricsText &text, const RedisStats &stats, const AllMetrics &metr
         "redis_command_duration_seconds", Type::Histogram,
         "Time that a command waits for its reply. A read of this node's table counts as 0.");
     text.seconds({}, metrics.redisUs());
+    text.family("redis_unsupported_commands_total", Type::Counter,
+                "Calls of commands that Redis has and DynaKV lacks, by name.");
+    for (const auto &[name, calls] : stats.unsupported)
+        text.sample({{"command", name}}, calls);
     text.family("redis_failures_total", Type::Counter,
                 "Commands of Redis clients that the cluster refused, or whose outcome is unknown.");
     text.sample({{"outcome", "refused"}}, stats.refusals);
