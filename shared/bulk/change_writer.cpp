@@ -53,6 +53,7 @@ ChangeWriter::ChangeWriter(client::RestClient &client, WriteMode mode,
     , m_client(client)
     , m_done(done)
     , m_counts(counts)
+    , m_hasRefusedPut(counts.failed > 0)
 {
     m_elapsed.start();
     connect(this, &ChangeWriter::progressed, this, &ChangeWriter::addQueued); // Before all others.
@@ -92,6 +93,8 @@ void ChangeWriter::add(Change change)
 
 void ChangeWriter::addAll(std::vector<Change> changes)
 {
+    std::stable_partition(changes.begin(), changes.end(),
+                          [](const Change &each) { return each.after.has_value(); });
     std::ranges::move(changes, std::back_inserter(m_queued));
     QTimer::singleShot(0, this, &ChangeWriter::progressed);
 }
@@ -110,11 +113,14 @@ void ChangeWriter::skip()
 
 void ChangeWriter::begin(qint64 number)
 {
-    const QByteArray &key = slot(number).change.key;
-    m_waiting = m_openKeys.contains(key) ? number : 0;
+    const Change &change = slot(number).change;
+    m_waiting = m_openKeys.contains(change.key) || (!change.after && m_openPuts > 0) ? number : 0;
     if (m_waiting != 0)
         return;
-    m_openKeys.insert(key);
+    if (!change.after && m_hasRefusedPut)
+        return stop("a key was refused, so no key was deleted");
+    m_openKeys.insert(change.key);
+    m_openPuts += change.after ? 1 : 0;
     collect(number);
 }
 
@@ -274,6 +280,8 @@ void ChangeWriter::close(qint64 number, Result result)
         result = &WriteCounts::entries;
     m_bytesInFlight -= bytesOf(closed.change);
     m_openKeys.remove(closed.change.key);
+    m_openPuts -= closed.change.after ? 1 : 0;
+    m_hasRefusedPut |= closed.change.after && result == &WriteCounts::failed;
     closed = {{}, result};
     for (; !m_slots.empty() && m_slots.front().result; m_slots.pop_front()) {
         ++(m_counts.*m_slots.front().result);

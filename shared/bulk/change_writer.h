@@ -44,7 +44,8 @@ struct WriteCounts
 /// write is unknown, because it must not repeat that write.
 ///
 /// Records can be written in another order than they were added, but those of one key never are.
-/// Needs a running event loop.
+/// A delete waits for all earlier puts, and stops the writer if one of them was refused: that put
+/// may have been the new name of the key. Needs a running event loop.
 class ChangeWriter final : public QObject
 {
     Q_OBJECT
@@ -57,7 +58,8 @@ public:
     [[nodiscard]] bool hasSpace() const;
     /// Adds the next record. Call it only while hasSpace().
     void add(Change change);
-    /// Adds all \a changes as space becomes free. The writer is idle again when they are done.
+    /// Adds all \a changes as space becomes free, the deletes last. The writer is idle again when
+    /// they are done.
     void addAll(std::vector<Change> changes);
     /// Counts the next record as done, without writing it.
     void skip();
@@ -116,9 +118,11 @@ private:
     std::deque<Slot> m_slots;    ///< The records after the first m_done.
     qint64 m_done = 0;
     WriteCounts m_counts = {};
+    bool m_hasRefusedPut;
     qint64 m_onMinority = 0;
     QSet<QByteArray> m_openKeys; ///< The keys of the records that were begun and are not done.
-    qint64 m_waiting = 0;        ///< The last record, if its key is open. It must win. 0 if not.
+    qint64 m_openPuts = 0;       ///< The number of puts among them.
+    qint64 m_waiting = 0;        ///< The last record, if it waits for earlier ones. 0 if not.
     qsizetype m_batchBytes = qsizetype{16} << 10; ///< Limit for the next batch.
     QByteArray m_collected = {};                  ///< The next batch.
     std::vector<qint64> m_collectedNumbers = {};

@@ -115,7 +115,8 @@ Plan Revert::corrected(const Plan &plan) const
         if (change.before && change.before->updatedAtMs <= m_unixMs)
             ++result.same;
         else if (!change.after && !m_absent.contains(change.key))
-            result.leftAlone.emplace_back(change.key, "it has changed while history was off");
+            result.leftAlone.emplace_back(
+                change.key, "it was written or restored later, while history was off");
         else if (!change.before && !m_deleted.contains(change.key))
             result.leftAlone.emplace_back(change.key,
                                           "it has expired, or was deleted while history was off");

@@ -28,10 +28,17 @@ ExitCode runApply(Session &session, const ApplyOptions &options)
     if (files->empty())
         return fail(ExitCode::NotFound,
                     options.folder.toUtf8() + " has no files, so nothing was changed");
-    return carryOut(session, options.plan, [&](QObject *context, const auto &done) {
+    bool hasBadFile = false;
+    const auto source = [&hasBadFile, read = bulk::folderSource(options.folder, *files,
+                                                                options.prefix)](const auto &done) {
+        read([&](const client::Result<bulk::Page> &page) {
+            hasBadFile = !page.ok();
+            done(page);
+        });
+    };
+    const ExitCode code = carryOut(session, options.plan, [&](QObject *context, const auto &done) {
         auto *const planner =
-            new bulk::Planner(session.client(), {options.prefix, options.prunes},
-                              bulk::folderSource(options.folder, *files, options.prefix), context);
+            new bulk::Planner(session.client(), {options.prefix, options.prunes}, source, context);
         planner->planAll(0, [&options, done](client::Result<bulk::Plan> plan) {
             if (plan.ok()) // The keys of hidden files are not pruned either.
                 std::erase_if(plan.value->changes, [&](const bulk::Change &each) {
@@ -44,6 +51,7 @@ ExitCode runApply(Session &session, const ApplyOptions &options)
             done(plan);
         });
     });
+    return hasBadFile ? ExitCode::BadData : code;
 }
 
 } // namespace

@@ -40,7 +40,8 @@ public:
     Puller(Session &session, const PullOptions &options)
         : m_session(session)
         , m_options(options)
-        , m_folder(options.folder)
+        , m_folder(options.folder, options.prefix)
+        , m_hasChanged(m_folder.isPending())
     {
     }
 
@@ -57,9 +58,10 @@ private:
     Session &m_session;
     const PullOptions &m_options;
     PulledFolder m_folder;
+    bool m_hasChanged; ///< Files have changed since the command last ran.
     bool m_hasPulled = false;
-    bool m_hasChanged = false; ///< Files have changed since the command last ran.
-    bool m_isOutdated = true;  ///< Keys may have changed since the last pull began.
+    bool m_hasMetOtherCluster = false;
+    bool m_isOutdated = true; ///< Keys may have changed since the last pull began.
     bool m_hasFailed = false;
     std::vector<QByteArray> m_faults = {}; ///< Those of the last pull.
     std::set<QByteArray> m_skipped = {};   ///< The collections, which have no files.
@@ -113,9 +115,11 @@ ExitCode Puller::pull()
 
 ExitCode Puller::runCommand()
 {
-    if (!std::exchange(m_hasChanged, false) || m_options.command.isEmpty())
+    if (!m_hasPulled || !std::exchange(m_hasChanged, false) || m_options.command.isEmpty())
         return ExitCode::Done;
+    m_folder.setPending(true);
     const int code = runInShell(m_options.command);
+    m_folder.setPending(code != 0);
     if (code != 0)
         printNote("the command of --exec has ended with the exit code " + QByteArray::number(code));
     return static_cast<ExitCode>(code);
@@ -162,7 +166,12 @@ ExitCode Puller::keepCurrent()
             return fail(refusal);
         // A node that is cut off keeps the stream open. This request leaves such a node.
         if (!sinceCheck.isValid() || sinceCheck.elapsed() >= kPullCheckMs) {
-            if (const Response status = m_session.askCluster(true); !isDone(status))
+            const Response status = m_session.askCluster(true);
+            if (status.status == client::kOtherCluster &&
+                !std::exchange(m_hasMetOtherCluster, true))
+                printNote("another cluster runs at " + status.node.toString() +
+                          " now; restart this command to follow it");
+            if (!isDone(status))
                 warnOnce(ExitCode::Refused, status.failure.message);
             sinceCheck.start();
             m_isOutdated |= m_hasFailed || !m_faults.empty();
@@ -188,7 +197,7 @@ Command pullCommand()
         .summary = "write the keys of a prefix as files, and keep them current",
         .details =
             "Each file is replaced atomically, and only if it differs. The command deletes only "
-            "files that it\nhas written, and lists them in DIR/.dynakv-pull. During an outage the "
+            "files that it\nhas written, and lists them in a hidden file. During an outage the "
             "files stay as they are.\nA key that would be a hidden file or leave DIR is skipped.",
         .options = {folderOption(options->prefix),
                     {.name = "dir",

@@ -3,13 +3,19 @@
 
 #include "shared/bulk/folder_source.h"
 
+#include <QCryptographicHash>
 #include <QRegularExpression>
 #include <QSaveFile>
 
 namespace dynakv::cli {
 namespace {
 
-constexpr char kListName[] = ".dynakv-pull";
+/// Each prefix has its own list, so that several of them can share a folder.
+QByteArray listNameOf(const QByteArray &prefix)
+{
+    return ".dynakv-pull-" +
+           QCryptographicHash::hash(prefix, QCryptographicHash::Sha256).toHex().left(16);
+}
 
 base::Result<void> saveFile(const QString &path, const QByteArray &bytes)
 {
@@ -44,9 +50,23 @@ bool isFileName(const QString &name)
 
 } // namespace
 
-PulledFolder::PulledFolder(const QString &path)
+PulledFolder::PulledFolder(const QString &path, const QByteArray &prefix)
     : m_folder(QDir(path).absolutePath())
+    , m_list(fileAt(listNameOf(prefix)))
 {
+}
+
+bool PulledFolder::isPending() const
+{
+    return QFile::exists(m_list + QLatin1String(".pending"));
+}
+
+void PulledFolder::setPending(bool isPending) const
+{
+    if (isPending)
+        (void)saveFile(m_list + QLatin1String(".pending"), {});
+    else
+        QFile::remove(m_list + QLatin1String(".pending"));
 }
 
 QString PulledFolder::fileAt(const QByteArray &path) const
@@ -75,7 +95,7 @@ QByteArray PulledFolder::whyUnsafe(const QByteArray &path) const
 
 base::Result<PulledFolder::Paths> PulledFolder::readList() const
 {
-    QFile file(fileAt(kListName));
+    QFile file(m_list);
     if (!file.exists())
         return Paths();
     if (!file.open(QIODevice::ReadOnly))
@@ -92,8 +112,7 @@ base::Result<void> PulledFolder::writeList(const Paths &paths) const
     QByteArray lines;
     for (const QByteArray &path : paths)
         lines += path + '\n';
-    return hasContent(fileAt(kListName), lines) ? base::Result<void>()
-                                                : saveFile(fileAt(kListName), lines);
+    return hasContent(m_list, lines) ? base::Result<void>() : saveFile(m_list, lines);
 }
 
 /// Deletes a file, and the folders that are empty without it. Returns false if there was no file.

@@ -10,8 +10,8 @@
 
 namespace dynakv::cli {
 
-/// The folder that `dynakv pull` writes. Its hidden file .dynakv-pull lists the files that were
-/// written there, so that no other file is ever deleted. Nothing outside of the folder is touched,
+/// The folder that `dynakv pull` writes. A hidden file lists the files that were written there for
+/// one prefix, so that no other file is ever deleted. Nothing outside of the folder is touched,
 /// also not through a symbolic link.
 class PulledFolder
 {
@@ -25,11 +25,15 @@ public:
         std::vector<QByteArray> faults = {}; ///< Why some files were skipped, for people.
     };
 
-    explicit PulledFolder(const QString &path);
+    PulledFolder(const QString &path, const QByteArray &prefix);
 
     /// Writes the \a files that differ, each one atomically. Deletes the files that an earlier call
     /// has written, and that are no longer wanted. Fails if the folder or its list cannot be used.
     base::Result<Outcome> update(const Files &files);
+    /// Whether files have changed, and the command for that has not succeeded yet. This outlasts
+    /// the process.
+    [[nodiscard]] bool isPending() const;
+    void setPending(bool isPending) const;
 
 private:
     using Paths = std::set<QByteArray>;
@@ -41,6 +45,7 @@ private:
     [[nodiscard]] bool remove(const QByteArray &path) const;
 
     const QDir m_folder;
+    const QString m_list; ///< The path of the list.
 };
 
 } // namespace dynakv::cli

@@ -33,6 +33,8 @@ QByteArray chooseInput(TransferOptions &options)
     if (options.file == QLatin1String("-") && (options.resumes || options.isForced))
         return QByteArray(options.isBackup ? "--resume needs" : "--resume and --force need") +
                " a FILE; standard input can be read only once";
+    if (options.file == QLatin1String("-") && options.prunes && !options.isBackup)
+        return "--prune needs a FILE, because a pipe that ends early would delete keys";
     if (const QFileInfo file(options.file); file.exists() && !file.isFile() && !file.isDir())
         return options.file.toUtf8() + " is not a regular file; to read a pipe, run: COMMAND | " +
                (options.isBackup ? "dynakv restore -" : "dynakv import -");

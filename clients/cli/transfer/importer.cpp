@@ -132,7 +132,7 @@ bool Importer::mayRestore()
 /// A file that may lack keys of the prefix must not delete them.
 bool Importer::mayPrune()
 {
-    if (!options().prunes || !m_plan)
+    if (!options().prunes)
         return true;
     if (m_plan->damage || m_plan->coverage.withoutMajority > 0)
         end(ExitCode::BadData, withFileName("it may lack keys, so --prune is refused"));

@@ -83,7 +83,9 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.expect(2, "apply", "empty", "config", "--prune")
         for name, content in (("z.json", "{a: 1}"), ("z.yaml", "a: [1"), ("z.yml", "a: 1\na: 2\n")):
             write({f"{number}": "1" for number in range(1500)} | {name: content}, name + ".d")
-            self.assertIn(f"{name} is not valid", self.expect(4, "apply", name + ".d", "config/", "--prune"))
+            self.assertIn(f"{name} is not valid", self.expect(65, "apply", name + ".d", "config/", "--prune"))
+        write({"renamed": "x" * (2 << 20)}, "large")
+        self.assertIn("no key was deleted", self.expect(4, "apply", "large", "config/", "--prune"))
         self.assertEqual(self.values("config/"), {"kept": 1})
 
     def test_key_that_changes_after_the_preview_is_left_alone(self):
@@ -120,9 +122,12 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.assertTrue(os.path.exists("out/a/b"))
         self.dynakv("put", "config/a", "now a file")
         self.expect(5, "pull", "config/", "out", "--exec", "exit 5")
+        self.assertIn("again", self.expect(0, "pull", "config/", "out", "--exec", "echo again"))
         self.expect(0, "pull", "config/", "out", "--exec", "exit 5")  # Nothing has changed.
+        self.dynakv("put", "second/b", "of another prefix")
+        self.expect(0, "pull", "second/", "out")
         os.remove("out/link")
-        self.assertEqual(read("out"), {"own": b"mine", "same": b"2\n", "a": b"now a file"})
+        self.assertEqual(read("out"), {"own": b"mine", "same": b"2\n", "a": b"now a file", "b": b"of another prefix"})
 
     def test_nginx_follows_a_change_and_its_revert(self):
         nodes = self.start_cluster()
@@ -239,7 +244,9 @@ class ConfigFromGit(real_nodes.NodeTest):
                       self.expect(DIFFERS, "restore", "all.backup", "--prefix", "c/", "--prune", "--dry-run"))
         self.expect(2, "restore", "all.backup", "--overwrite", "--prune")
         # A source without keys of the prefix prunes nothing.
-        self.expect(0, "import", "-", "--overwrite", "--prefix", "c/", "--prune", input=lines(("d/1", 1)))
+        write({"others": lines(("d/1", 1))})
+        self.expect(0, "import", "others", "--overwrite", "--prefix", "c/", "--prune")
+        self.expect(2, "import", "-", "--overwrite", "--prefix", "c/", "--prune", input=lines(("c/1", 1)))
         self.assertIn("1 written, 1 deleted, 2499 unchanged",
                       self.expect(0, "restore", "all.backup", "--prefix", "c/", "--prune", "--overwrite"))
         self.assertEqual(self.values(""), dict(many) | {"other": 1, "outside": 1})
