@@ -2,6 +2,7 @@
 #include "admin-gui/models/value_preview.h"
 
 #include "admin-gui/models/display_text.h"
+#include "shared/text/collection.h"
 #include "shared/text/strict_json.h"
 
 #include <algorithm>
@@ -21,7 +22,7 @@ static QString firstWordsOf(const QByteArray &utf8)
 
 ValuePreview previewOf(const client::Value &value)
 {
-    if (value.isRaw) {
+    if (value.isRaw && !text::collectionKindOf(value.contentType)) {
         const bool isImage = value.contentType.startsWith("image/");
         if (!isImage && value.bytes.isValidUtf8() && !value.bytes.contains('\0'))
             return {"text", firstWordsOf(value.bytes)};

@@ -3,6 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/values/value_unpack.h"
+#include "shared/text/collection.h"
 #include "shared/text/strict_json.h"
 
 namespace dynakv::admin {
@@ -103,7 +104,8 @@ QByteArray ValueView::toStored(const QByteArray &edited) const
 
 bool isStoredJson(const client::Value &value, const ValueChoice &choice)
 {
-    return !value.isRaw && choice.kind.value_or(ValueKind::Json) == ValueKind::Json;
+    return (!value.isRaw || text::collectionKindOf(value.contentType)) &&
+           choice.kind.value_or(ValueKind::Json) == ValueKind::Json;
 }
 
 ValueView viewOf(const client::Value &value, bool onRequest, const ValueChoice &choice)

@@ -16,6 +16,7 @@
 #include "admin-gui/widgets/text_label.h"
 #include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
+#include "shared/text/collection.h"
 
 #include <QDateTime>
 #include <QLabel>
@@ -240,7 +241,9 @@ void ValuePanel::showFacts()
     QStringList facts{displaySize(value.bytes.size())};
     if (!m_display->detail().isEmpty())
         facts += m_display->detail();
-    if (value.isRaw && value.contentType != "application/octet-stream")
+    if (const auto kind = text::collectionKindOf(value.contentType))
+        facts += tr("Redis %1").arg(QString::fromLatin1(toText(*kind)));
+    else if (value.isRaw && value.contentType != "application/octet-stream")
         facts += displayKey(value.contentType);
     const qint64 now = QDateTime::currentMSecsSinceEpoch();
     if (const qint64 expiry = m_document.expiresAtMs())

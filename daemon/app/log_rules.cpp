@@ -14,10 +14,10 @@ namespace {
 constexpr qsizetype kRulesBytesMax = 1024;
 constexpr char kOwnPrefix[] = "dynakv.";
 /// The categories of DynaKV without kOwnPrefix, and the groups of them.
-constexpr std::array<const char *, 14> kOwnCategories = {
-    "app",         "cluster",        "cluster.node",     "cluster.transport", "http",
-    "http.access", "http.audit",     "http.certificate", "http.connection",   "http.listener",
-    "storage",     "storage.engine", "storage.jobs",     "storage.worker",
+constexpr std::array<const char *, 15> kOwnCategories = {
+    "app",         "cluster",    "cluster.node",     "cluster.transport", "http",
+    "http.access", "http.audit", "http.certificate", "http.connection",   "http.listener",
+    "redis",       "storage",    "storage.engine",   "storage.jobs",      "storage.worker",
 };
 
 std::optional<LogLevel> levelFrom(QByteArrayView text)

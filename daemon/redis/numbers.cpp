@@ -70,7 +70,7 @@ std::optional<double> toScore(const QByteArray &text)
 
 std::optional<double> toScoreLimit(const QByteArray &text)
 {
-    return parseAll<double>(text, std::strtod);
+    return parseAll<double>(text.split('\0').first(), std::strtod);
 }
 
 } // namespace dynakv::redis

@@ -18,7 +18,8 @@ std::optional<long double> toFloat(const QByteArray &text);
 std::optional<QByteArray> floatSum(long double one, long double other);
 /// Parses the score of a sorted set. It can be infinite.
 std::optional<double> toScore(const QByteArray &text);
-/// Parses the end of a range of scores. That is less strict: an empty text is 0.
+/// Parses the end of a range of scores. That is less strict: an empty text is 0, and a zero byte
+/// ends the text.
 std::optional<double> toScoreLimit(const QByteArray &text);
 
 } // namespace dynakv::redis

@@ -101,8 +101,11 @@ void ChangeWriter::addAll(std::vector<Change> changes)
 
 void ChangeWriter::addQueued()
 {
-    for (; !m_queued.empty() && hasSpace(); m_queued.pop_front())
-        add(std::move(m_queued.front()));
+    while (!m_queued.empty() && hasSpace()) {
+        Change next = std::move(m_queued.front());
+        m_queued.pop_front(); // Before add(), which can stop the writer and clear the queue.
+        add(std::move(next));
+    }
 }
 
 void ChangeWriter::skip()

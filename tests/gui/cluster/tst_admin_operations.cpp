@@ -26,6 +26,7 @@ private Q_SLOTS:
     void exportIsImportedUnlessDamaged();
     void stoppedExportLeavesNoFile();
     void importTakesTtlAndLastOfTwoValues();
+    void savingKeepsTheKindOfACollection();
     void backupIsOneFileAndSaysWhatItLacks();
     void nodePanelOperatesSelectedNode();
     void secondWindowHasItsOwnConnection();
@@ -105,6 +106,22 @@ void AdminOperationsTest::importTakesTtlAndLastOfTwoValues()
     QVERIFY(m_cluster->waitForValue("b", "3"));
     QCOMPARE(rest().value("a?r=all"), "2");
     QVERIFY(expires("b"));
+}
+
+void AdminOperationsTest::savingKeepsTheKindOfACollection()
+{
+    const QByteArray set = QByteArray("[\"b\"]").toBase64();
+    QCOMPARE(rest()
+                 .batch("{\"op\":\"put\",\"key\":\"a\",\"value_b64\":\"" + set +
+                        "\",\"content_type\":\"application/vnd.dynakv.set+json\"}\n")
+                 .status,
+             200);
+    connectWindow();
+    QVERIFY(m_driver->open("a"));
+    m_driver->type(QStringLiteral("[\"b\", \"a\"]"));
+    m_driver->shortcut(Qt::Key_S);
+    VERIFY_SOON(rest().get("/key/a").body.startsWith("{\"value\":[\"a\",\"b\"],\"kind\":\"set\""));
+    VERIFY_SOON(!m_driver->window().isWindowModified());
 }
 
 void AdminOperationsTest::backupIsOneFileAndSaysWhatItLacks()

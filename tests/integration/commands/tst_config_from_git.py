@@ -251,6 +251,32 @@ class ConfigFromGit(real_nodes.NodeTest):
                       self.expect(0, "restore", "all.backup", "--prefix", "c/", "--prune", "--overwrite"))
         self.assertEqual(self.values(""), dict(many) | {"other": 1, "outside": 1})
 
+    def test_collections_keep_their_kind_and_have_no_files(self):
+        self.start_cluster()
+        self.dynakv("history", "--keep", "3", "c/")
+        kind = ["--type", "application/vnd.dynakv.hash+json"]
+        for bad in ("{}", '{"a": 1}', "[]", '{"a": "1", "base64:YQ==": "2"}', '{"a": "base64:!"}', '{"a": "1"} x'):
+            self.assertIn("does not fit its type", self.expect(4, "put", "c/hash", bad, *kind))
+        self.dynakv("put", "c/hash", '{"b": "2",\n "a": "1"}', *kind)
+        self.dynakv("backup", "all.backup")
+
+        def check():
+            stored = json.loads(self.dynakv("get", "c/hash", "--json"))
+            self.assertEqual((stored["value"], stored["kind"]), ({"a": "1", "b": "2"}, "hash"))
+
+        check()
+        self.assertIn("collection", self.expect(3, "merge", "c/hash", '{"c": "3"}'))
+        self.expect(3, "add", "c/hash", "1")
+        write({"hash": "1", "other": "1"}, "git")
+        self.assertIn("skipped c/hash: it is a hash", self.expect(0, "apply", "git", "c/", "--prune"))
+        self.assertIn("skipped hash: it is a hash", self.expect(0, "pull", "c/", "out"))
+        self.assertEqual(list(read("out")), ["other"])
+        for take_back in (("revert", "c/hash"), ("restore", "all.backup", "--overwrite")):
+            self.dynakv("put", "c/hash", "1")
+            self.expect(0, *take_back)
+            check()
+        self.assertIn(b'as a hash\n', self.dynakv("history", "c/hash"))
+
     def test_lock_says_that_a_key_is_no_lock(self):
         self.start_cluster(size=1)
         self.dynakv("put", "config/a", "1")

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/unsupported_commands.h"
+#include "tests/daemon/redis/stepped_node.h"
+
+#include <QTest>
+
+using namespace dynakv;
+using Status = core::WriteOutcome::Status;
+using test::SteppedClient;
+using test::SteppedNode;
+
+/// Tests what a comparison with Redis cannot show: the stored form of collections, their limits,
+/// and commands with several keys that fail halfway.
+class TestCollections : public QObject
+{
+    Q_OBJECT
+
+private:
+    static QByteArray command(const redis::Args &args)
+    {
+        QByteArray wire;
+        redis::appendCommand(wire, args);
+        return wire;
+    }
+
+private Q_SLOTS:
+    void collectionsAreStoredAsJson()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        client.send(command({"hset", "h", "user", "ada", "\xff", "base64:"}) +
+                    "sadd s b a\nzadd z 1700000000000 late 0.1 early -inf first\nrpush l b a b\n");
+        QCOMPARE(node.table.find("redis/0/h")->value,
+                 "{\"user\":\"ada\",\"base64:/w==\":\"base64:YmFzZTY0Og==\"}");
+        QCOMPARE(node.table.find("redis/0/h")->contentType, "application/vnd.dynakv.hash+json");
+        QCOMPARE(node.table.find("redis/0/s")->value, "[\"a\",\"b\"]");
+        QCOMPARE(node.table.find("redis/0/z")->value,
+                 "{\"first\":\"-inf\",\"early\":0.1,\"late\":1700000000000}");
+        QCOMPARE(node.table.find("redis/0/l")->value, "[\"b\",\"a\",\"b\"]");
+        QCOMPARE(client.send(command({"hget", "h", "\xff"})), "$7\r\nbase64:\r\n");
+        QCOMPARE(client.send("srem s a b\nexists s\n"), ":2\r\n:0\r\n");
+    }
+
+    void collectionAboveTheLimitStaysUnchanged()
+    {
+        SteppedNode node;
+        node.context.valueBytesMax = 20;
+        SteppedClient client(node);
+        QVERIFY(client.send("rpush l 12345678901234567\n").startsWith("-ERR the collection would"));
+        QCOMPARE(client.send("exists l\nrpush l 1234567890123456\n"), ":0\r\n:1\r\n");
+        client.send("multi\nrpush l a\nlset l 0 short\nrpush l b\n");
+        const QByteArray replies = client.send("exec\n");
+        QVERIFY2(replies.startsWith("*3\r\n-ERR the collection would") &&
+                     replies.endsWith("+OK\r\n:2\r\n"),
+                 replies.constData());
+        QCOMPARE(node.table.find("redis/0/l")->value, "[\"short\",\"b\"]");
+    }
+
+    void hugeRepliesAreRefused()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        client.send("sadd s a\n" + command({"hset", "h", "f", QByteArray(600'000, 'x')}));
+        QVERIFY(client.send("srandmember s -9000000000\n")
+                    .startsWith("-ERR the reply would be too large"));
+        QVERIFY(client.send("hmget h f f\n").startsWith("-ERR the reply would be too large"));
+    }
+
+    void renameKeepsAKeyThatChangesMeanwhile()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        SteppedClient other(node);
+        client.send("hset old f 1\nexpire old 60\n");
+        node.hold();
+        client.send("rename old new\n");
+        other.send("hset old f 2\n");
+        node.finish(1);
+        node.hold(false);
+        node.finish(0);
+        QCOMPARE(client.settle(), "+OK\r\n");
+        QCOMPARE(client.send("hget new f\nttl new\nhget old f\n"), "$1\r\n1\r\n:60\r\n$1\r\n2\r\n");
+    }
+
+    void renameSaysIfBothKeysMayExist()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        client.send("set old 1\n");
+        node.hold();
+        client.send("rename old new\n");
+        node.finish();
+        client.settle();
+        node.finish(0, Status::NotReady);
+        QVERIFY(client.settle().startsWith("-ERR outcome unknown: both keys may exist"));
+    }
+
+    void transactionOverSeveralKeysNeedsTheOption()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        const QByteArray queued =
+            "multi\nmset a 1 b 2\nincr b\nping\nsadd c x\nmget a b c\ndel a c d\n";
+        client.send(queued);
+        QVERIFY(client.send("exec\n").contains("--redis-multi-key-transactions"));
+        node.context.allowsMultiKeyTransactions = true;
+        client.send(queued);
+        QCOMPARE(client.send("exec\n"),
+                 "*6\r\n+OK\r\n:3\r\n+PONG\r\n:1\r\n*3\r\n$1\r\n1\r\n$1\r\n3\r\n$-1\r\n:2\r\n");
+        client.send("watch a\nmulti\nset a 1\nset b 1\n");
+        QVERIFY(client.send("exec\n").startsWith("-CROSSSLOT"));
+
+        node.hold();
+        client.send("multi\nincr a\nget b\nexec\n");
+        node.finish();
+        node.finish(0, Status::NotReady);
+        QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
+    }
+
+    void scriptIsCheckedByTheKeysThatItTouches()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        client.granted = {.writePrefixes = {"redis/0/a"}};
+        QCOMPARE(client.send(command({"eval", "return redis.call('hincrby', KEYS[1], 'f', KEYS[2])",
+                                      "2", "a", "5"})),
+                 ":5\r\n");
+        QVERIFY(
+            client
+                .send(command({"eval", "redis.call('del', KEYS[1]) redis.pcall('set', KEYS[2], 1)",
+                               "2", "a", "b"}))
+                .startsWith("-CROSSSLOT"));
+        QCOMPARE(client.send("hget a f\n"), "$1\r\n5\r\n");
+    }
+
+    void missingCommandsAreNamedAndCounted()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        QVERIFY(client.send("XADD s * a 1\n").contains("'XADD': DynaKV lacks"));
+        QVERIFY(client.send(command({"eval", "return redis.call('xadd', KEYS[1])", "1", "s"}))
+                    .contains("'xadd': DynaKV lacks"));
+        client.send("hunter2\n");
+        const auto calls = redis::unsupportedCalls();
+        QCOMPARE(std::ranges::count(calls, std::pair<QByteArray, qint64>("xadd", 2)), 1);
+        QCOMPARE(std::ranges::count(calls, "hunter2", &std::pair<QByteArray, qint64>::first), 0);
+    }
+};
+
+QTEST_GUILESS_MAIN(TestCollections)
+#include "tst_collections.moc"
