@@ -125,14 +125,14 @@ void Planner::compare(const std::shared_ptr<Comparison> &comparison)
     if (asked.empty())
         return finish(*comparison);
     const auto take = [=, this](const client::Result<std::vector<client::KeyRead>> &reads) {
-        constexpr int kTooLarge = 413;
+        constexpr int kDoesNotFit = 413;
         const bool isComplete = reads.ok() && reads.value->size() == asked.size();
         for (std::size_t i = 0; i < asked.size(); ++i) {
             const client::KeyRead read =
                 isComplete ? (*reads.value)[i] : client::KeyRead{0, {}, reads.failure.message};
             if (read.value || read.status == 404)
                 asked[i]->compareWith(read.value);
-            else if (read.status == kTooLarge)
+            else if (read.status == kDoesNotFit)
                 comparison->large.push_back(asked[i]);
             else
                 asked[i]->fault = read.detail;
