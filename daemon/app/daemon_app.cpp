@@ -322,6 +322,8 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.server.hosts.names.push_back(m_options.listen.host);
     if (!m_options.advertise.isEmpty())
         config.server.hosts.names.push_back(m_options.advertise.host);
+    if (!m_options.redisAdvertise.isEmpty())
+        config.server.hosts.names.push_back(m_options.redisAdvertise.host);
     config.secrets = m_secrets;
     config.certificate = m_certificate;
     // Only a name server could tell which name in the list is that of this node.
@@ -371,6 +373,11 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
     m_redis->memoryBytesMax = m_memoryBytesMax;
     m_redis->allowsMultiKeyTransactions = m_options.allowsMultiKeyTransactions;
     m_redis->memory = config.server.memory;
+    const base::Endpoint &named = m_options.redisAdvertise;
+    m_redis->sentinel = {m_options.redisService,
+                         {named.isEmpty() ? m_options.advertise.host : named.host,
+                          named.port == 0 ? m_options.redisPort : named.port},
+                         !named.isEmpty()};
     config.server.secondPort = redis::makePort(m_options.redisPort, *m_redis);
     config.api.process.redisStats = [this] {
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,

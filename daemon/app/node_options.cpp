@@ -59,7 +59,7 @@ Result<Endpoint> parseAdvertise(const QByteArray &text)
         return endpoint;
     if (endpoint->isWildcard()) {
         return {ErrorCode::Invalid,
-                "other nodes cannot connect to '" + text + "'; use an address of this machine"};
+                "other machines cannot connect to '" + text + "'; use an address of this machine"};
     }
     if (!hasPort(text))
         endpoint->port = 0;
@@ -97,6 +97,16 @@ Result<QByteArray> parseZone(const QByteArray &text)
     return {ErrorCode::Invalid, "'" + text + "' is not a zone; use at most " +
                                     QByteArray::number(base::limits::kZoneBytesMax) +
                                     " printable ASCII characters"};
+}
+
+Result<QByteArray> parseRedisService(const QByteArray &text)
+{
+    const auto isVisible = [](char c) { return c > ' ' && c <= '~'; };
+    if (!text.isEmpty() && text.size() <= 128 && std::ranges::all_of(text, isVisible))
+        return text;
+    return {ErrorCode::Invalid, "'" + text +
+                                    "' is not a service name; use at most 128 printable ASCII "
+                                    "characters without spaces"};
 }
 
 /// Returns a parser for numbers from \a least to \a most. \a what completes "is not a ...".
@@ -227,6 +237,11 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
         row("redis-multi-key-transactions", Switch, "",
             into(options.allowsMultiKeyTransactions, parseSwitch),
             "let a MULTI of a Redis client use several keys. It is then atomic only for each key"),
+        row("redis-service", Value, "NAME", into(options.redisService, parseRedisService),
+            "the name of the primary that Redis clients in Sentinel mode ask for", "mymaster"),
+        row("redis-advertise", Value, "HOST[:PORT]", into(options.redisAdvertise, parseAdvertise),
+            "the address of this node for Redis clients in Sentinel mode, if they reach it through "
+            "NAT or a mapped port"),
         row("cluster-secret-file", Value, "FILE", into(options.clusterSecretFile, asPath),
             "the secret of the cluster, the same file on all nodes. Clients then need TLS and a "
             "token, and nodes encrypt what they send each other. Make it with: dynakv secret FILE"),

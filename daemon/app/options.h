@@ -68,6 +68,9 @@ struct Options
     quint16 advertisedClusterPort = 0;
     quint16 redisPort = 0; ///< 0: no Redis clients are served.
     bool allowsMultiKeyTransactions = false;
+    QByteArray redisService = {}; ///< The name that clients in Sentinel mode ask for.
+    /// No host: that of `advertise`. Port 0: `redisPort`.
+    base::Endpoint redisAdvertise = {};
     QString clusterSecretFile = {};
     QString tlsCertificate = {};
     QString tlsKey = {};

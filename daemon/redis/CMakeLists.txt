@@ -25,10 +25,12 @@ dynakv_library(dynakv_redis
         resp.h resp.cpp
         script.h script.cpp
         script_commands.cpp
+        sentinel.h sentinel_commands.cpp
         session.h session.cpp
         key_context.h key_context.cpp
         split_commands.h split_commands.cpp
         store.h store.cpp
+        subscribe_commands.cpp
         transaction_commands.cpp
         unsupported_commands.h unsupported_commands.cpp
         value_commands.cpp

@@ -42,6 +42,7 @@ Connection::Connection(qintptr descriptor, http::Worker &worker, Context &contex
         return;
     // Otherwise the connection of a vanished machine would stay forever.
     net::keepAlive(descriptor);
+    m_session->localHost = net::localHostOf(descriptor);
     if (!isProtected())
         identify(security::unlimitedRights());
     connect(&m_client, &http::ClientSocket::readable, this, [this] {
@@ -255,6 +256,10 @@ void Connection::sweep(qint64 nowMs)
     if (hasLostToken())
         return close();
     m_session->sweep(nowMs, m_worker.config().bodyPauseMsMax);
+    if (!m_session->hasEnded() && m_majorityWait.isOver(m_context.coordinator)) {
+        m_session->end();
+        return pump();
+    }
     if (m_awaitsNode || !m_hasInputSpace)
         return pump();
     const http::ServerConfig &config = m_worker.config();

@@ -12,7 +12,8 @@ namespace dynakv::redis {
 http::SecondPort makePort(quint16 port, Context &context);
 
 /// The connection of one Redis client. It passes commands from the socket to a Session, in turns,
-/// and sends the replies. It stays open while it is idle, and ends with the client's token.
+/// and sends the replies. It stays open while it is idle. It ends with the client's token, and when
+/// the node has lost its majority.
 ///
 /// Thread: the worker's. It deletes itself after close().
 class Connection final : public QObject, public http::Client, private SessionHost
@@ -54,6 +55,7 @@ private:
     std::optional<Session> m_session; ///< Nothing after close().
     Context &m_context;
     QByteArray m_password = {};
+    MajorityWait m_majorityWait = {};
     bool m_hasInput = false;       ///< The socket may have unread input.
     bool m_hasInputEnded = false;  ///< The client has closed its side.
     bool m_needsInput = true;      ///< The reader has no complete command.

@@ -4,6 +4,7 @@
 #include "daemon/core/coordinator.h"
 #include "daemon/redis/commands.h"
 #include "daemon/redis/new_scripts.h"
+#include "daemon/redis/sentinel.h"
 #include "shared/base/limits.h"
 
 #include <atomic>
@@ -33,6 +34,7 @@ struct Context
     qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     NewScripts newScripts = {};
+    SentinelConfig sentinel = {};
 
     std::atomic<qint64> lastClientId = 0;
     std::atomic<int> clients = 0; ///< Connections that may send commands now.

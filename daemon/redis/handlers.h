@@ -29,6 +29,10 @@ KeyHandler expire, pexpire, expireat, pexpireat, ttl, pttl, expiretime, pexpiret
 // connection_commands.cpp
 KeyHandler ping, echo, time;
 SessionHandler hello, auth, select, client, info, config, command, quit, reset;
+// sentinel_commands.cpp
+SessionHandler sentinel, role;
+// subscribe_commands.cpp
+SessionHandler subscribe, psubscribe, unsubscribe, punsubscribe;
 // database_commands.cpp
 SessionHandler scan, keys, dbsize, flushdb, flushall;
 // transaction_commands.cpp

@@ -175,6 +175,8 @@ bool Session::allows(const QByteArray &prefix, bool isWrite)
 
 void Session::dispatch(const Command &command, Args &args)
 {
+    if (state.subscriptions.count() > 0 && answerSubscriber(command, args, *this))
+        return;
     // A script is looked up before it is queued.
     const bool isQueued = state.transaction && command.onKey && !command.has(Command::Script);
     if (command.onSession == nullptr || isQueued)

@@ -59,6 +59,7 @@ public:
         bool isResp3 = false;
         QByteArray prefix = prefixOf(0); ///< The prefix of the selected database.
         QByteArray name = {};
+        Subscriptions subscriptions = {};
         std::optional<Transaction> transaction = {};
         std::optional<Watch> watch = {};
     };
@@ -113,6 +114,7 @@ public:
     SessionHost &host;
     Store store;
     const qint64 id;
+    QByteArray localHost = {}; ///< The IP address that the client has connected to.
     State state = {};
 
 private:

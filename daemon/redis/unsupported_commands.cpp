@@ -18,10 +18,10 @@ constexpr QByteArrayView kUnsupportedNames =
     " failover fcall fcall_ro function geoadd geodist geohash geopos georadius georadiusbymember"
     " geosearch geosearchstore getbit hexpire hexpireat hgetdel hgetex hpersist hpexpire"
     " hpexpireat hpttl hrandfield hsetex httl lastsave latency lcs linsert lmove lmpop lpos"
-    " lpushx memory migrate module monitor move object pfadd pfcount pfmerge psubscribe psync"
+    " lpushx memory migrate module monitor move object pfadd pfcount pfmerge psync"
     " publish pubsub randomkey readonly renamenx replicaof restore rpoplpush rpushx save sdiff"
     " sdiffstore setbit shutdown sinter sintercard sinterstore slaveof slowlog smove sort"
-    " sort_ro spublish ssubscribe subscribe substr sunion sunionstore swapdb sync touch wait"
+    " sort_ro spublish ssubscribe substr sunion sunionstore swapdb sync touch wait"
     " xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup"
     " xrevrange xtrim zdiff zdiffstore zinter zintercard zinterstore zlexcount zmpop zrandmember"
     " zrangebylex zrangestore zremrangebylex zrevrangebylex zunion zunionstore ";

@@ -139,6 +139,20 @@ Ends endsOf(qintptr descriptor)
     return ends;
 }
 
+QByteArray localHostOf(qintptr descriptor)
+{
+    sockaddr_storage storage = {};
+    socklen_t length = sizeof(storage);
+    auto *const general = reinterpret_cast<sockaddr *>(&storage);
+    if (::getsockname(handleOf(descriptor), general, &length) != 0)
+        return {};
+    QHostAddress address(general);
+    address.setScopeId({}); // It means nothing on another machine.
+    // A port for both versions of IP sees an IPv4 address as ::ffff:10.0.0.9.
+    const QByteArray host = address.toString().toLatin1();
+    return host.startsWith("::ffff:") && host.contains('.') ? host.sliced(7) : host;
+}
+
 Transfer receive(qintptr descriptor, char *data, qsizetype bytesMax)
 {
     Transfer transfer =

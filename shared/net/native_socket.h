@@ -30,6 +30,8 @@ struct Ends
 /// connection then is an error, not a signal (SIGPIPE). Returns false if the system refused.
 [[nodiscard]] bool prepare(qintptr descriptor);
 [[nodiscard]] Ends endsOf(qintptr descriptor);
+/// Returns the IP address of this machine that the peer has connected to. Empty after an error.
+[[nodiscard]] QByteArray localHostOf(qintptr descriptor);
 [[nodiscard]] Transfer receive(qintptr descriptor, char *data, qsizetype bytesMax);
 /// Whether receive() would not return WouldBlock.
 [[nodiscard]] bool hasInput(qintptr descriptor);

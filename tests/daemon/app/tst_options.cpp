@@ -108,6 +108,8 @@ void TestOptions::everyOptionIsStored()
                                 "--purge-after-s=7",
                                 "--cluster-size=5",
                                 "--zone=rack 1",
+                                "--redis-service=shop",
+                                "--redis-advertise=kv.example:7000",
                                 "--http-threads=3",
                                 "--max-connections=4096",
                                 "--max-memory=4g",
@@ -132,6 +134,8 @@ void TestOptions::everyOptionIsStored()
     QCOMPARE(options->purgeAfterS, 7);
     QCOMPARE(options->clusterSize, 5);
     QCOMPARE(options->zone, QByteArray("rack 1"));
+    QCOMPARE(options->redisService, QByteArray("shop"));
+    QCOMPARE(options->redisAdvertise.toString(), QByteArray("kv.example:7000"));
     QCOMPARE(options->httpThreads, 3);
     QCOMPARE(options->connectionsMax, 4096);
     QCOMPARE(options->valueBytesMax, qsizetype(2) << 20);
@@ -181,6 +185,8 @@ void TestOptions::wrongValuesAreReportedWithOriginAndRemedy_data()
     row("connections", {"127.0.0.1:1", "--max-connections=lots"}, "--max-connections: 'lots'",
         "1 to 100000");
     row("long zone", {"127.0.0.1:1", "--zone=" + QByteArray(65, 'z')}, "--zone: 'z", "64");
+    row("service with a space", {"127.0.0.1:1", "--redis-service=a b"}, "--redis-service: 'a",
+        "spaces");
     row("zone with a tab", {"127.0.0.1:1", "--zone=a\tb"}, "--zone: 'a", "printable");
     row("cluster size", {"127.0.0.1:1", "--cluster-size=0"}, "--cluster-size: '0'", "nodes");
     row("purge", {"127.0.0.1:1", "--purge-after-s=0"}, "--purge-after-s: '0'", "seconds");

@@ -46,6 +46,12 @@ void SteppedNode::endLease(bool hasMajority, core::Readiness readiness)
     m_isStale = !hasMajority;
 }
 
+void SteppedNode::setView(const core::ClusterView &view)
+{
+    const std::scoped_lock lock(m_mutex);
+    m_view = std::make_shared<const core::ClusterView>(view);
+}
+
 void SteppedNode::begin(AnyCall call)
 {
     const std::scoped_lock lock(m_mutex);
@@ -85,6 +91,25 @@ core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
     if (round.hasChanged())
         table.apply(round.proposal());
     return step.outcome;
+}
+
+core::ClusterView viewOfCluster(int members, int down)
+{
+    core::ClusterView view{.self = 1, .readiness = core::Readiness::Ready};
+    for (int i = 1; i <= members; ++i) {
+        core::MemberView member{static_cast<core::NodeId>(i),
+                                "10.0.0." + QByteArray::number(i) + ":6660"};
+        member.isSelf = i == 1;
+        if (i > members - down)
+            member.state = core::MemberState::Down;
+        else
+            member.redisPort = 6379;
+        // With three copies, two dead nodes share some partition.
+        if (member.isSelf && down >= 2)
+            member.problems = {{core::ProblemKind::NoMajority}};
+        view.members.push_back(member);
+    }
+    return view;
 }
 
 SteppedClient::SteppedClient(SteppedNode &node)

@@ -20,7 +20,7 @@ public:
     SteppedNode();
 
     [[nodiscard]] std::shared_ptr<const core::ClusterView> clusterView() const override;
-    [[nodiscard]] qint64 monoMs() const override { return 0; }
+    [[nodiscard]] qint64 monoMs() const override { return nowMs; }
 
     /// Makes writes wait for finish().
     void hold(bool isOn = true);
@@ -30,11 +30,13 @@ public:
     void finish(std::size_t index = 0, std::optional<core::WriteOutcome::Status> failure = {});
     /// Ends the lease. \a hasMajority: otherwise reads and lists are marked as stale.
     void endLease(bool hasMajority, core::Readiness readiness = core::Readiness::Ready);
+    void setView(const core::ClusterView &view);
 
     table::Table table = {};
     core::WriteRequest last = {}; ///< The write that has run last. Not for other threads.
     bool isFull = false;          ///< Refuses new values. Not for other threads.
     std::atomic<qint64> wallMs = 1'700'000'000'000;
+    std::atomic<qint64> nowMs = 0; ///< The monotonic clock.
     redis::Context context{table, *this, [this] { return wallMs.load(); }};
 
 private:
@@ -48,6 +50,10 @@ private:
     bool m_isStale = false;
     quint64 m_clock = 0;
 };
+
+/// Returns the view of the first of \a members nodes, while the last \a down of them are down.
+/// Member N has the address 10.0.0.N and the Redis port 6379.
+core::ClusterView viewOfCluster(int members, int down);
 
 /// A session without a socket. Its tasks run in settle().
 class SteppedClient final : public redis::SessionHost

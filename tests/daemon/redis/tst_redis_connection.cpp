@@ -104,6 +104,8 @@ private Q_SLOTS:
     void oneTokenGetsHalfOfTheConnections();
     void connectionEndsWithItsToken();
     void newConnectionWaitsForNodeThatCatchesUp();
+    void sentinelNamesTheAddressThatTheClientHasReached();
+    void nodeWithoutMajorityClosesAfterItsReplies();
     void plainClientIsToldToUseTls();
     void stopAnswersTheCommandsThatHaveBegun();
     void stopRepliesToTheWholePipeline();
@@ -275,6 +277,38 @@ void TestRedisConnection::newConnectionWaitsForNodeThatCatchesUp()
     waited.start();
     QVERIFY(RedisClient(fixture).ask("get a").startsWith("-TRYAGAIN"));
     QVERIFY(waited.elapsed() >= base::limits::kRequestTimeoutMsDefault - 10);
+}
+
+void TestRedisConnection::sentinelNamesTheAddressThatTheClientHasReached()
+{
+    PortFixture fixture;
+    RedisClient client(fixture);
+    QCOMPARE(client.ask("sentinel get-master-addr-by-name mymaster"), "*2");
+    QCOMPARE(client.line(), "$9");
+    QCOMPARE(client.line(), "127.0.0.1");
+}
+
+void TestRedisConnection::nodeWithoutMajorityClosesAfterItsReplies()
+{
+    PortFixture fixture(test::withServer([](auto &config) { config.lingerMs = 100; }));
+    test::SteppedNode &node = fixture.node;
+    RedisClient idle(fixture);
+    QCOMPARE(idle.ask("ping"), "+PONG");
+    RedisClient busy(fixture);
+    node.hold();
+    busy.send("incr a\r\n");
+    QTRY_COMPARE_WITH_TIMEOUT(node.waiting(), 1U, kPatienceMs);
+    node.setView(test::viewOfCluster(3, 2));
+    const auto hasEnded = [&node](RedisClient &client) {
+        node.nowMs += redis::MajorityWait::kWaitMs;
+        return client.socket.state() != QTcpSocket::ConnectedState;
+    };
+    QTRY_VERIFY_WITH_TIMEOUT(hasEnded(idle), kPatienceMs);
+    node.finish();
+    QCOMPARE(busy.line(), ":1");
+    QTRY_VERIFY_WITH_TIMEOUT(hasEnded(busy), kPatienceMs);
+    // The clock stands still now, and a new client has its own wait.
+    QCOMPARE(RedisClient(fixture).ask("sentinel get-master-addr-by-name mymaster"), "*-1");
 }
 
 void TestRedisConnection::plainClientIsToldToUseTls()
