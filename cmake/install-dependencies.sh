@@ -70,7 +70,7 @@ packages_of() {
     clients) echo "golang-go nodejs" ;;
     commands) echo "redis-server" ;;
     redis)
-        echo "redis-server redis-tools python3-redis python3-django python3-django-redis"
+        echo "openssl redis-server redis-tools python3-redis python3-django python3-django-redis"
         echo "php-cli php-redis ruby ruby-redis ruby-activesupport"
         ;;
     instructions) echo "valgrind python3" ;;

@@ -40,6 +40,11 @@ dynakv_library(dynakv_cli
         locks/lease.h locks/lease.cpp
         locks/lock_commands.cpp
         locks/process_group.h ${platform_sources}
+        redis/redis_connection.h redis/redis_connection.cpp
+        redis/redis_importer.h redis/redis_importer.cpp
+        redis/redis_reply.h redis/redis_reply.cpp
+        redis/redis_source.h redis/redis_source.cpp
+        redis/redis_url.h redis/redis_url.cpp
         transfer/export_command.cpp
         transfer/import_command.cpp
         transfer/import_progress.h transfer/import_progress.cpp

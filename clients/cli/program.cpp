@@ -7,6 +7,8 @@
 #include "shared/base/commit.h"
 #include "shared/base/limits.h"
 
+#include <QRegularExpression>
+
 #include <algorithm>
 
 namespace dynakv::cli {
@@ -28,7 +30,9 @@ namespace {
 
 int wrong(const QByteArray &message)
 {
-    printNote(message);
+    // The message can quote a misplaced argument, such as a Redis URL with its password.
+    static const QRegularExpression login(QStringLiteral("://.*@"));
+    printNote(QString::fromUtf8(message).replace(login, QStringLiteral("://...@")).toUtf8());
     return static_cast<int>(ExitCode::Usage);
 }
 

@@ -3,6 +3,7 @@
 
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
+#include "clients/cli/redis/redis_importer.h"
 #include "clients/cli/transfer/importer.h"
 
 #include <QFileInfo>
@@ -18,6 +19,16 @@ Result<transfer::ImportFormat> parseImportFormat(const QByteArray &text)
     if (text == "object" || text == "consul")
         return text == "object" ? transfer::ImportFormat::Object : transfer::ImportFormat::Consul;
     return {ErrorCode::Invalid, "the format is object or consul; other files need no --format"};
+}
+
+Result<qint64> parseValueLimit(const QByteArray &text)
+{
+    const QByteArray size = text.toUpper();
+    const int shift = size.endsWith('M') ? 20 : size.endsWith('K') ? 10 : 0;
+    const qint64 bytes = qint64{size.chopped(shift > 0 ? 1 : 0).toUInt()} << shift;
+    if (bytes < 1 || bytes > base::limits::kValueBytesMax)
+        return {ErrorCode::Invalid, "'" + text + "' is not a size from 1 to 16M, such as 512K"};
+    return bytes;
 }
 
 /// Replaces /dev/stdin with `-` in \a options. Returns why the options cannot be used, if they
@@ -39,6 +50,27 @@ QByteArray chooseInput(TransferOptions &options)
         return options.file.toUtf8() + " is not a regular file; to read a pipe, run: COMMAND | " +
                (options.isBackup ? "dynakv restore -" : "dynakv import -");
     return {};
+}
+
+ExitCode importRedis(Session &session, const TransferOptions &options,
+                     const RedisImportOptions &redisOptions)
+{
+    const auto url = parseRedisUrl(options.file.toUtf8(), qgetenv("REDISCLI_AUTH"));
+    if (!url)
+        return fail(ExitCode::Usage, url.error().message);
+    if (options.resumes || options.isForced || options.format != transfer::ImportFormat::Records)
+        return fail(ExitCode::Usage, "--resume, --force and --format are only for files; to "
+                                     "continue an import from Redis, run it again");
+    if (!url->usesTls && !redisOptions.tlsFiles.isEmpty())
+        return fail(ExitCode::Usage, "--cacert, --cert and --key need rediss://");
+    const QByteArray keys = url->database ? RedisSource::prefixOf(*url->database) : "redis/";
+    if (!RedisSource::overlap(keys, options.prefix))
+        return fail(ExitCode::Usage, "no key can match --prefix; the key NAME of database 0 is "
+                                     "redis/0/NAME here, and all these keys begin with " +
+                                         keys);
+    RedisImporter importer(session, options, *url, redisOptions);
+    importer.start();
+    return importer.run();
 }
 
 } // namespace
@@ -102,56 +134,74 @@ Command importCommand()
     struct Options
     {
         TransferOptions transfer = {};
+        RedisImportOptions redis = {};
         bool isOnlyMissing = false;
         bool isOverwrite = false;
     };
     const auto options = std::make_shared<Options>();
     TransferOptions &transfer = options->transfer;
+    RedisTlsFiles &tls = options->redis.tlsFiles;
     return {
         .name = "import",
-        .summary = "write the keys and values of a file to the cluster",
-        .usage = "FILE --only-missing|--overwrite [OPTIONS]",
+        .summary = "write the keys of a file or of a running Redis to the cluster",
+        .usage = "FILE|URL --only-missing|--overwrite [OPTIONS]",
         .details =
             "The file comes from `export`, `consul kv export` or `etcdctl get --prefix -w json`, "
             "or has lines\n"
             "such as {\"key\": \"a\", \"value\": 1}. It is checked completely before anything is "
             "written. Standard\n"
-            "input is checked while it is imported. Both can be compressed with gzip.",
-        .options = {{.name = "file",
-                     .form = Option::Word,
-                     .store = into(transfer.file, console::asPath),
-                     .isRequired = true,
-                     .help = "the file to read, or - for standard input"},
-                    toggle("only-missing", options->isOnlyMissing,
-                           "keep the values of existing keys"),
-                    toggle("overwrite", options->isOverwrite,
-                           "replace the values of existing keys"),
-                    option("prefix", "PREFIX", into(transfer.prefix, console::asBytes),
-                           "import only keys that begin with it"),
-                    option("format", "FORMAT", into(transfer.format, parseImportFormat),
-                           "`object` for a JSON object of keys and values, `consul` for an export "
-                           "of Consul without flags"),
-                    dryRunOption(transfer.isDryRun),
-                    toggle("prune", transfer.prunes,
-                           "with --prefix: delete its keys that are not in the file"),
-                    toggle("resume", transfer.resumes, "continue the import of FILE that stopped"),
-                    toggle("force", transfer.isForced,
-                           "import the records before the first error or the missing end"),
-                    progressOption(transfer.showsProgress)},
+            "input is checked while it is imported. Both can be compressed with gzip.\n"
+            "A URL names a Redis: redis[s]://[USER@]HOST[:PORT][/DATABASE]. Put its password into\n"
+            "REDISCLI_AUTH. The key NAME of database N becomes redis/N/NAME.",
+        .options =
+            {{.name = "file",
+              .form = Option::Word,
+              .store = into(transfer.file, console::asPath),
+              .isRequired = true,
+              .help = "the file to read, - for standard input, or the URL of a Redis"},
+             toggle("only-missing", options->isOnlyMissing, "keep the values of existing keys"),
+             toggle("overwrite", options->isOverwrite, "replace the values of existing keys"),
+             option("prefix", "PREFIX", into(transfer.prefix, console::asBytes),
+                    "import only keys that begin with it"),
+             option("format", "FORMAT", into(transfer.format, parseImportFormat),
+                    "`object` for a JSON object of keys and values, `consul` for an export "
+                    "of Consul without flags"),
+             dryRunOption(transfer.isDryRun),
+             toggle("prune", transfer.prunes,
+                    "with --prefix: delete its keys that are not in the source"),
+             toggle("resume", transfer.resumes, "continue the import of FILE that stopped"),
+             toggle("force", transfer.isForced,
+                    "import the records before the first error or the missing end"),
+             option("cacert", "FILE", into(tls.authority, console::asPath),
+                    "rediss://: trust this CA certificate instead of those of the system"),
+             option("cert", "FILE", into(tls.certificate, console::asPath),
+                    "rediss://: the client certificate, if Redis needs one"),
+             option("key", "FILE", into(tls.key, console::asPath),
+                    "rediss://: the private key of that certificate"),
+             option("max-value-bytes", "SIZE", into(options->redis.valueBytesMax, parseValueLimit),
+                    "Redis: the --max-value-bytes of the nodes, if it is not 1M"),
+             progressOption(transfer.showsProgress)},
         .examples = {{"import keys.ndjson --only-missing", "add keys that do not exist"},
                      {"import keys.ndjson --overwrite", "replace values that differ too"},
-                     {"import keys.ndjson --dry-run", "show what --overwrite would change"}},
-        .synonyms = {"load", "upload"},
+                     {"import keys.ndjson --dry-run", "show what --overwrite would change"},
+                     {"import redis://10.0.0.9 --dry-run",
+                      "check whether the keys of a Redis fit"}},
+        .synonyms = {"load", "upload", "migrate"},
         .run = [options](Session &session) {
             TransferOptions chosen = options->transfer;
             if (options->isOnlyMissing == options->isOverwrite &&
                 (options->isOverwrite || !chosen.isDryRun))
                 return fail(ExitCode::Usage,
                             "import needs exactly one of --only-missing (existing keys keep their "
-                            "values) and --overwrite (they get the values of the file)");
+                            "values) and --overwrite (they get the values of the source)");
             if (const QByteArray fault = chooseInput(chosen); !fault.isEmpty())
                 return fail(ExitCode::Usage, fault);
             chosen.mode = options->isOnlyMissing ? WriteMode::OnlyMissing : WriteMode::Overwrite;
+            if (hasUrlScheme(chosen.file.toUtf8()))
+                return importRedis(session, chosen, options->redis);
+            if (!options->redis.tlsFiles.isEmpty() || options->redis.valueBytesMax)
+                return fail(ExitCode::Usage,
+                            "--cacert, --cert, --key and --max-value-bytes are only for a Redis");
             Importer importer(session, chosen);
             importer.start();
             return importer.run();

@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/redis/redis_source.h"
+
+#include "shared/base/api/amount_text.h"
+#include "shared/text/collection.h"
+#include "shared/text/typed_value.h"
+
+#include <QRegularExpression>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+namespace dynakv::cli {
+namespace {
+
+constexpr int kRedisDatabases = 16;
+/// The longest name, which leaves space for `redis/15/`.
+constexpr qsizetype kRedisNameBytesMax = base::limits::kKeyBytesMax - 9;
+/// The end of the year 9999, which is the latest expiry of a node.
+constexpr qint64 kLatestExpiryMs = 253'402'300'799'999;
+
+/// Returns the Unix ms in a reply to TIME.
+qint64 redisTimeMs(const RedisReply &time)
+{
+    return qint64{time.text().toUInt()} * 1000 + time.items.value(1).toUInt() / 1000;
+}
+
+/// Returns nothing if \a items do not fit \a kind.
+std::optional<QByteArray> collectionJson(text::Collection::Kind kind, const QByteArrayList &items)
+{
+    using Kind = text::Collection::Kind;
+    const qsizetype step = kind == Kind::Hash || kind == Kind::SortedSet ? 2 : 1;
+    if (items.size() % step != 0)
+        return std::nullopt;
+    text::Collection collection{kind};
+    for (qsizetype i = 0; i < items.size(); i += step) {
+        text::Collection::Entry &entry = collection.entries.emplace_back();
+        entry.name = items[i];
+        bool isValid = true;
+        if (kind == Kind::Hash)
+            entry.value = items[i + 1];
+        else if (kind == Kind::SortedSet)
+            entry.score = items[i + 1].toDouble(&isValid);
+        if (!isValid || std::isnan(entry.score))
+            return std::nullopt;
+    }
+    collection.sort();
+    return collection.toJson();
+}
+
+} // namespace
+
+/// A type of Redis that DynaKV has too.
+struct RedisSource::Type
+{
+    QByteArray name;
+    std::optional<text::Collection::Kind> kind; ///< Nothing for a string.
+    QByteArray lengthCommand;
+    QByteArray readCommand;
+    QByteArrayList readOptions = {};
+};
+
+RedisSource::RedisSource(Ask ask, Options options, Leave leave)
+    : m_ask(std::move(ask))
+    , m_options(std::move(options))
+    , m_leave(std::move(leave))
+{
+}
+
+QByteArray RedisSource::prefixOf(int database)
+{
+    return "redis/" + QByteArray::number(database) + '/';
+}
+
+bool RedisSource::overlap(const QByteArray &a, const QByteArray &b)
+{
+    return a.startsWith(b) || b.startsWith(a);
+}
+
+bool RedisSource::covers(const QByteArray &key) const
+{
+    for (int database = 0; database < kRedisDatabases; ++database) {
+        if (m_options.database.value_or(database) == database && key.startsWith(prefixOf(database)))
+            return true;
+    }
+    return false;
+}
+
+base::Result<RedisReply> RedisSource::call(const QByteArrayList &command)
+{
+    constexpr qint64 kListingBytesMax = qint64{64} << 20;
+    auto replies = m_ask({command}, kListingBytesMax);
+    if (!replies)
+        return replies.error();
+    RedisReply &reply = replies->front();
+    if (reply.kind == RedisReply::Kind::Value && !reply.items.isEmpty())
+        return std::move(reply);
+    return {base::ErrorCode::Denied,
+            command.first() + " failed: " +
+                (reply.isError() ? reply.text() : QByteArray("the reply is empty or too large"))};
+}
+
+base::Result<void> RedisSource::open(const std::function<qint64()> &clusterTime)
+{
+    // A smaller difference can be the delay of a reply.
+    constexpr qint64 kClockSlackMs = 5000;
+    if (const auto found = findDatabases(); !found)
+        return found;
+    const auto time = call({"TIME"});
+    if (!time)
+        return time.error();
+    const qint64 offsetMs = clusterTime() - redisTimeMs(*time);
+    m_clockShiftMs = qAbs(offsetMs) > kClockSlackMs ? offsetMs : 0;
+    m_hasExpireTime = call({"PEXPIRETIME", "dynakv"}).ok();
+    return {};
+}
+
+base::Result<void> RedisSource::findDatabases()
+{
+    const auto info = call({"INFO"});
+    if (!info)
+        return info.error();
+    if (info->text().contains("\ncluster_enabled:1"))
+        return {base::ErrorCode::Unsupported,
+                "it is part of a Redis Cluster, which cannot be imported; copy the keys to a "
+                "single Redis first"};
+    if (info->text().contains("_mode:sentinel"))
+        return {base::ErrorCode::Unsupported, "it is a Sentinel; use the address of its master"};
+    static const QRegularExpression line(QStringLiteral("\\ndb(\\d{1,9}):keys="));
+    if (m_options.database) {
+        m_databases = {*m_options.database};
+    } else {
+        for (const auto &match : line.globalMatch(QString::fromLatin1(info->text())))
+            m_databases.push_back(match.captured(1).toInt());
+    }
+    std::erase_if(m_databases,
+                  [this](int database) { return !overlap(prefixOf(database), m_options.prefix); });
+    return {};
+}
+
+base::Result<bulk::Page> RedisSource::next()
+{
+    if (m_pending.empty()) {
+        for (const auto step :
+             {&RedisSource::scan, &RedisSource::readTypes, &RedisSource::readSizes}) {
+            if (const auto done = (this->*step)(); !done)
+                return done.error();
+        }
+    }
+    auto page = readValues();
+    if (page)
+        page->isLast = m_pending.empty() && !m_cursor && m_databases.empty();
+    return page;
+}
+
+base::Result<void> RedisSource::scan()
+{
+    if (!m_cursor) {
+        if (m_databases.empty())
+            return {};
+        m_database = m_databases.front();
+        m_databases.pop_front();
+        if (const auto selected = call({"SELECT", QByteArray::number(m_database)}); !selected)
+            return selected.error();
+    }
+    const auto scanned = call({"SCAN", m_cursor.value_or("0"), "COUNT", "900"});
+    if (!scanned)
+        return scanned.error();
+    m_cursor = scanned->text() == "0" ? std::nullopt : std::optional(scanned->text());
+    for (const QByteArray &name : scanned->items.sliced(1)) {
+        if (!QByteArray(prefixOf(m_database) + name).startsWith(m_options.prefix))
+            continue;
+        if (m_database >= kRedisDatabases)
+            leave({name}, "the database is above 15");
+        else if (name.size() > kRedisNameBytesMax)
+            leave({name}, "the name has more than 1,015 bytes");
+        else
+            m_pending.push_back({name});
+    }
+    return {};
+}
+
+base::Result<void> RedisSource::filter(const std::function<QByteArrayList(const Key &)> &commandOf,
+                                       const std::function<bool(Key &, const RedisReply &)> &keeps)
+{
+    Keys kept;
+    Keys asked;
+    std::vector<QByteArrayList> commands;
+    for (const Key &key : m_pending) {
+        QByteArrayList command = commandOf(key);
+        (command.isEmpty() ? kept : asked).push_back(key);
+        if (!command.isEmpty())
+            commands.push_back(std::move(command));
+    }
+    const auto replies = m_ask(commands, RedisReplyReader::kLineBytesMax);
+    if (!replies)
+        return replies.error();
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+        if (keeps(asked[i], (*replies)[i]))
+            kept.push_back(asked[i]);
+    }
+    m_pending = std::move(kept);
+    return {};
+}
+
+base::Result<void> RedisSource::readTypes()
+{
+    using Kind = text::Collection::Kind;
+    static const std::array<Type, 5> types{{
+        {"string", std::nullopt, "STRLEN", "GET"},
+        {"hash", Kind::Hash, "HLEN", "HGETALL"},
+        {"set", Kind::Set, "SCARD", "SMEMBERS"},
+        {"zset", Kind::SortedSet, "ZCARD", "ZRANGE", {"0", "-1", "WITHSCORES"}},
+        {"list", Kind::List, "LLEN", "LRANGE", {"0", "-1"}},
+    }};
+    return filter(
+        [](const Key &key) {
+            return QByteArrayList{"TYPE", key.name};
+        },
+        [this](Key &key, const RedisReply &reply) {
+            if (reply.isError())
+                return leaveFailed(key, reply);
+            if (reply.text() == "none")
+                return false;
+            const auto type = std::ranges::find(types, reply.text(), &Type::name);
+            if (type == types.end())
+                return leave(key, "the type is " + reply.text().left(32));
+            key.type = &*type;
+            return true;
+        });
+}
+
+base::Result<void> RedisSource::readSizes()
+{
+    constexpr qint64 kJsonEntryBytesMin = 3;    // As in `"",`.
+    constexpr qint64 kRedisEntryBytesMax = 160; // The memory that Redis needs to manage an entry.
+    constexpr qint64 kSlackBytes = qint64{1} << 20;
+    const qint64 bytesMax = m_options.valueBytesMax;
+    const auto counted = filter(
+        [](const Key &key) {
+            return QByteArrayList{key.type->lengthCommand, key.name};
+        },
+        [&](Key &key, const RedisReply &reply) {
+            if (reply.isError())
+                return leaveFailed(key, reply);
+            key.bytes = key.length = qMax<qint64>(reply.number(), 0);
+            return key.length <= bytesMax / (key.type->kind ? kJsonEntryBytesMin : 1) ||
+                   leaveTooLarge(key);
+        });
+    if (!counted)
+        return counted;
+    // A few entries can be huge too. MEMORY USAGE visits all entries, so it comes after their
+    // count.
+    return filter(
+        [](const Key &key) {
+            return key.type->kind ? QByteArrayList{"MEMORY", "USAGE", key.name, "SAMPLES", "0"}
+                                  : QByteArrayList();
+        },
+        [&](Key &key, const RedisReply &reply) {
+            const qint64 overhead = key.length * kRedisEntryBytesMax;
+            // Some servers do not allow the command. A high guess keeps their pipelines short.
+            key.bytes =
+                reply.isError() ? overhead + bytesMax / 16 : qMax<qint64>(reply.number(), 0);
+            return key.bytes <= 2 * bytesMax + overhead + kSlackBytes || leaveTooLarge(key);
+        });
+}
+
+base::Result<bulk::Page> RedisSource::readValues()
+{
+    Keys keys;
+    std::vector<QByteArrayList> commands;
+    for (qint64 bytes = 0;
+         !m_pending.empty() && bytes < bulk::Page::kBytesMax && keys.size() < bulk::Page::kKeysMax;
+         m_pending.pop_front()) {
+        const Key &key = keys.emplace_back(m_pending.front());
+        bytes += key.bytes;
+        commands.push_back(QByteArrayList{key.type->readCommand, key.name} + key.type->readOptions);
+        commands.push_back({m_hasExpireTime ? "PEXPIRETIME" : "PTTL", key.name});
+        if (!m_hasExpireTime)
+            commands.push_back({"TIME"});
+    }
+    // A reply can be longer than the JSON, because Redis writes the score 0.1 with 17 digits.
+    const auto replies =
+        m_ask(commands, 4 * m_options.valueBytesMax + RedisReplyReader::kLineBytesMax);
+    if (!replies)
+        return replies.error();
+    bulk::Page page;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        const std::size_t count = commands.size() / keys.size();
+        if (auto value = valueOf(keys[i], std::span(*replies).subspan(i * count, count)))
+            page.add({prefixOf(m_database) + keys[i].name, std::move(value)});
+    }
+    return page;
+}
+
+std::optional<client::Value> RedisSource::valueOf(const Key &key,
+                                                  std::span<const RedisReply> replies)
+{
+    constexpr qint64 kNoSuchKey = -2;
+    if (const auto error = std::ranges::find_if(replies, &RedisReply::isError);
+        error != replies.end()) {
+        leaveFailed(key, *error);
+        return std::nullopt;
+    }
+    const RedisReply &content = replies[0];
+    const qint64 expiry = qMin(replies[1].number(), kLatestExpiryMs);
+    const bool isTooLarge = content.kind == RedisReply::Kind::TooLarge;
+    if (expiry == kNoSuchKey || (content.items.isEmpty() && !isTooLarge))
+        return std::nullopt;
+
+    const auto &kind = key.type->kind;
+    const auto bytes = kind ? collectionJson(*kind, content.items) : content.text();
+    if (!bytes) {
+        leave(key, "the reply does not fit the type");
+        return std::nullopt;
+    }
+    if (isTooLarge || bytes->size() > m_options.valueBytesMax) {
+        leaveTooLarge(key);
+        return std::nullopt;
+    }
+    client::Value value{.bytes = *bytes, .isRaw = kind || !text::isStoredAsJson(*bytes)};
+    if (value.isRaw)
+        value.contentType = kind ? text::contentTypeOf(*kind) : "application/octet-stream";
+    if (expiry >= 0) {
+        const qint64 atMs = expiry + (m_hasExpireTime ? 0 : redisTimeMs(replies[2]));
+        value.expiresAtMs = std::clamp<qint64>(atMs + m_clockShiftMs, 1, kLatestExpiryMs);
+    }
+    return value;
+}
+
+bool RedisSource::leave(const Key &key, const QByteArray &why)
+{
+    m_leave(prefixOf(m_database) + key.name, why);
+    return false;
+}
+
+bool RedisSource::leaveTooLarge(const Key &key)
+{
+    return leave(key, "the value is larger than " + base::api::sizeText(m_options.valueBytesMax) +
+                          " (--max-value-bytes)");
+}
+
+bool RedisSource::leaveFailed(const Key &key, const RedisReply &error)
+{
+    // The rest of the error can name the key, and the keys are counted by their reason.
+    const QByteArray code = error.text().split(' ').first().left(32);
+    return leave(key, code == "WRONGTYPE" ? QByteArray("the type changed during the import")
+                      : code == "NOPERM"  ? QByteArray("the user has no permission (NOPERM)")
+                                          : "Redis replied with the error " + code);
+}
+
+} // namespace dynakv::cli
