@@ -2,6 +2,7 @@ dynakv_library(dynakv_admin_dialogs
     SOURCES
         bulk_job.h bulk_job.cpp
         command_palette.h command_palette.cpp
+        history_dialogs.h history_dialogs.cpp
         key_job.h key_job.cpp
         new_key_dialog.h new_key_dialog.cpp
         question_dialog.h question_dialog.cpp

@@ -24,6 +24,7 @@ public:
         QByteArray theirs = {};
         QByteArray mine = {};
         bool isText = false;
+        bool isConflict = false; ///< Another client has written `theirs`.
     };
 
     CompareDialog(const QString &title, const QString &text, const Values &values, QWidget *parent);
@@ -31,6 +32,8 @@ public:
 Q_SIGNALS:
     /// \a json is the merged value, which is valid.
     void saveRequested(const QByteArray &json);
+    /// The user wants the edited value to be stored, whatever is stored by then.
+    void overwriteRequested();
     void discardRequested();
 
 protected:

@@ -30,6 +30,7 @@ void ask(QWidget *parent, const Question &question)
     for (QLabel *label : {title, text})
         label->setFixedWidth(kTextWidth);
     auto *buttons = fillBox(new QHBoxLayout, {}, space::kSmall, {spring()});
+    const bool takesInput = question.input && !question.input->property("readOnly").toBool();
     const int last = static_cast<int>(question.choices.size()) - 1;
     for (int i = 0; i <= last; ++i) {
         const Question::Choice &choice = question.choices[static_cast<std::size_t>(i)];
@@ -57,7 +58,8 @@ void ask(QWidget *parent, const Question &question)
             QObject::connect(field, &QLineEdit::textChanged, button, check);
             check();
         }
-        if (i == (question.input ? 0 : last)) {
+        // Enter in a field confirms. Otherwise an accidental Enter must do no harm.
+        if (i == (takesInput ? 0 : last)) {
             button->setDefault(true);
             button->setFocus();
         }
@@ -69,10 +71,10 @@ void ask(QWidget *parent, const Question &question)
     layout->addWidget(mark, 0, 0, 2, 1, Qt::AlignTop);
     layout->addWidget(title, 0, 1);
     layout->addWidget(text, 1, 1);
-    if (question.input) {
+    if (question.input)
         layout->addWidget(question.input, 2, 1);
+    if (takesInput)
         question.input->setFocus();
-    }
     layout->setRowMinimumHeight(3, space::kSmall);
     layout->addLayout(buttons, 4, 0, 1, 2);
     layout->setSizeConstraint(QLayout::SetFixedSize);

@@ -29,7 +29,9 @@ struct Question
     QString text = {};
     /// The last choice must change nothing, because Escape chooses it.
     std::vector<Choice> choices = {};
-    QWidget *input = nullptr; ///< Shown below the text, with the focus. Enter is the first choice.
+    /// Shown below the text. Unless it is read only, it has the focus, and Enter is the first
+    /// choice.
+    QWidget *input = nullptr;
     /// Runs before the first choice is accepted. With an objection, the question stays open.
     std::function<void(const Verdict &)> check = {};
 };

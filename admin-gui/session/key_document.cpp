@@ -355,18 +355,18 @@ void KeyDocument::reportSaveFailure(const QByteArray &why, bool outcomeUnknown)
 }
 
 /// Reads the stored value before it deletes the key, because undo() needs its present expiry.
-void KeyDocument::remove()
+void KeyDocument::remove(bool isForced)
 {
     if (!m_session.client() || m_key.isEmpty() || isBusy())
         return;
     const State before = m_state;
     setState(State::Removing);
-    fetchStored([this, before](const Result<Value> &found) {
+    fetchStored([this, before, isForced](const Result<Value> &found) {
         if (!found.ok() && !found.hasStatus(kNotFound))
             return finishRemove(before, {}, {{}, found.failure});
         // Delete the version that the user has seen, also if the node has answered with another.
         std::optional<Value> value = found.value;
-        if (before == State::Ready && (!value || value->version != m_value.version))
+        if (!isForced && before == State::Ready && (!value || value->version != m_value.version))
             value = withTimeLeft(m_value, m_expiry);
         if (!value)
             return finishRemove(before, {}, {Receipt()});
@@ -374,7 +374,7 @@ void KeyDocument::remove()
             if (generation == m_generation)
                 finishRemove(before, value, answer);
         };
-        m_session.client()->remove(m_key, this, done, value->version);
+        m_session.client()->remove(m_key, this, done, isForced ? QByteArray() : value->version);
     });
 }
 

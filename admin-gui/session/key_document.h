@@ -51,7 +51,8 @@ public:
     /// Saves \a value even if another client changed the key. A stored key keeps its expiry. A
     /// deleted key is created with the time it had left, an expired one with its full time to live.
     void overwrite(const client::Value &value);
-    void remove();
+    /// Deletes the value that the user has seen, or with \a isForced any value.
+    void remove(bool isForced = false);
     /// Compares the value with the stored one soon. Emits outdated() if they differ.
     void check();
     /// Requests the value that is stored now, without changing the document. Asks a majority if

@@ -6,6 +6,7 @@
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/readable_keys.h"
 #include "admin-gui/session/session.h"
+#include "admin-gui/values/difference_view.h"
 #include "admin-gui/views/history_panel.h"
 #include "admin-gui/views/key_actions.h"
 #include "admin-gui/views/key_panel.h"
@@ -270,30 +271,18 @@ void BrowserPage::showUndoResult(const QByteArray &key, const QString &why, bool
         m_value->saver().handleNewerVersion();
 }
 
-/// Returns a preview of \a value that shows its first difference from \a other.
-static QString previewBeside(const client::Value &value, const client::Value &other)
-{
-    constexpr qsizetype kBytesBefore = 30;
-    constexpr qsizetype kBytesShown = 120;
-    const QByteArray &bytes = value.bytes;
-    qsizetype from = std::ranges::mismatch(bytes, other.bytes).in1 - bytes.begin() - kBytesBefore;
-    if (from < kBytesBefore || bytes == other.bytes)
-        return previewOf(value).text;
-    while (from > 0 && (bytes[from] & 0xC0) == 0x80) // Begin with a whole character.
-        --from;
-    return u'…' + displayKey(bytes.mid(from, kBytesShown).simplified());
-}
-
 void BrowserPage::restore(const QByteArray &key, const client::Value &value)
 {
     m_session.client()->getSettled(key, this, [=, this](const client::Result<client::Value> &now) {
         if (!now.ok() && !now.hasStatus(404))
             return showText(this, tr("Nothing was restored"), displaySentence(now.failure.message));
+        ValueEditor *const difference = newDifferenceView("restoreDifference", nullptr);
+        difference->setMinimumSize(520, 240);
+        showDifference(*difference, now.ok() ? comparedTextOf(*now.value) : QString(),
+                       comparedTextOf(value));
         const QString text =
-            now.ok() ? tr("Now: %1\n\nRestored: %2")
-                           .arg(previewBeside(*now.value, value), previewBeside(value, *now.value))
-                     : tr("The key is created again, without an expiry.\n\nRestored: %1")
-                           .arg(previewOf(value).text);
+            now.ok() ? tr("The red lines are stored now, and the green lines replace them.")
+                     : tr("The key is created again, without an expiry.");
         // The version makes sure that only the value of the question is replaced.
         const KeyDocument::Change change{
             .key = key, .before = value, .version = now.ok() ? now.value->version : QByteArray()};
@@ -301,7 +290,8 @@ void BrowserPage::restore(const QByteArray &key, const client::Value &value)
                 {Tone::Warning,
                  tr("Restore “%1”?").arg(displayKey(key)),
                  text,
-                 {{tr("Restore"), Question::Kind::Destructive}}},
+                 {{tr("Restore"), Question::Kind::Destructive}},
+                 difference},
                 [this, change] { m_document.undo(change); });
     });
 }

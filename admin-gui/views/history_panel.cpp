@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/history_panel.h"
 
-#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/dialogs/history_dialogs.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/values/difference_view.h"
@@ -23,7 +23,6 @@ namespace {
 
 enum HistoryColumn { EntryKeyColumn, WhenColumn, ChangeColumn, WhoColumn };
 
-constexpr int kKeepAtFirst = 10;
 constexpr int kHistoryReloadMs = 4000;
 constexpr std::size_t kEntriesMax = 20'000; ///< A larger folder is read only in part.
 constexpr int kHistoryRowsMax = 500;
@@ -48,12 +47,14 @@ HistoryPanel::HistoryPanel(Session &session, QWidget *parent)
     , m_session(session)
     , m_title(named(new TextLabel(this), "historyTitle", "title"))
     , m_state(named(newHelpLabel({}, this), "historyState", "muted"))
-    , m_turnOn(named(new QPushButton(this), "historyTurnOn", "primary"))
+    , m_turnOn(named(new QPushButton(tr("Turn history on…"), this), "historyTurnOn", "primary"))
+    , m_turnOff(named(new QPushButton(tr("Turn off…"), this), "historyTurnOff"))
     , m_onlyDeleted(named(new QCheckBox(tr("Only deleted keys"), this), "historyOnlyDeleted"))
     , m_list(newList("historyList", {tr("Key"), tr("When"), tr("Change"), tr("Who")}, this))
     , m_difference(newDifferenceView("historyDifference", this))
     , m_open(named(new QPushButton(tr("Open key"), this), "historyOpen"))
     , m_restore(named(new QPushButton(this), "historyRestore"))
+    , m_undo(named(new QPushButton(tr("Undo this change…"), this), "historyUndo"))
 {
     setObjectName(QStringLiteral("historyPanel"));
     setAttribute(Qt::WA_StyledBackground);
@@ -67,10 +68,11 @@ HistoryPanel::HistoryPanel(Session &session, QWidget *parent)
     fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
             space::kSmall,
             {fillBox(new QHBoxLayout, {}, space::kSmall, {BoxPart(m_title, 1), all, close}),
-             m_state, m_turnOn, m_onlyDeleted});
+             fillBox(new QHBoxLayout, {}, space::kSmall, {BoxPart(m_state, 1), m_turnOff}),
+             m_turnOn, m_onlyDeleted});
     auto *footer = setRole(new QFrame(this), "panelFooter");
     fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
-            space::kSmall, {spring(1), m_open, m_restore});
+            space::kSmall, {spring(1), m_open, m_restore, m_undo});
     fillBox(new QVBoxLayout(this), {}, 0,
             {header, BoxPart(m_list, 1), BoxPart(m_difference, 1), footer});
 
@@ -86,7 +88,14 @@ HistoryPanel::HistoryPanel(Session &session, QWidget *parent)
     });
     connect(all, &QToolButton::clicked, this, &HistoryPanel::showAll);
     connect(close, &QToolButton::clicked, this, &HistoryPanel::closeRequested);
-    connect(m_turnOn, &QPushButton::clicked, this, &HistoryPanel::turnOn);
+    connect(m_undo, &QPushButton::clicked, this, [this] {
+        if (const auto *entry = currentEntry(); entry && m_previous)
+            Q_EMIT restoreRequested(entry->key, *m_previous);
+    });
+    connect(m_turnOn, &QPushButton::clicked, this,
+            [this] { askToTurnHistoryOn(this, m_session, m_folder, [this] { reload(); }); });
+    connect(m_turnOff, &QPushButton::clicked, this,
+            [this] { askToTurnHistoryOff(this, m_session, m_query.name, [this] { reload(); }); });
     connect(m_onlyDeleted, &QCheckBox::toggled, this, &HistoryPanel::showRows);
     connect(m_list, &QTreeWidget::currentItemChanged, this, &HistoryPanel::selectionChanged);
     connect(&m_timer, &QTimer::timeout, this, [this] {
@@ -166,7 +175,7 @@ void HistoryPanel::loadPage(client::HistoryQuery query, Entries entries)
             text += u' ' + tr("Only the first keys are shown. Choose a smaller folder.");
         if (response.isStale)
             text += u' ' + tr("Too few nodes answer, so recent versions may be missing.");
-        showState(text, page->keep == 0);
+        showState(text, page->keep > 0);
         client::sortByTime(entries);
         m_entries = std::move(entries);
         showRows();
@@ -174,15 +183,11 @@ void HistoryPanel::loadPage(client::HistoryQuery query, Entries entries)
     m_session.client()->ask(client::historyRequest(query), m_listing.get(), then);
 }
 
-void HistoryPanel::showState(const QString &text, bool mayTurnOn)
+void HistoryPanel::showState(const QString &text, std::optional<bool> isOn)
 {
     m_state->setText(text);
-    const QString keys = fontMetrics().elidedText(displayKey(m_folder), Qt::ElideMiddle, 160);
-    m_turnOn->setText(tr("Turn on for %1*").arg(keys).replace(u'&', QLatin1String("&&")));
-    m_turnOn->setToolTip(tr("Keep the last %1 versions of each of these keys.\n"
-                            "Sessions, locks and counters change too often for that.")
-                             .arg(kKeepAtFirst));
-    m_turnOn->setVisible(mayTurnOn && !m_folder.isEmpty() && m_session.rights().isUnlimited);
+    m_turnOn->setVisible(isOn == false && m_session.rights().isUnlimited);
+    m_turnOff->setVisible(isOn == true && m_session.rights().isUnlimited);
 }
 
 /// Changes the rows in place, so that the list keeps its position.
@@ -233,13 +238,15 @@ void HistoryPanel::selectionChanged()
 {
     const client::HistoryEntry *const entry = currentEntry();
     if (entry && idOf(*entry) == m_shownId)
-        return;
+        return updateUndo();
     m_shownId = entry ? idOf(*entry) : QByteArray();
     m_restorable.reset();
+    m_previous.reset();
+    updateUndo();
     m_difference->clear();
     m_open->setEnabled(entry != nullptr);
     m_restore->setEnabled(false);
-    m_restore->setText(entry && entry->isDelete ? tr("Bring it back…") : tr("Restore this value…"));
+    m_restore->setText(entry && entry->isDelete ? tr("Bring it back…") : tr("Restore…"));
     m_reading = std::make_unique<QObject>();
     if (entry && m_session.isOpen())
         loadValues({.name = entry->key, .hasValues = true}, entry->version, {});
@@ -268,19 +275,21 @@ void HistoryPanel::loadValues(client::HistoryQuery query, const QByteArray &vers
         showDifference(*m_difference, textOf(found[1]), textOf(found[0]));
         m_restorable = found[found[0].isDelete ? 1 : 0].value;
         m_restore->setEnabled(m_restorable && m_session.rights().mayWrite(query.name));
+        m_previous = found[1].value;
+        updateUndo();
     };
     m_session.client()->ask(client::historyRequest(query), m_reading.get(), then);
 }
 
-void HistoryPanel::turnOn()
+/// The newest write of a key can be undone. Its value needs restoring only if the key has expired.
+void HistoryPanel::updateUndo()
 {
-    m_session.client()->ask(client::keepRequest(m_folder, kKeepAtFirst), this,
-                            [this](const client::Response &response) {
-                                if (response.status != 200)
-                                    showText(this, tr("History was not turned on"),
-                                             displaySentence(response.failure.message));
-                                reload();
-                            });
+    const client::HistoryEntry *const entry = currentEntry();
+    const bool isNewestWrite =
+        entry && !entry->isDelete &&
+        &*std::ranges::find(m_entries, entry->key, &client::HistoryEntry::key) == entry;
+    m_undo->setVisible(isNewestWrite && m_previous);
+    m_undo->setEnabled(entry && m_session.rights().mayWrite(entry->key));
 }
 
 } // namespace dynakv::admin

@@ -48,28 +48,32 @@ private:
 
     void setSubject(const client::HistoryQuery &query, const QByteArray &folder);
     void loadPage(client::HistoryQuery query, Entries entries);
-    void showState(const QString &text, bool mayTurnOn = false);
+    /// \a isOn says whether history is on. Nothing: that is not known.
+    void showState(const QString &text, std::optional<bool> isOn = {});
     void showRows();
     void selectionChanged();
     void loadValues(client::HistoryQuery query, const QByteArray &version, Entries found);
-    void turnOn();
+    void updateUndo();
     [[nodiscard]] const client::HistoryEntry *currentEntry() const;
 
     Session &m_session;
     TextLabel *m_title;
     QLabel *m_state;
     QPushButton *m_turnOn;
+    QPushButton *m_turnOff;
     QCheckBox *m_onlyDeleted;
     QTreeWidget *m_list;
     ValueEditor *m_difference;
     QPushButton *m_open;
     QPushButton *m_restore;
+    QPushButton *m_undo;
     QTimer m_timer;
     client::HistoryQuery m_query = {.isPrefix = true};
     QByteArray m_folder;
     Entries m_entries;    ///< The entries without their values, the newest first.
     QByteArray m_shownId; ///< Version and key of the entry in the difference.
     std::optional<client::Value> m_restorable;
+    std::optional<client::Value> m_previous; ///< The value before the chosen version.
     /// The contexts of the running requests. Deleting one discards its answer.
     std::unique_ptr<QObject> m_listing;
     std::unique_ptr<QObject> m_reading;

@@ -53,9 +53,7 @@ Question ValueSaver::conflictQuestion(KeyDocument::Conflict conflict)
             Tone::Warning,
             tr("Another client changed this key"),
             tr("“%1” was saved after you opened it. Saving yours replaces that value.").arg(key),
-            {{tr("Replace with mine"), Question::Kind::Destructive, overwrite},
-             reload,
-             keepEditing}};
+            {{tr("Overwrite"), Question::Kind::Destructive, overwrite}, reload, keepEditing}};
     if (conflict == Conflict::Unchecked) {
         // Enough nodes may answer by now, so the save tries the check again.
         const auto force = [this] { m_document.save(m_sent.value, true); };
@@ -116,11 +114,11 @@ void ValueSaver::compare(const QString &title, const QString &text, const client
     const auto shown = [isText](const client::Value &value) {
         return isText ? textOf(value).value_or("") : value.bytes;
     };
+    const bool isNewer = theirs.version != m_document.value().version;
     auto *dialog = new CompareDialog(
-        title, text, {shown(m_document.value()), shown(theirs), mine, isText}, m_panel);
+        title, text, {shown(m_document.value()), shown(theirs), mine, isText, isNewer}, m_panel);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     const QByteArray key = m_document.key();
-    const bool isNewer = theirs.version != m_document.value().version;
     // The time to live runs on while the dialog is open.
     const QDeadlineTimer expiry = KeyDocument::expiryOf(theirs.ttlSeconds);
     connect(dialog, &CompareDialog::saveRequested, this, [=, this](const QByteArray &merged) {
@@ -137,6 +135,13 @@ void ValueSaver::compare(const QString &title, const QString &text, const client
                     : merged));
         m_editor.document()->setModified(true);
         save();
+    });
+    connect(dialog, &CompareDialog::overwriteRequested, this, [this, key] {
+        setDialogOpen(false);
+        if (!isStillOpen(key))
+            return;
+        m_sent = {editedValue(), {}, m_editor.document()->revision()};
+        m_document.overwrite(m_sent.value);
     });
     connect(dialog, &CompareDialog::discardRequested, this, [this, key] {
         setDialogOpen(false);

@@ -28,9 +28,7 @@ ValueSaver::ValueSaver(KeyDocument &document, ValueDisplay &display, Banner &not
     });
     connect(&document, &KeyDocument::outdated, this,
             [this] { m_dialog = isAsking() ? Dialog::OpenAndOutdated : Dialog::Closed; });
-    // The notice about the refusal offers the new value.
-    connect(&document, &KeyDocument::removeRefused, this,
-            [this] { m_dialog = isAsking() ? Dialog::Open : Dialog::Closed; });
+    connect(&document, &KeyDocument::removeRefused, this, &ValueSaver::askToDeleteAnyway);
     connect(&document, &KeyDocument::saved, this, &ValueSaver::finishSave);
     connect(&document, &KeyDocument::saveDelayed, this, [this](const QString &why) {
         Q_EMIT statusMessage(tr("Not saved yet, trying again. %1").arg(why));
@@ -252,6 +250,19 @@ void ValueSaver::askToDelete()
          tr("“%1” is deleted in the whole cluster.").arg(displayKey(m_document.key())) + unsaved,
          {{tr("Delete key"), Question::Kind::Destructive, [this] { m_document.remove(); }},
           {tr("Cancel")}}});
+}
+
+/// A key that changes all the time could not be deleted otherwise.
+void ValueSaver::askToDeleteAnyway()
+{
+    m_dialog = Dialog::Closed; // The notice about the refusal offers the new value.
+    askAboutValue(
+        {Tone::Warning,
+         tr("Another client changed this key"),
+         tr("“%1” has a value that you have not seen, so it was not deleted.")
+             .arg(displayKey(m_document.key())),
+         {{tr("Delete anyway"), Question::Kind::Destructive, [this] { m_document.remove(true); }},
+          {tr("Keep it")}}});
 }
 
 void ValueSaver::replaceFromFile()

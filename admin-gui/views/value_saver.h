@@ -88,6 +88,7 @@ private:
     /// Returns whether \a key is still open. If not, tells the user that it was not changed.
     bool isStillOpen(const QByteArray &key);
     void askAboutFault(const text::JsonFault &fault);
+    void askToDeleteAnyway();
     void askToReplace(const client::Value &value, const QString &path);
 
     [[nodiscard]] client::Value editedValue() const;

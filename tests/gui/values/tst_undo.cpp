@@ -93,7 +93,9 @@ void UndoTest::checkDeletionIsRefused(const QByteArray &value)
     m_driver->press("deleteButton");
     QVERIFY(!m_driver->questionTitle().isEmpty());
     m_cluster->putJson("a", value);
-    QVERIFY(m_driver->answer(0));
+    m_driver->press("choice0");
+    QTRY_COMPARE(m_driver->questionTitle(), u"Another client changed this key");
+    QVERIFY(m_driver->answer(1));
     const auto &notice = m_driver->find<Banner>("valueNotice");
     QTRY_VERIFY2(notice.text().startsWith(QLatin1String("Not deleted")), qPrintable(notice.text()));
     QCOMPARE(stored(), value);

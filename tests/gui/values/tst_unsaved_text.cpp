@@ -131,7 +131,7 @@ void UnsavedTextTest::saveAsksBeforeOverwritingOtherClient()
     QCOMPARE(m_driver->editor().utf8(), QByteArray("\"mine\""));
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(!m_driver->questionTitle().isEmpty());
-    QVERIFY(m_driver->answer(0)); // Replace with mine.
+    QVERIFY(m_driver->answer(0)); // Overwrite.
     QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("\"mine\""));
     m_driver->type(QStringLiteral("\"again\""));
     m_cluster->remove("a");
@@ -280,7 +280,7 @@ void UnsavedTextTest::valueIsNotReloadedDuringQuestion()
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Another client changed this key"));
     otherClientSaves("\"theirs again\"");
     QCOMPARE(m_driver->editor().utf8(), QByteArray("1"));
-    QVERIFY(m_driver->answer(0)); // Replace with mine.
+    QVERIFY(m_driver->answer(0)); // Overwrite.
     QVERIFY(m_driver->waitForValue("[\"file\"]"));
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("[\"file\"]"));
 }

@@ -65,8 +65,9 @@ void ValuesAtAGlanceTest::restoreShowsWhereLongValuesDiffer()
     VERIFY_SOON(list.topLevelItemCount() > 0);
     QTest::keyClick(&list, Qt::Key_Home);
     m_driver->press("changeRestoreBefore");
-    VERIFY_SOON(m_driver->questionText().contains(u"xnew") &&
-                m_driver->questionText().contains(u"xold"));
+    VERIFY_SOON(!m_driver->questionText().isEmpty());
+    const QByteArray difference = m_driver->find<ValueEditor>("restoreDifference").utf8();
+    QVERIFY(difference.contains("xnew") && difference.contains("xold"));
     confirm("Restore");
     QVERIFY(m_cluster->waitForValue("long", start + "old\""));
 }
@@ -94,7 +95,7 @@ void ValuesAtAGlanceTest::changeIsColouredOpenedAndRestored()
     // A write during the question is not replaced.
     m_driver->press("changeRestoreBefore");
     QVERIFY(!m_driver->questionTitle().isEmpty());
-    QCOMPARE(m_driver->questionText(), u"Now: false\n\nRestored: true");
+    QCOMPARE(m_driver->find<ValueEditor>("restoreDifference").utf8(), "- false\n+ true");
     write("flag", "3");
     confirm("Restore");
     VERIFY_SOON(m_driver->window().statusBar()->currentMessage().contains(u"was not restored"));

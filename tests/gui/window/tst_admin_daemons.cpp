@@ -67,6 +67,7 @@ private Q_SLOTS:
     void staleKeysAreMarkedUntilMajorityReturns();
     void otherClusterAtKnownAddressIsNotUsed();
     void historyIsTurnedOnAndRestores();
+    void busyKeyIsOverwrittenAndDeleted();
     void folderShowsItsDeletedKeys();
     void actionsWithoutRightsAreDisabled();
     void outageIsShownWithTheSecret();
@@ -124,7 +125,7 @@ void AdminDaemonsTest::saveAsksBeforeOverwritingOtherClient()
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Another client changed this key"));
     QCOMPARE(m_cluster->rest(0).value("a"), QByteArray("\"theirs\""));
-    QVERIFY(m_driver->answer(0)); // Replace with mine.
+    QVERIFY(m_driver->answer(0)); // Overwrite.
     QVERIFY(m_cluster->waitForValue("a", "\"mine\""));
     QTRY_VERIFY(!m_driver->window().isWindowModified());
     m_driver->type(QStringLiteral("\"again\""));
@@ -376,13 +377,19 @@ void AdminDaemonsTest::staleKeysAreMarkedUntilMajorityReturns()
 void AdminDaemonsTest::historyIsTurnedOnAndRestores()
 {
     write("config/tax", "19");
+    QCOMPARE(rest().put("/key/config/session?raw&ttl=9000&w=all", "s").status, 200);
     connectWindow();
     QVERIFY(m_driver->open("config/tax"));
     m_driver->press("historyButton");
     const auto &turnOn = m_driver->find<QPushButton>("historyTurnOn");
     VERIFY_SOON(turnOn.isVisible());
-    QCOMPARE(turnOn.text(), u"Turn on for config/*");
     m_driver->press("historyTurnOn");
+    auto &prefix = m_driver->find<QLineEdit>("historyPrefix");
+    QCOMPARE(prefix.text(), u"config/");
+    VERIFY_SOON(label("historyWarning").startsWith("Some of these keys expire"));
+    prefix.setText(QStringLiteral("config/t"));
+    VERIFY_SOON(label("historyWarning").isEmpty());
+    confirm("Turn history on?");
     VERIFY_SOON(label("historyState").startsWith("The last 10 versions are kept."));
 
     m_driver->type(QStringLiteral("190"));
@@ -398,6 +405,45 @@ void AdminDaemonsTest::historyIsTurnedOnAndRestores()
     QVERIFY(m_cluster->waitForValue("config/tax", "19"));
     COMPARE_SOON(list.topLevelItemCount(), 3);
     QVERIFY(m_driver->waitForValue("19"));
+
+    const auto &undo = m_driver->find<QPushButton>("historyUndo");
+    QVERIFY(!undo.isVisible());
+    list.setCurrentItem(list.topLevelItem(0));
+    VERIFY_SOON(undo.isVisible());
+    m_driver->press("historyUndo");
+    QVERIFY(!m_driver->questionTitle().isEmpty());
+    QCOMPARE(m_driver->find<ValueEditor>("restoreDifference").utf8(), "- 19\n+ 190");
+    confirm("Restore");
+    QVERIFY(m_cluster->waitForValue("config/tax", "190"));
+
+    m_driver->press("historyTurnOff");
+    confirm("Turn history off for config/t*?");
+    VERIFY_SOON(turnOn.isVisible());
+}
+
+/// The key changes again while each question is open.
+void AdminDaemonsTest::busyKeyIsOverwrittenAndDeleted()
+{
+    write("visits", "1");
+    connectWindow();
+    QVERIFY(m_driver->open("visits"));
+    m_driver->type(QStringLiteral("0"));
+    write("visits", "2");
+    m_driver->shortcut(Qt::Key_S);
+    QCOMPARE(m_driver->questionTitle(), u"Another client changed this key");
+    write("visits", "3");
+    m_driver->press("compareOverwrite");
+    QVERIFY(m_cluster->waitForValue("visits", "0"));
+    VERIFY_SOON(!m_driver->window().isWindowModified());
+
+    m_driver->press("deleteButton");
+    QVERIFY(!m_driver->questionTitle().isEmpty());
+    write("visits", "4");
+    m_driver->press("choice0");
+    COMPARE_SOON(m_driver->questionTitle(), u"Another client changed this key");
+    write("visits", "5");
+    QVERIFY(m_driver->answer(0));
+    QVERIFY(m_cluster->waitForValue("visits", {}));
 }
 
 void AdminDaemonsTest::folderShowsItsDeletedKeys()
