@@ -71,7 +71,7 @@ packages_of() {
     commands) echo "redis-server" ;;
     redis)
         echo "openssl redis-server redis-tools python3-redis python3-django python3-django-redis"
-        echo "php-cli php-redis ruby ruby-redis ruby-activesupport"
+        echo "php-cli php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
         ;;
     instructions) echo "valgrind python3" ;;
     examples)

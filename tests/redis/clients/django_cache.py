@@ -20,6 +20,11 @@ assert second.get("user") == {"name": "Ada", "photo": bytes(range(256))}
 assert second.touch("user", 7200) and 3600 < first.ttl("user") <= 7200
 assert second.delete("user") and first.get_many(["user"]) == {}
 
+# Both calls send a transaction over several keys.
+first.set_many({"page:1": "a", "page:2": "b", "menu": "c"}, 600)
+assert second.get_many(["page:1", "page:2"]) == {"page:1": "a", "page:2": "b"} and 0 < second.ttl("menu") <= 600
+assert second.delete_pattern("page:*") == 2 and first.get_many(["page:1", "menu"]) == {"menu": "c"}
+
 with ThreadPoolExecutor() as pool:
     assert sorted(pool.map(lambda cache: cache.add("visits", 0), both)) == [False, True]
     counts = pool.map(lambda cache: [cache.incr("visits") for _ in range(25)], both)

@@ -17,6 +17,7 @@ from resp import PORT, Connection, ask
 
 HOSTS = [address.split(":")[0] for address in ADDRESSES]
 DEBIAN_PYTHON = "/usr/bin/python3"  # Another Python does not find the packages of Debian.
+MULTI_KEY = "--redis-multi-key-transactions"  # Django and LaunchDarkly need it.
 OK = "+", b"OK"
 
 
@@ -37,6 +38,15 @@ class ClientTests:
 
     def test_django_cache(self):
         self.run_program(DEBIAN_PYTHON, "django_cache.py")
+
+    def test_hash_sessions(self):
+        self.run_program(DEBIAN_PYTHON, "hash_sessions.py")
+
+    def test_symfony_locks(self):
+        self.run_program("php", "symfony_locks.php")
+
+    def test_launchdarkly(self):
+        self.run_program("node", "launchdarkly.cjs")
 
     def test_php_sessions(self):
         self.run_program("php", "sessions.php")
@@ -62,14 +72,14 @@ class OpenCluster(ClientTests, real_nodes.NodeTest):
         super().setUp()
         for address in ADDRESSES:
             self.start("dynakvd", address, *ADDRESSES, "--data-dir", address, "--redis-port", str(PORT),
-                       "--insecure-allow-remote", "--log-level", "error")
+                       MULTI_KEY, "--insecure-allow-remote", "--log-level", "error")
         self.wait_for_servers()
 
 
 class ProtectedCluster(ClientTests, real_nodes.NodeTest):
     def setUp(self):
         super().setUp()
-        self.start_cluster("--redis-port", str(PORT))
+        self.start_cluster("--redis-port", str(PORT), MULTI_KEY)
         self.password = self.token("app", "--write", "redis/0/")
         self.urls = [f"rediss://:{self.password}@{host}:{PORT}/0" for host in HOSTS]
         for host in HOSTS:
@@ -118,6 +128,8 @@ class ProtectedCluster(ClientTests, real_nodes.NodeTest):
         reader = self.connect(self.token("reader", "--read", "redis/0/"))
         for command in "SET ready 2", "DEL ready", "INCR ready", "GETDEL ready", "GETEX ready PXAT 1", "FLUSHDB":
             self.assert_error(reader.call(*command.split()), b"NOPERM")
+        for command in "HSET h a 1", "SPOP s", "ZPOPMIN z", "LPOP l", "RENAME ready other", "MSETNX a 1":
+            self.assert_error(reader.call(*command.split()), b"NOPERM")
         self.assertTrue(reader.call("EVAL", "return redis.call('DEL', KEYS[1])", 1, "ready").is_error())
         self.assertTrue(reader.pipeline([["MULTI"], ["DEL", "ready"], ["EXEC"]])[-1].is_error())
         self.assertEqual(reader.call("GET", "ready").value, b"1")
@@ -127,6 +139,11 @@ class ProtectedCluster(ClientTests, real_nodes.NodeTest):
         self.assertEqual(limited.call("SET", "own:a", 1), OK)
         for command in "GET ready", "MGET own:a ready", "MSET own:a 2 ready 2", "WATCH ready", "FLUSHDB", "FLUSHALL":
             self.assert_error(limited.call(*command.split()), b"NOPERM")
+        for command in "RENAME own:a ready", "RENAME ready own:b", "HGETALL ready":
+            self.assert_error(limited.call(*command.split()), b"NOPERM")
+        transaction = [["MULTI"], ["SET", "own:a", 2], ["SET", "ready", 2], ["EXEC"]]
+        self.assertTrue(limited.pipeline(transaction)[-1].is_error())
+        self.assertTrue(limited.call("EVAL", "return redis.call('GET', KEYS[2])", 2, "own:a", "ready").is_error())
         for command in ["KEYS", "*"], ["SCAN", 0, "COUNT", 100000]:
             self.assertNotIn("ready", repr(limited.call(*command)))
         self.assertEqual(limited.call("GET", "own:a").value, b"1")
