@@ -6,7 +6,7 @@ from random import choice, choices, randbytes, randint, random, randrange
 
 MAX, MIN = 2**63 - 1, -2**63
 KEYS = ["a", "b", "c", "ab", "A", "user:1", "a/b", "../a", "a b", "a*", "[a]", "%41", "ü", "", b"\0\xff\r\n",
-        "k" * 900]
+        "k" * 900, "hash", "set", "zset", "list"]
 PATTERNS = ["*", "a*", "?", "??", "*b", "*/*", "[ab]", "[^a]", "[a-c]*", "[c-a]", "a\\*", "\\[a]", "[a", "a\\",
             "user:*", "*:?", "**a**", "a", "A*", "x*", b"\0*", "k*k"]
 NOT_INTEGERS = ["", "x", " 1", "1 ", "+1", "01", "-0", "1.0", "1e5", "0x10", MAX + 1, MIN - 1, b"1\0"]
@@ -16,6 +16,13 @@ FLOATS = ["0.1", "-0.1", "1.5", "10.50", "3.0e3", "5.", ".5", "-0.0", "1E-5", "1
 TEXTS = ["", "x", "hello world", '"quoted"', '""', '"\\u0041"', '"', '{"a":1}', '{ "a" : 1.0 }', '{"a":1,"a":2}',
          '{"a":1}\n', '{"value":1}', "[1, 2]", "[", "]", "null", "true", "grüße", "\r\n", "+OK\r\n", b"\0",
          b"\xff\xfe", b'["\xff"]', '["\\ud800"]', "[" * 200 + "]" * 200]
+# Fields and members. Some need Base64 or an escape in JSON, and some have another order in UTF-16 than in UTF-8.
+MEMBERS = ["a", "b", "c", "ab", "A", 1, "", 2, 10, -1, "01", "user:1", "a*", "[a]", "ü", "\uffff", "\U0001f600",
+           "\ufeffa", '"', "\\", "\x7f", "value", "base64:", "base64:YQ==", "base64:/w==", "base64:!", b"\xff",
+           b"\0", b"a\0b", b"\0\xff\r\n", b"\xc0\x80", b"\xed\xa0\x80", b"\xc3", "k" * 100]
+SCORES = ["0.1", "-0.1", "1.5", "2.50", "3.0e3", "5.", ".5", "+5", "1E-5", "1e-30", "5e-324", "1e15", "1e17", "1e300",
+          "1.7976931348623157e308", "1700000000.123456", "0x10", 2**53 + 1, MAX, MIN, "inf", "+inf", "-inf", "Infinity"]
+NOT_SCORES = ["", "x", " 1", "1 ", "nan", "1,5", "1e", "1e400", "1e-400", "(", "((1", "[1", "-", "+", b"1\0"]
 # These times repeat, so GT and LT also meet equal ones. The last one is the last second of the year 9999.
 FIXED_TIMES_MS = [4102444800000, 4102444800001, 4102444800499, 4102444800500, 4102444801000, 253402300799000]
 
@@ -36,6 +43,28 @@ SCRIPTS_WITH_KEY = [
     *(f"redis.call('set', KEYS[1], {number}) return redis.call('get', KEYS[1])"
       for number in ["5", "5.0", "0.1", "-1.5", "1e15", "2^53", "1e100", "true", "nil", "{}"]),
 ]
+SCRIPTS_BY_KIND = {
+    "hash": [
+        "redis.call('hset', KEYS[1], ARGV[1], ARGV[2]) return redis.call('hmget', KEYS[1], 'none', ARGV[1])",
+        "local all = redis.call('hgetall', KEYS[1]) return {#all, table.maxn(all), redis.call('hlen', KEYS[1])}",
+        "for _, field in ipairs(redis.call('hkeys', KEYS[1])) do redis.call('hdel', KEYS[1], field) end "
+        "return {redis.call('type', KEYS[1]), redis.call('ttl', KEYS[1])}",
+        "redis.call('hset', KEYS[1], 'a', 0.25) return redis.call('incr', KEYS[1])"],
+    "set": [
+        "local member = redis.call('spop', KEYS[1]) return member and redis.call('sadd', KEYS[1], member)",
+        "local member = redis.call('srandmember', KEYS[1]) return member and redis.call('sismember', KEYS[1], member)"],
+    "zset": [
+        "redis.call('zremrangebyscore', KEYS[1], '-inf', 1.5) redis.call('zadd', KEYS[1], 7 / 2, ARGV[1]) "
+        "return redis.call('zrange', KEYS[1], 0, -1, 'withscores')",
+        "local score = redis.call('zscore', KEYS[1], 'a') return {type(score), score}",
+        "return redis.call('zadd', KEYS[1], math.huge, ARGV[1], -math.huge, ARGV[2])"],
+    "list": [
+        "redis.call('lpush', KEYS[1], ARGV[1], ARGV[2]) redis.call('ltrim', KEYS[1], 0, 4) "
+        "return redis.call('lrange', KEYS[1], 0, -1)",
+        "return {redis.call('lpop', KEYS[1], 100), redis.call('lpop', KEYS[1], 1), redis.call('exists', KEYS[1])}"],
+}
+# These scripts run the command in ARGV.
+FORWARDING_SCRIPTS = [f"return redis.{function}(unpack(ARGV))" for function in ("call", "pcall")]
 SCRIPTS = [f"return {expression}" for expression in [
     "", "nil", "true", "false", "1", "-1", "3.99", "-3.99", "2^53", "7 / 2", "7 % 3", "'1'", "''", "'a\\0b'", "1, 2",
     "{}", "{1, 'a', {2, {}}}", "{1, nil, 2}", "{true, false, 1.5}", "{a = 1}", "{ok = 'fine'}",
@@ -46,6 +75,8 @@ SCRIPTS = [f"return {expression}" for expression in [
     "string.format('%d %s', 5, 'a')", "tonumber('12') + 1", "tonumber('x')", "tostring(12)", "math.floor(7.5)",
     "math.max(1, 2)", "{unpack({1, 2})}", "redis.call('ping')", "redis.call('echo', ARGV[1])", "redis.call()",
     "redis.call('nothing')", "redis.pcall('get')", "redis.call('multi')", "unknown", "nil + 1", "error('failed')", "(",
+    "table.maxn({})", "table.maxn({1, 2, [7] = 3, a = 4})", "table.maxn(ARGV)", "table.maxn(1)",
+    "string.sub(redis.REDIS_VERSION, 1, 2)",
 ]] + ["local n = 0 for i, v in ipairs(ARGV) do n = n + i * #v end return n", "global = 1", "error({err = 'MY error'})"]
 
 # These commands need no key, and each is complete.
@@ -61,6 +92,8 @@ OTHERS += [["CLIENT", "SETNAME", ""], ["CLIENT", "SETNAME", "a b"]]
 
 
 def key():
+    if random() < 0.4:
+        return choice(list(ARGUMENTS_BY_KIND))
     return choice(KEYS[:3] if random() < 0.6 else KEYS)
 
 
@@ -76,6 +109,31 @@ def value():
 
 def index():
     return integer() if random() < 0.2 else randint(-8, 8)
+
+
+def member():
+    return value() if random() < 0.03 else choice(MEMBERS[:6] if random() < 0.5 else MEMBERS)
+
+
+def score():
+    return choice(NOT_SCORES) if random() < 0.03 else choice(SCORES) if random() < 0.3 else randint(-5, 5)
+
+
+def score_range():
+    """Returns the lower and the upper bound. They may be in the wrong order."""
+    def bound(infinity):
+        text = infinity if random() < 0.3 else score()
+        return f"({text}" if random() < 0.3 and not isinstance(text, bytes) else text
+
+    return [bound("-inf"), bound("+inf")]
+
+
+def several(*makers):
+    return [make() for _ in range(choice([1, 1, 2, 3, 8])) for make in makers]
+
+
+def optional_count():
+    return choice([[], [], [randint(0, 3)], [index()]])
 
 
 def expiry(unit):
@@ -94,7 +152,27 @@ def options(*names):
         words.append(name if random() < 0.8 else name.lower())
         if name in UNITS:
             words.append(expiry(name))
+        if name == "LIMIT":
+            words += [choice([0, 1, 2, index()]), choice([-1, 1, 2, index()])]
     return words
+
+
+def zadd_arguments():
+    flags = options(*CONDITIONS, "CH", "CH", "INCR")
+    return [*flags, *([score(), member()] if "INCR" in flags and random() < 0.8 else several(score, member))]
+
+
+def zrange_arguments():
+    flags = options("REV", "WITHSCORES", "WITHSCORES", "LIMIT")
+    if random() < 0.5:
+        return [index(), index(), *flags]
+    return [*score_range()[::-1 if "REV" in flags else 1], *choice([["BYSCORE", *flags], [*flags, "byscore"]])]
+
+
+def collection_scan_arguments():
+    """The large COUNT makes Redis reply with one page too."""
+    mistake = choice([["COUNT", 0], ["COUNT", "x"], ["TYPE", "hash"], ["NOTHING", "a"]]) if random() < 0.1 else []
+    return ["x" if random() < 0.03 else 0, *choice([[], ["MATCH", choice(PATTERNS)]]), *mistake, "COUNT", 100000]
 
 
 UNITS = ["EX", "PX", "EXAT", "PXAT"]
@@ -103,7 +181,7 @@ CONDITIONS = ["NX", "XX", "GT", "LT"]
 ARGUMENTS = {
     **dict.fromkeys("GET GETDEL MGET DEL UNLINK EXISTS TYPE STRLEN INCR DECR PERSIST".split(), list),
     **dict.fromkeys("TTL PTTL EXPIRETIME PEXPIRETIME".split(), list),
-    **dict.fromkeys("SETNX GETSET MSET APPEND".split(), lambda: [value()]),
+    **dict.fromkeys("SETNX GETSET MSET MSETNX APPEND".split(), lambda: [value()]),
     **dict.fromkeys("INCRBY DECRBY".split(), lambda: [integer()]),
     "SET": lambda: [value(), *options("NX", "XX", "GET", "KEEPTTL", *UNITS)],
     "SETEX": lambda: [expiry("EX"), value()],
@@ -117,17 +195,73 @@ ARGUMENTS = {
     "EXPIREAT": lambda: [expiry("EXAT"), *options(*CONDITIONS)],
     "PEXPIREAT": lambda: [expiry("PXAT"), *options(*CONDITIONS)],
 }
+# The same for collections. Each kind is also the name of a key that mostly gets these commands.
+ARGUMENTS_BY_KIND = {
+    "hash": {
+        **dict.fromkeys("HGETALL HLEN HKEYS HVALS".split(), list),
+        **dict.fromkeys("HGET HEXISTS HSTRLEN".split(), lambda: [member()]),
+        **dict.fromkeys("HMGET HDEL".split(), lambda: several(member)),
+        **dict.fromkeys("HSET HMSET".split(), lambda: several(member, choice([value, value, member]))),
+        "HSETNX": lambda: [member(), value()],
+        "HINCRBY": lambda: [member(), integer()],
+        "HINCRBYFLOAT": lambda: [member(), choice([choice(FLOATS), integer()])],
+        "HSCAN": collection_scan_arguments},
+    "set": {
+        **dict.fromkeys("SMEMBERS SCARD".split(), list),
+        **dict.fromkeys("SADD SREM SMISMEMBER".split(), lambda: several(member)),
+        "SISMEMBER": lambda: [member()],
+        # No member or all of them, so that both servers keep the same set. See also random_members().
+        "SPOP": lambda: [choice([0, 0, 100000, MAX, -1, choice(NOT_INTEGERS)])],
+        "SRANDMEMBER": lambda: choice([[], [randint(-20, 20)], [choice([MAX, MIN, *NOT_INTEGERS])]]),
+        "SSCAN": collection_scan_arguments},
+    "zset": {
+        **dict.fromkeys("ZSCORE ZRANK ZREVRANK".split(), lambda: [member()]),
+        **dict.fromkeys("ZREM ZMSCORE".split(), lambda: several(member)),
+        **dict.fromkeys("ZCOUNT ZREMRANGEBYSCORE".split(), score_range),
+        **dict.fromkeys("ZPOPMIN ZPOPMAX".split(), optional_count),
+        "ZADD": zadd_arguments,
+        "ZINCRBY": lambda: [score(), member()],
+        "ZCARD": list,
+        "ZRANGE": zrange_arguments,
+        "ZREVRANGE": lambda: [index(), index(), *options(*["WITHSCORES"] * 5, "LIMIT", "REV", "BYSCORE")],
+        "ZRANGEBYSCORE": lambda: [*score_range(), *options(*["WITHSCORES", "LIMIT"] * 5, "REV", "BYSCORE")],
+        "ZREVRANGEBYSCORE": lambda: [*score_range()[::-1], *options(*["WITHSCORES", "LIMIT"] * 5, "REV")],
+        "ZREMRANGEBYRANK": lambda: [index(), index()],
+        "ZSCAN": collection_scan_arguments},
+    "list": {
+        **dict.fromkeys("LPUSH RPUSH".split(), lambda: several(member)),
+        **dict.fromkeys("LPOP RPOP".split(), optional_count),
+        **dict.fromkeys("LRANGE LTRIM".split(), lambda: [index(), index()]),
+        **dict.fromkeys("LSET LREM".split(), lambda: [index(), member()]),
+        "LLEN": list,
+        "LINDEX": lambda: [index()]},
+}
+STRING_NAMES = [*ARGUMENTS, "RENAME", "SET", "SET", "SET", "GET", "GET", "GET"]
+for arguments_of_kind in ARGUMENTS_BY_KIND.values():
+    ARGUMENTS.update(arguments_of_kind)
+ADDS = {"hash": "HSET", "set": "SADD", "zset": "ZADD", "list": "RPUSH"}
 TAKE_MANY_KEYS = ["MGET", "DEL", "UNLINK", "EXISTS", "MSET"]
-NAMES = [*ARGUMENTS, *"""SCAN KEYS DBSIZE FLUSHDB FLUSHALL MULTI EXEC DISCARD WATCH UNWATCH EVAL EVALSHA SCRIPT
+NAMES = [*ARGUMENTS, *"""RENAME SCAN KEYS DBSIZE FLUSHDB FLUSHALL MULTI EXEC DISCARD WATCH UNWATCH EVAL EVALSHA SCRIPT
                          PING ECHO TIME SELECT HELLO RESET CLIENT""".split()]
 
 
-def on_key(key, names=(*ARGUMENTS, "SET", "SET", "SET", "GET", "GET", "GET")):
-    name = choice(names)
-    command = [name if random() < 0.9 else name.lower(), key, *ARGUMENTS[name]()]
-    if random() < 0.03:
+def names_for(key):
+    """Returns the commands to choose from. Most of them fit the kind that the key probably has."""
+    if random() < 0.06:
+        return [*ARGUMENTS, "RENAME"]
+    if key not in ARGUMENTS_BY_KIND:
+        return STRING_NAMES
+    if random() < 0.1:
+        return ["DEL", "TYPE", "PEXPIREAT", "PEXPIRETIME"]
+    return [*ARGUMENTS_BY_KIND[key], *[ADDS[key]] * 3]
+
+
+def on_key(key, names=None):
+    name = choice(names or names_for(key))
+    command = [name if random() < 0.9 else name.lower(), key, *([key] if name == "RENAME" else ARGUMENTS[name]())]
+    if random() < 0.03 and name != "SPOP":
         return command[:-1]
-    return command + ["extra"] if random() < 0.03 and name not in TAKE_MANY_KEYS else command
+    return command + ["extra"] if random() < 0.03 and name not in (*TAKE_MANY_KEYS, "MSETNX") else command
 
 
 def on_many_keys():
@@ -136,18 +270,46 @@ def on_many_keys():
     return [[name, *(words[:-1] if random() < 0.1 else words)]]
 
 
+def new_collection():
+    """Gives a key its usual kind again, and enough entries for ranges."""
+    kind = choice(list(ADDS))
+    return [["DEL", kind], *(on_key(kind, [ADDS[kind]]) for _ in range(2)), *(on_key(kind) for _ in range(6))]
+
+
+def rename():
+    """The commands around RENAME show that a pipeline keeps the order of both keys."""
+    old, new = key(), key()
+    return [on_key(old), on_key(new), ["RENAME", old, new], ["TYPE", old], ["PEXPIRETIME", new], on_key(new)]
+
+
+def random_members():
+    """Returns a command whose reply is a random part of the key `set`."""
+    name = choice(["SPOP", "SRANDMEMBER"])
+    return [name, "set", *choice([[], [randint(0 if name == "SPOP" else -8, 8)]])]
+
+
 def sha(script):
     return hashlib.sha1(script.encode()).hexdigest()
 
 
-def script_on_key(key):
-    if random() < 0.4:
+def inner_command(command):
+    """Returns the command that a forwarding script runs. Returns any other command unchanged."""
+    if len(command) > 3 and command[1] in (*FORWARDING_SCRIPTS, *map(sha, FORWARDING_SCRIPTS)):
+        return command[3 + command[2]:]
+    return command
+
+
+def script_on_key(key, other_keys=()):
+    """The script may declare `other_keys`, but does not touch them."""
+    keys = [1 + len(other_keys), key, *other_keys]
+    if random() < 0.5:
         # Lua 5.1 rounds large integers, and a time in the reply of a script cannot be compared.
-        name, *words = on_key(key, [each for each in ARGUMENTS if each not in ("INCR", "DECR", "INCRBY", "DECRBY")
-                                    and not each.endswith(("TTL", "TIME"))])
-        script, arguments = f"return redis.{choice(['call', 'pcall'])}(unpack(ARGV))", [1, key, name, *words]
+        names = [each for each in names_for(key) if each not in ("INCR", "DECR", "INCRBY", "DECRBY", "HINCRBY")
+                 and not each.endswith(("TTL", "TIME"))]
+        script, arguments = choice(FORWARDING_SCRIPTS), [*keys, *on_key(key, names)]
     elif random() < 0.5:
-        script, arguments = choice(SCRIPTS_WITH_KEY), [1, key, value(), value()]
+        script = choice(SCRIPTS_BY_KIND.get(key, SCRIPTS_WITH_KEY))
+        arguments = [*keys, value(), value()]
     else:
         script, arguments = choice(SCRIPTS), [*choice([[0], [1, key]]), value(), value()]
     return ["EVAL", script, *arguments] if random() < 0.7 else ["EVALSHA", sha(script), *arguments]
@@ -161,8 +323,9 @@ def script_cache():
                     ["EVALSHA", choice([sha(script), sha(script).upper()]), 0, "a", "b"]], k=2)
 
 
-def transaction(key):
+def transaction(*keys):
     def queued():
+        key = choice(keys)
         if random() < 0.1:
             return choice([["PING"], ["ECHO", value()], ["TIME"], ["UNWATCH"], ["MULTI"], ["WATCH", key], ["NOTHING"]])
         return script_on_key(key) if random() < 0.1 else on_key(key)
@@ -174,9 +337,11 @@ def transaction(key):
 
 def watched_transaction(key):
     if random() < 0.7:
-        before, between = ["SET", key, value()], [on_key(key) for _ in range(randint(0, 2))]
+        entries = ["a", 1, "b", 2] if key != "zset" else [1, "a", 2, "b"]
+        before = [ADDS[key], key, *entries] if key in ADDS else ["SET", key, value()]
+        between = [on_key(key) for _ in range(randint(0, 2))]
     else:
-        before, between = ["DEL", key], [on_key(key, ["GET", "DEL", "INCR", "SETNX", "EXPIRE"])]
+        before, between = ["DEL", key], [on_key(key, ["GET", "DEL", "INCR", "SETNX", "EXPIRE", "SADD", "HDEL"])]
     return [before, ["WATCH", key], *between, *choice([[], [], [], [["UNWATCH"]], [["WATCH", key]]]), *transaction(key)]
 
 
@@ -189,16 +354,17 @@ def on_database():
 
 def scan_options():
     return [*choice([[], ["MATCH", choice(PATTERNS)]]), *choice([[], ["COUNT", choice([1, 3, 1000])]]),
-            *choice([[], [], ["TYPE", choice(["string", "STRING", "hash"])]])]
+            *choice([[], [], ["TYPE", choice(["string", "STRING", "stream", "Hash", *ADDS])]])]
 
 
-def group():
+def group(keys_in_transaction):
     """Returns a few commands. They leave no transaction open and no key watched."""
     weights = {lambda: [on_key(key())]: 70, on_many_keys: 4, lambda: [script_on_key(key())]: 10, script_cache: 1,
-               lambda: transaction(key()): 3, lambda: watched_transaction(key()): 3, on_database: 2,
-               lambda: [choice(OTHERS)]: 6}
+               lambda: [script_on_key(key(), [key(), key()])]: 2, rename: 0.5, new_collection: 4,
+               lambda: transaction(*(key() for _ in range(keys_in_transaction))): 3,
+               lambda: watched_transaction(key()): 3, on_database: 2, lambda: [choice(OTHERS)]: 6}
     return choices(list(weights), weights.values())[0]()
 
 
-def pipeline():
-    return [command for _ in range(choice([1, 2, 5, 20, randint(1, 200)])) for command in group()]
+def pipeline(keys_in_transaction):
+    return [command for _ in range(choice([1, 2, 5, 20, randint(1, 200)])) for command in group(keys_in_transaction)]

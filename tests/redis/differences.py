@@ -11,27 +11,46 @@ The random commands avoid these differences:
 STATED has the differences with a fixed reply, and `agree` has those that the comparison allows.
 """
 
-from commands import FIXED_TIMES_MS
+from commands import FIXED_TIMES_MS, inner_command
 from servers import REFUSED, UNKNOWN
 
 MIB = 1 << 20
 TOO_LARGE = "-ERR string exceeds maximum allowed size"
 
-# Only DynaKV gets these commands, and they change nothing. Each has the start of its reply as the last word.
+# Only DynaKV gets these commands, and they leave no keys behind. The last word of each is the start of its reply.
+ONE_KEY_RULE = "a transaction has one key, unless the operator allows more"
 STATED = {
-    "a transaction has one key": [
+    ONE_KEY_RULE: [
         ("MULTI", "+OK"), ("SET", "a", 1, "+QUEUED"), ("SET", "b", 1, "+QUEUED"), ("EXEC", "-CROSSSLOT")],
     "WATCH takes one key": [
         ("WATCH", "a", "+OK"), ("WATCH", "b", "-CROSSSLOT"), ("UNWATCH", "+OK"),
         ("WATCH", "a", "b", "-CROSSSLOT"), ("UNWATCH", "+OK")],
-    "a script has one key": [("EVAL", "return 1", 2, "a", "b", "-CROSSSLOT")],
-    "a script uses only its declared key": [
+    "a script touches one key": [
+        ("EVAL", "redis.call('SET', KEYS[1], 1) redis.call('SET', KEYS[2], 1)", 2, "a", "b", "-"),
+        ("EXISTS", "a", "b", ":0")],
+    "MSETNX takes one key": [("MSETNX", "a", 1, "b", 1, "-CROSSSLOT")],
+    "a transaction or a script cannot rename a key": [
+        ("MULTI", "+OK"), ("RENAME", "a", "b", ""), ("EXEC", "-"),
+        ("EVAL", "redis.call('SET', KEYS[1], 1) redis.call('RENAME', KEYS[1], KEYS[2])", 2, "a", "b", "-"),
+        ("EXISTS", "a", "b", ":0")],
+    "hashes and sets have the order of their bytes, and a scan of a collection has one page": [
+        ("HSET", "h", "b", 1, "a", 2, ":2"), ("HKEYS", "h", "*[$b'a', $b'b']"),
+        ("SADD", "s", *range(1000), ":1000"), ("SSCAN", "s", 0, "COUNT", 1, "*[$b'0', *[$b'0', $b'1', $b'10',"),
+        ("DEL", "h", "s", ":2")],
+    "a sorted set has no ranges by BYLEX": [("ZRANGE", "a", "-", "+", "BYLEX", "-ERR")],
+    "there are no queues, streams, messages or commands that combine keys": [
+        (*command.split(), "-ERR unknown command") for command in ("BLPOP a 1", "XADD a * b c", "SUNION a b")],
+    "that key is KEYS[1]": [
+        ("EVAL", "return redis.call('GET', KEYS[2])", 2, "a", "b", "-CROSSSLOT"),
         ("EVAL", "return redis.call('SET', 'b', 1)", 1, "a", "-"), ("EVAL", "return redis.call('GET', 'b')", 0, "-")],
     "a transaction has only commands on keys, scripts, PING, ECHO, TIME and UNWATCH": [
         ("MULTI", "+OK"), ("FLUSHDB", "-ERR"), ("EXEC", "-EXECABORT")],
     "a transaction has at most 1000 commands": [
         ("MULTI", "+OK"), *[("PING", "+QUEUED")] * 1000, ("PING", "-ERR"), ("EXEC", "-EXECABORT")],
     "a value has at most 1 MiB": [("SETRANGE", "a", MIB, "x", TOO_LARGE), ("SET", "a", "x" * (MIB + 1), TOO_LARGE)],
+    "so has a collection": [
+        ("HSET", "large", "a", "x" * (MIB // 2), ":1"), ("HSET", "large", "b", 1, "c", "x" * (MIB // 2), "-ERR"),
+        ("HLEN", "large", ":1"), ("DEL", "large", ":1")],
     "a key has at most about 1000 bytes": [("SET", "k" * 1100, 1, "-ERR")],
     "a float has the range of a double": [("INCRBYFLOAT", "a float", "1e400", "-ERR increment would produce")],
     "an expiry ends with the year 9999": [("SET", "a", 1, "EXAT", 253402300801, "-ERR invalid expire time")],
@@ -43,13 +62,36 @@ ERROR_STARTS = (b"ERR unknown command", b"ERR unknown subcommand", b"ERR string 
 CLOCK_TOLERANCE_S = 600  # The two servers do not run a command at the same moment.
 
 
-def agree(name, redis, dynakv):
-    """Returns whether the reply of DynaKV to the command `name` is as good as that of Redis."""
+def pairs(reply):
+    return sorted(zip(reply.value[::2], reply.value[1::2]))
+
+
+def have_same_shape(redis, dynakv):
+    """Compares two replies with random members by everything but the members."""
+    def shape(reply):
+        return reply.kind, [each.kind for each in reply.value] if isinstance(reply.value, list) else reply.value is None
+
+    return shape(redis) == shape(dynakv)
+
+
+def scanned_entries(name, reply):
+    """Redis formats a score in the reply of ZSCAN in two ways, depending on the size of the sorted set."""
+    entries = reply.value[1]
+    if name == "ZSCAN":
+        return [(member, score.kind, float(score.value)) for member, score in pairs(entries)]
+    return pairs(entries) if name == "HSCAN" else sorted(entries.value)
+
+
+def agree(command, redis, dynakv):
+    """Returns whether the reply of DynaKV to the command is as good as that of Redis."""
+    name = inner_command(command)[0].upper()
     if redis.kind != dynakv.kind:
         return False
     if redis.is_error():
         if redis.is_error(b"ERR user_script:"):  # The texts of Lua's own errors differ.
             return dynakv.is_error(b"ERR ") and not dynakv.is_error(UNKNOWN, *REFUSED)
+        if redis.is_error(b"ERR Unknown Redis command called from script"):  # DynaKV names the command.
+            return dynakv.is_error(b"ERR unknown command '")
         return (any(redis.is_error(start) and dynakv.is_error(start) for start in ERROR_STARTS)
                 or redis.value.split(b" script: ")[0] == dynakv.value.split(b" script: ")[0])
     if redis.kind == "+":
@@ -58,8 +100,15 @@ def agree(name, redis, dynakv):
         unit_ms = 1 if name.startswith("P") else 1000
         if all(abs(redis.value * unit_ms - fixed) > 1000 for fixed in FIXED_TIMES_MS):
             return abs(redis.value - dynakv.value) * unit_ms <= CLOCK_TOLERANCE_S * 1000
-    if name in ("KEYS", "SCAN"):  # The order differs. The caller joins the pages of SCAN.
+    # The order differs. The caller joins the pages of SCAN.
+    if name in ("KEYS", "SCAN", "HKEYS", "HVALS", "SMEMBERS", "SPOP") and isinstance(redis.value, list):
         return sorted(redis.value) == sorted(dynakv.value)
+    if name == "HGETALL":
+        return pairs(redis) == pairs(dynakv)
+    if name in ("HSCAN", "SSCAN", "ZSCAN"):
+        return redis.value[0] == dynakv.value[0] and scanned_entries(name, redis) == scanned_entries(name, dynakv)
+    if name == "SRANDMEMBER":
+        return have_same_shape(redis, dynakv)
     if name == "TIME":
         return [(each.kind, each.value.isdigit()) for each in dynakv.value] == [("$", True)] * 2
     if name == "HELLO":  # The contents describe another server.

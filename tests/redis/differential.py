@@ -15,7 +15,7 @@ from collections import Counter
 from pathlib import Path
 
 import commands
-from differences import STATED, agree
+from differences import ONE_KEY_RULE, STATED, agree, have_same_shape
 from resp import Connection, Reply, to_bytes
 from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost, enter_namespaces, start_cluster, wait_until
 
@@ -47,8 +47,14 @@ def scan(connection, options):
     return Reply("-", b"the iteration does not end")
 
 
+def members_in(reply):
+    replies = reply.value if isinstance(reply.value, list) else [reply]
+    return [each.value for each in replies if each.kind == "$" and each.value is not None]
+
+
 class Comparison:
-    def __init__(self, redis, nodes):
+    def __init__(self, redis, nodes, multi_key):
+        self.multi_key = multi_key
         # Each pair of connections has its own database, protocol and name.
         self.pairs = [(Connection(redis.address), Connection(node.address)) for node in nodes * 2]
         self.ran, self.succeeded = Counter(), Counter()
@@ -56,6 +62,8 @@ class Comparison:
 
     def check_stated_differences(self):
         for rule, steps in STATED.items():
+            if self.multi_key and rule == ONE_KEY_RULE:
+                continue
             for step, reply in zip(steps, self.pairs[0][1].pipeline([step[:-1] for step in steps])):
                 if not (reply.kind.encode() + to_bytes(reply.value)).startswith(step[-1].encode()):
                     print(f"{rule}: {show(step[:-1])}\n    expected {step[-1]}\n    DynaKV   {reply!r:.300}")
@@ -87,8 +95,26 @@ class Comparison:
             for part, theirs, ours in parts:
                 if leaves_range_of_double(theirs, ours):
                     return self.reset()
-                if not agree(part[0].upper(), theirs, ours):
+                if not agree(part, theirs, ours):
                     return self.report(pipeline[:position], redis_replies, part, theirs, ours)
+
+    def compare_random_members(self, pair):
+        """Checks SPOP or SRANDMEMBER by its properties. Then makes Redis remove the members that DynaKV chose."""
+        command = commands.random_members()
+        self.ran[command[0]] += 1
+        redis, dynakv = (connection.call(*command) for connection in pair)
+        if dynakv.is_error() or redis.is_error():
+            return agree(command, redis, dynakv) or self.report([], [], command, redis, dynakv)
+        theirs, ours = members_in(redis), members_in(dynakv)
+        is_pop, may_repeat = command[0] == "SPOP", command[2:] and command[2] < 0
+        candidates = members_in(pair[0].call("SMEMBERS", command[1])) + theirs
+        if not (have_same_shape(redis, dynakv) and set(ours) <= set(candidates)
+                and (may_repeat or len(set(ours)) == len(ours))):
+            return self.report([], [], command, redis, dynakv)
+        if is_pop and set(theirs) != set(ours):
+            pair[0].pipeline([["SADD", command[1], *theirs], ["SREM", command[1], *ours]])
+        rest = [["SMEMBERS", command[1]]]
+        self.compare(rest, *(connection.pipeline(rest) for connection in pair))
 
     def report(self, earlier, earlier_replies, command, redis, dynakv):
         if dynakv.is_error(UNKNOWN, *REFUSED):
@@ -104,8 +130,10 @@ class Comparison:
         self.check_stated_differences()
         while self.ran.total() < count and self.differences < MAX_DIFFERENCES and self.unavailable <= MAX_UNAVAILABLE:
             pair = random.choice(self.pairs)
-            pipeline = commands.pipeline()
+            pipeline = commands.pipeline(random.randint(1, 4) if self.multi_key else 1)
             self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
+            if random.random() < 0.3:
+                self.compare_random_members(pair)
             if random.random() < 0.1:
                 options = commands.scan_options()
                 self.compare([["SCAN", 0, *options]], *([scan(connection, options)] for connection in pair))
@@ -126,6 +154,7 @@ def main():
     parser.add_argument("--commands", type=int, default=100000, help="number of commands (100000)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="decides all commands (random)")
     parser.add_argument("--nodes", type=int, default=1, help="number of nodes; each pipeline goes to a random one (1)")
+    parser.add_argument("--multi-key", action="store_true", help="allow and send transactions over several keys")
     options = parser.parse_args()
     enter_namespaces()
     random.seed(options.seed)
@@ -133,10 +162,11 @@ def main():
     print(f"seed {options.seed}, logs: {directory}", flush=True)
     redis = RedisHost(0, directory)
     redis.start()
-    nodes = [DynaKVHost(n + 1, options.dynakvd, directory, "--durability", "os") for n in range(options.nodes)]
+    settings = ["--durability", "os", *(["--redis-multi-key-transactions"] if options.multi_key else [])]
+    nodes = [DynaKVHost(n + 1, options.dynakvd, directory, *settings) for n in range(options.nodes)]
     start_cluster(nodes)
     redis.wait_until_ready()
-    comparison = Comparison(redis, nodes)
+    comparison = Comparison(redis, nodes, options.multi_key)
     comparison.run(options.commands)
     for host in redis, *nodes:
         host.stop()
