@@ -6,6 +6,10 @@ get, set     one node, 100,000 random keys with values of 100 bytes. All keys ex
 incr         one node, one key
 get16, set16, incr16
              the same with pipelines of 16
+hgetall, hset
+             one node, 10,000 random hashes with ten fields of 20 bytes
+hget1000, hset1000
+             one node, one field in 100 random hashes with 1,000 such fields
 replicated   SET on three nodes, against a Redis with two replicas and `WAIT 1` after each write
 updates      INCR of 100,000 random keys against SET of DynaKV itself. Three nodes, and 64 connections to the first
 
@@ -40,9 +44,18 @@ HOST = "127.0.0.1"
 CONNECTIONS = 32
 KEYS = 100000
 GET, SET, INCR = ["GET", "key:__rand_int__"], ["SET", "key:__rand_int__", VALUE], ["INCR", "counter"]
+FIELD_VALUE = "v" * 20
+SMALL_HASH, LARGE_HASH = "small:__rand_int__", "large:__rand_int__"
+# The number of keys, and the number of fields in each.
+HASHES = {SMALL_HASH: (10000, 10), LARGE_HASH: (100, 1000)}
+NEW_FIELD_VALUE = "v" * 8 + "__rand_int__"  # redis-benchmark puts 12 digits there, so nearly each HSET is a change.
 # The command, the length of a pipeline, and the goal.
 ONE_NODE = {"get": (GET, 1, 1.0), "set": (SET, 1, 0.7), "incr": (INCR, 1, 0.7),
-            "get16": (GET, 16, 0.6), "set16": (SET, 16, 0.4), "incr16": (INCR, 16, 0.5)}
+            "get16": (GET, 16, 0.6), "set16": (SET, 16, 0.4), "incr16": (INCR, 16, 0.5),
+            "hgetall": (["HGETALL", SMALL_HASH], 1, 0.8),
+            "hset": (["HSET", SMALL_HASH, "field5", NEW_FIELD_VALUE], 1, 0.5),
+            "hget1000": (["HGET", LARGE_HASH, "field500"], 1, "none"),
+            "hset1000": (["HSET", LARGE_HASH, "field500", NEW_FIELD_VALUE], 1, "none")}
 REPLICATED_GOAL = 0.7
 UPDATES_GOAL = 0.7
 
@@ -78,9 +91,21 @@ def load_keys(port):
                 raise RuntimeError(f"cannot load the keys: {set(replies)}")
 
 
+def load_hashes(port):
+    with contextlib.closing(Connection(HOST, port)) as connection:
+        for pattern, (keys, fields) in HASHES.items():
+            entries = [word for n in range(fields) for word in (f"field{n}", FIELD_VALUE)]
+            for first in range(0, keys, 100):
+                replies = connection.pipeline([["HSET", pattern.replace("__rand_int__", f"{n:012}"), *entries]
+                                               for n in range(first, first + 100)])
+                if set(replies) != {(":", fields)}:
+                    raise RuntimeError(f"cannot load the hashes: {set(replies)}")
+
+
 def benchmark(port, command, pipeline, requests, connections=CONNECTIONS):
     """Returns the requests per second and their p99 in ms. redis-benchmark fails if a reply is an error."""
-    run = subprocess.run(["redis-benchmark", "-h", HOST, "-p", str(port), "-c", str(connections), "-r", str(KEYS),
+    keys = HASHES[command[1]][0] if command[1] in HASHES else KEYS
+    run = subprocess.run(["redis-benchmark", "-h", HOST, "-p", str(port), "-c", str(connections), "-r", str(keys),
                           "-n", str(requests), "-P", str(pipeline), "--csv", *command], capture_output=True, text=True)
     if run.returncode:
         raise RuntimeError(run.stderr)
@@ -137,6 +162,7 @@ def one_node(rows, options):
         with on_core(CLIENT_CORE):
             for port in ports:
                 load_keys(port)
+                load_hashes(port)
             for name in rows:
                 command, pipeline, goal = ONE_NODE[name]
                 compare(name, goal, options, *(functools.partial(benchmark, port, command, pipeline) for port in ports))
