@@ -55,6 +55,11 @@ const Collection *KeyContext::collection(Collection::Kind kind, Reply &reply)
         m_collection = Collection{kind};
         m_jsonBytesMax = 2;
     } else if (!m_collection) {
+        // Parsing takes about 25 ms for each MiB, which other connections must not wait for.
+        if (!isLongRun && m_value.size() > core::kShortBytesMax) {
+            reachLimit("ERR the collection is too large for this thread");
+            return nullptr;
+        }
         auto parsed = Collection::fromJson(kind, m_value);
         if (!parsed) {
             reply.error("ERR the stored value is damaged: " + parsed.error().message);

@@ -49,6 +49,7 @@ void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
     m_answers.push_back({.parts = std::vector<QByteArray>(tasks.size()),
                          .missing = tasks.size(),
                          .join = std::move(join),
+                         .hasWrite = std::ranges::any_of(tasks, &Task::isWrite),
                          .trace = trace});
     m_answers.back().trace->beginWaiting();
     for (std::size_t part = 0; Task & task : tasks) {
@@ -215,14 +216,17 @@ void Pipeline::fill(const Waiting &task, QByteArrayView reply)
     --answer.missing;
     if (!answer.error.isEmpty())
         return;
+    // The other keys of a write may have been changed, whatever the error says.
+    const auto fail = [&answer](const QByteArray &error) {
+        answer.error = errorReply(answer.hasWrite && answer.parts.size() > 1
+                                      ? "ERR outcome unknown: some keys may have been changed; " +
+                                            causeOf(error)
+                                      : error);
+    };
     if ((answer.parts.size() > 1 || answer.join) && reply.startsWith('-')) {
-        // The other keys of a write may have been changed, whatever this error says.
-        answer.error = task.isWrite && answer.parts.size() > 1
-                           ? "-ERR outcome unknown: some keys may have been changed; " +
-                                 reply.sliced(1).toByteArray()
-                           : reply.toByteArray();
+        fail(reply.sliced(1).trimmed().toByteArray());
     } else if (answer.bytes > base::limits::kBatchBytesMax) {
-        answer.error = errorReply(kReplyTooLarge);
+        fail(kReplyTooLarge);
     } else {
         answer.parts[task.part] = reply.toByteArray();
         answer.bytes += reply.size();

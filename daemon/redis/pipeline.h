@@ -87,6 +87,7 @@ private:
         std::vector<QByteArray> parts = {};
         std::size_t missing = 0;
         Join join = {};
+        bool hasWrite = false;
         qsizetype bytes = 0;                    ///< The size of the parts.
         QByteArray error = {};                  ///< Replaces the parts.
         std::optional<CommandTrace> trace = {}; ///< Nothing for a reply from answer().

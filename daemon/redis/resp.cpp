@@ -72,6 +72,11 @@ QByteArray errorReply(QByteArrayView text)
     return wire;
 }
 
+QByteArray causeOf(QByteArray error)
+{
+    return error.replace("; nothing was changed", "");
+}
+
 QByteArray scoreText(double score)
 {
     std::array<char, 32> digits{};

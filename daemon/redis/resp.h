@@ -24,6 +24,9 @@ qsizetype bytesOf(const Args &args);
 void appendCommand(QByteArray &wire, const Args &args);
 /// Returns an error reply. \a text begins with the code, such as `ERR`.
 QByteArray errorReply(QByteArrayView text);
+/// Returns the \a error of one step without its claim that nothing was changed. The claim is not
+/// true for a command whose other steps have written.
+QByteArray causeOf(QByteArray error);
 
 /// Returns \a score as Redis 7.0 prints it.
 QByteArray scoreText(double score);

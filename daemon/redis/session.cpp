@@ -202,9 +202,9 @@ void Session::runOnKey(const Command &command, const Args &args)
             KeyContext keyContext(key, found->live(), found->wallMs, context.valueBytesMax);
             Reply writer = reply();
             command.onKey(args, keyContext, writer);
-            if (host.reserveReplies(replyBytes() + m_reply.size()))
+            if (!keyContext.needsMoreEffort && host.reserveReplies(replyBytes() + m_reply.size()))
                 return;
-            m_reply.clear(); // The command waits in the pipeline for space.
+            m_reply.clear(); // The command waits in the pipeline for space or for another thread.
         }
     }
     Pipeline::Task task = taskFor(key, command.has(Command::Writes));

@@ -30,11 +30,15 @@ void deleteOldKey(const core::Record &old, Session &session)
     program.isTransaction = true;
     program.watched = KeyContext::stateOf(&old);
     appendCommand(program.commands, {"del", nameOf(old.key).toByteArray()});
-    session.store.update(program, [&session](auto &, const QByteArray &error) {
-        if (error.isEmpty())
+    session.store.update(program, [&session](const Store::Replies &got, const QByteArray &error) {
+        const auto replies = splitReplies(got.replies);
+        if (!error.isEmpty())
+            session.reply().error("ERR outcome unknown: both keys may exist; " + causeOf(error));
+        else if (replies.size() == 1 && replies.front() == QByteArrayView("*1\r\n:1\r\n"))
             session.reply().ok();
         else
-            session.reply().error("ERR outcome unknown: both keys may exist; " + error);
+            session.reply().error("ERR the key changed during RENAME; its earlier "
+                                  "value was copied, but the key was not removed");
         session.resume();
     });
 }

@@ -303,6 +303,10 @@ base::Result<PutEnvelope> parsePutBody(const QByteArray &body)
             if (first != '-' && (first < '0' || first > '9'))
                 return invalidBody("its member 'ttl' must be a number of seconds");
             envelope.ttl = member.text.toByteArray();
+        } else if (member.name == "kind" || member.name == "content_type") {
+            return base::Error{base::ErrorCode::Invalid,
+                               "The body is invalid: it cannot set the kind of a value. To keep "
+                               "the kind, send only the value, with its type as Content-Type."};
         } else {
             return invalidBody("its member " + toJsonString(member.name.left(64)) +
                                " is not known here");

@@ -78,7 +78,7 @@ private Q_SLOTS:
         node.finish(1);
         node.hold(false);
         node.finish(0);
-        QCOMPARE(client.settle(), "+OK\r\n");
+        QVERIFY(client.settle().startsWith("-ERR the key changed during RENAME"));
         QCOMPARE(client.send("hget new f\nttl new\nhget old f\n"), "$1\r\n1\r\n:60\r\n$1\r\n2\r\n");
     }
 
@@ -93,6 +93,36 @@ private Q_SLOTS:
         client.settle();
         node.finish(0, Status::NotReady);
         QVERIFY(client.settle().startsWith("-ERR outcome unknown: both keys may exist"));
+    }
+
+    void largeCollectionIsReadAtTheHome()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        client.send(command({"hset", "h", "f", QByteArray(200'000, 'x')}));
+        node.hold();
+        QCOMPARE(client.send("type h\nhlen h\n"), "+hash\r\n");
+        QCOMPARE(node.firstWaiting().effort, core::Effort::Long);
+        node.hold(false);
+        node.finish();
+        QCOMPARE(client.settle(), ":1\r\n");
+    }
+
+    void transactionWithTooLargeReplySaysThatItMayHaveWritten()
+    {
+        SteppedNode node;
+        node.context.allowsMultiKeyTransactions = true;
+        SteppedClient client(node);
+        QByteArray transaction = "multi\nincr once\n";
+        for (int i = 0; i < 20; ++i) {
+            client.send("setrange " + QByteArray::number(i) + " 999999 x\n");
+            transaction += "get " + QByteArray::number(i) + '\n';
+        }
+        client.send(transaction);
+        const QByteArray reply = client.send("exec\n");
+        QVERIFY2(reply.startsWith("-ERR outcome unknown") && !reply.contains("nothing was changed"),
+                 reply.left(200).constData());
+        QCOMPARE(client.send("get once\n"), "$1\r\n1\r\n");
     }
 
     void transactionOverSeveralKeysNeedsTheOption()
