@@ -267,6 +267,11 @@ Function configure
       !insertmacro Run '"$INSTDIR\dynakv.exe" secret "$Data\cluster.secret"'
       Delete "$INSTDIR\dynakv.exe"
     ${EndIf}
+    ${IfNot} ${FileExists} "$Data\cluster.secret"
+      MessageBox MB_ICONSTOP "The file $Data\cluster.secret could not be created. Please try again." /SD IDOK
+      SetErrorLevel 3
+      Abort
+    ${EndIf}
     FileOpen $0 "$Data\dynakv.conf" w
     FileWrite $0 "# Configuration of the DynaKV server. `dynakvd --help` lists all options.$\r$\n"
     FileWrite $0 "# After a change, restart the service: net stop dynakvd, then net start dynakvd$\r$\n$\r$\n"
