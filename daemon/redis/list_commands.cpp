@@ -165,8 +165,12 @@ void handlers::ltrim(const Args &args, KeyContext &keyContext, Reply &reply)
     if (!list)
         return;
     const Span kept = Span::ofIndexes(*first, *last, list->entries.size());
-    removeSpan({kept.end, list->entries.size()}, keyContext, reply);
-    removeSpan({0, kept.begin}, keyContext, reply);
+    // As in Redis, WATCH sees a change even if the list keeps all entries.
+    keyContext.editCollection({}, reply, [kept](Entries &entries) {
+        entries.resize(kept.end);
+        entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(kept.begin));
+        return true;
+    });
     reply.ok();
 }
 

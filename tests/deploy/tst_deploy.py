@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the files of deploy/, and the generated client of tests/examples, with real nodes."""
 
+import contextlib
 import csv
 import glob
 import gzip
@@ -153,14 +154,15 @@ class Deploy(real_nodes.NodeTest):
     def test_lost_majority_and_failed_requests_are_critical(self):
         nodes = self.start_monitored_cluster()
         self.dynakv("token", "app.access")
-        redis = self.connect_to_redis("app.access")
 
         def critical_alerts():
             return {name for name, severity in firing_alerts().items() if severity == "critical"}
 
         def count():
             shell(f"curl -s --cacert app.access -H @app.access -X POST https://{HOST}:6660/key/calls?add=1")
-            redis.call("INCR", "calls")
+            # A node without a majority closes its connections, so that Sentinel clients go elsewhere.
+            with contextlib.suppress(OSError), contextlib.closing(self.connect_to_redis("app.access")) as redis:
+                redis.call("INCR", "calls")
 
         wait_for(lambda: query("dynakv_ready == 1") and critical_alerts(), set())
         for node in nodes[1:]:
