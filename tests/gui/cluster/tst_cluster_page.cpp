@@ -107,7 +107,7 @@ void ClusterPageTest::newNodeGetsPartitionsAndKeysAreFound()
     QTest::keyClick(&card(3), Qt::Key_Space);
     const qint64 partitions = qint64(map().lit.count());
     QVERIFY(partitions > 100 && partitions < 256);
-    QCOMPARE(label("nodeTitle"), "Node " + address(3) + "  ·  Redis port " + redisPort);
+    COMPARE_SOON(label("nodeTitle"), "Node " + address(3) + "  ·  Redis port " + redisPort);
     QTest::keyClick(&card(3), Qt::Key_Escape);
     QVERIFY(map().lit.all());
 
