@@ -104,6 +104,8 @@ Request listRequest(const ListQuery &query)
     addParameter(request.target, "after", query.after);
     addParameter(request.target, "delimiter", query.delimiter);
     addParameter(request.target, "search", query.search);
+    addParameter(request.target, "value_search", query.valueSearch);
+    addParameter(request.target, "partial", query.mayBePartial ? "true" : "");
     addParameter(request.target, "history", query.hasHistory ? "true" : "");
     addParameter(request.target, "reverse", query.isReverse ? "true" : "");
     addParameter(request.target, "values", query.hasValues ? "true" : "");

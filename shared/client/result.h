@@ -83,6 +83,8 @@ struct ListQuery
     bool hasHistory = false; ///< Whether history entries are listed too, as for a backup.
     bool isReverse = false;
     bool hasValues = false;
+    QByteArray valueSearch = {}; ///< Works like `search`, but looks in the values.
+    bool mayBePartial = false;   ///< In an outage, the keys that can be reached are enough.
 };
 
 struct ListedValue

@@ -21,6 +21,7 @@ struct ListOptions
     QByteArray prefix = {};
     QByteArray from = {};
     QByteArray search = {};
+    QByteArray valueSearch = {};
     QByteArray delimiter = {};
     qint64 limit = -1; ///< -1: all.
     bool isReverse = false;
@@ -115,7 +116,8 @@ ExitCode runList(Session &session, const ListOptions &options)
                                  .delimiter = options.delimiter,
                                  .search = options.search,
                                  .isReverse = options.isReverse,
-                                 .hasValues = options.hasValues});
+                                 .hasValues = options.hasValues,
+                                 .valueSearch = options.valueSearch});
         request.isPoor = hasWarned ? nullptr : client::isStaleResponse;
         const Response response = session.ask(request);
         if (!isDone(response))
@@ -138,9 +140,10 @@ ExitCode runList(Session &session, const ListOptions &options)
         after = page->next;
     } while (!after.isEmpty() && left > 0);
     if (isEmpty && console::isTerminal(stdout))
-        printNote(!options.search.isEmpty()  ? "no key contains " + options.search
-                  : options.prefix.isEmpty() ? "there are no keys"
-                                             : "no key begins with " + options.prefix);
+        printNote(!options.valueSearch.isEmpty() ? "no value contains " + options.valueSearch
+                  : !options.search.isEmpty()    ? "no key contains " + options.search
+                  : options.prefix.isEmpty()     ? "there are no keys"
+                                                 : "no key begins with " + options.prefix);
     return ExitCode::Done;
 }
 
@@ -158,6 +161,8 @@ Command listCommand()
         .options = {prefixOption(options->prefix),
                     option("search", "TEXT", into(options->search, console::asBytes),
                            "only keys that contain TEXT, in any case; * is any text"),
+                    option("search-values", "TEXT", into(options->valueSearch, console::asBytes),
+                           "only keys whose value contains TEXT"),
                     toggle("long", options->isLong, "show size, time of change and expiry"),
                     toggle("values", options->hasValues, "show the values too"),
                     option("delimiter", "TEXT", into(options->delimiter, console::asBytes),
@@ -170,6 +175,7 @@ Command listCommand()
         .examples = {{"list", "all keys"},
                      {"list user/ --long", "keys that begin with user/, with size and times"},
                      {"list --search ada", "keys with ada, Ada or ADA in their names"},
+                     {"list --search-values db.example", "keys whose values name that host"},
                      {"list --delimiter /", "the top level, like folders"},
                      {"list user/ --values", "keys and values"}},
         .synonyms = {"ls", "keys", "scan", "find", "search", "dir"},

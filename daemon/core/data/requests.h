@@ -316,6 +316,8 @@ struct ListingRequest
     ListQuery query = {};
     bool hasValues = false; ///< Whether values are wanted, up to limits::kValuePageBytesMax.
     int timeoutMs = 3000;
+    /// Partitions without a reachable member are left out. Otherwise they make the listing fail.
+    bool mayBePartial = false;
     bool operator==(const ListingRequest &) const = default;
 };
 
@@ -325,7 +327,7 @@ struct ListingOutcome
     QByteArray detail = {};              ///< Why there is no page.
     bool isStale = false;                ///< A member has listed that may lack acknowledged writes.
     int withoutMajority = 0; ///< MajorityLister: partitions that no majority has listed.
-    int unread = 0;          ///< Those of them that no member has listed.
+    int unread = 0;          ///< Partitions that no member has listed.
     bool operator==(const ListingOutcome &) const = default;
 };
 

@@ -15,6 +15,12 @@ void ListingReader::list(const Requested<ListingRequest> &listing, std::deque<Li
                          const Turn &turn)
 {
     m_listings.push_back({listing, std::move(links), turn.now.monoMs + listing.what.timeoutMs});
+    if (Open &open = m_listings.back(); open.what.mayBePartial) {
+        PartitionSet reachable;
+        for (const LinkId link : open.links)
+            reachable |= partitionsAt(link);
+        open.what.query.partitions = reachable;
+    }
     beginWaiting(turn);
 }
 
@@ -124,7 +130,9 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
 /// Answers the client with the pages, or with \a fault if there are none.
 void ListingReader::finish(Listings::iterator at, const char *fault, const Turn &turn)
 {
-    ListingOutcome outcome{.isStale = at->isStale};
+    const auto unread = at->what.mayBePartial ? (~at->what.query.partitions).count() : 0;
+    ListingOutcome outcome{.isStale = at->isStale || unread > 0,
+                           .unread = static_cast<int>(unread)};
     if (at->pages.empty())
         outcome.detail = fault;
     else if (at->pages.size() == 1)

@@ -7,43 +7,62 @@
 
 namespace dynakv::rest {
 
-KeySearch::KeySearch(const QByteArray &pattern, int limit)
+SearchPattern::SearchPattern(const QByteArray &pattern)
     : m_isUnicode(pattern.isValidUtf8() &&
                   std::ranges::any_of(pattern, [](char c) { return (c & 0x80) != 0; }))
     , m_parts(folded(pattern).split('*'))
-    , m_limit(limit)
 {
     m_parts.removeAll(QByteArray());
+    // QByteArray::indexOf() can take seconds for a long pattern in a large, repetitive value.
+    for (const QByteArray &part : std::as_const(m_parts))
+        m_searchers.emplace_back(part.cbegin(), part.cend());
 }
 
-QByteArray KeySearch::folded(const QByteArray &text) const
+QByteArray SearchPattern::folded(const QByteArray &text) const
 {
     return m_isUnicode ? QString::fromUtf8(text).toCaseFolded().toUtf8() : text.toLower();
 }
 
-bool KeySearch::matches(const QByteArray &key) const
+bool SearchPattern::isIn(const QByteArray &text) const
 {
-    const QByteArray text = folded(key);
-    qsizetype at = 0;
-    for (const QByteArray &part : m_parts) {
-        at = text.indexOf(part, at);
-        if (at < 0)
+    const QByteArray searched = folded(text);
+    const char *at = searched.cbegin();
+    for (const auto &searcher : m_searchers) {
+        const auto [begin, end] = searcher(at, searched.cend());
+        if (begin == end)
             return false;
-        at += part.size();
+        at = end;
     }
     return true;
 }
 
-bool KeySearch::add(const table::Listing &listing)
+KeySearch::KeySearch(const QByteArray &inName, const QByteArray &inValue, int limit)
+    : m_inName(inName)
+    , m_inValue(inValue)
+    , m_readsValues(!inValue.isEmpty())
+    , m_limit(limit)
+{
+}
+
+bool KeySearch::matches(const QByteArray &key, const ReadLive &readLive)
+{
+    if (!m_readsValues)
+        return m_inName.isIn(key);
+    const auto record = readLive(key);
+    m_valueBytes += record ? record->value.size() : 0;
+    return record && m_inName.isIn(key) && m_inValue.isIn(record->value);
+}
+
+bool KeySearch::add(const table::Listing &listing, const ReadLive &readLive)
 {
     m_found.totalEstimate = listing.totalEstimate;
     m_found.hasMore = true;
     for (const table::ListedKey &row : listing.keys) {
-        if (std::ssize(m_found.keys) == m_limit)
+        if (std::ssize(m_found.keys) == m_limit || m_valueBytes >= kValueBytesMax)
             return false;
         ++m_searched;
         m_found.lastRow = row.key;
-        if (matches(row.key))
+        if (matches(row.key, readLive))
             m_found.keys.push_back(row);
     }
     m_found.hasMore = listing.hasMore;

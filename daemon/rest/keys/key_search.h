@@ -1,13 +1,35 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/rest/keys/list_page.h"
 #include "daemon/table/listing.h"
 
 #include <QByteArrayList>
 
+#include <functional>
+#include <vector>
+
 namespace dynakv::rest {
 
-/// Finds keys by parts of their names, for one page of `GET /v1/keys?search=`.
+/// A text to look for, in any case. A `*` stands for any text.
+class SearchPattern
+{
+public:
+    explicit SearchPattern(const QByteArray &pattern);
+    Q_DISABLE_COPY_MOVE(SearchPattern)
+
+    /// Returns whether \a text contains the pattern. The time grows only with the size of \a text.
+    [[nodiscard]] bool isIn(const QByteArray &text) const;
+
+private:
+    [[nodiscard]] QByteArray folded(const QByteArray &text) const;
+
+    bool m_isUnicode; ///< The pattern has characters outside of ASCII.
+    QByteArrayList m_parts;
+    std::vector<std::boyer_moore_searcher<const char *>> m_searchers; ///< They point into m_parts.
+};
+
+/// Finds keys by parts of their names or values, for one page of `GET /v1/keys`.
 ///
 /// There is no index. The caller passes one plain listing after the other until add() has enough.
 class KeySearch
@@ -15,26 +37,30 @@ class KeySearch
 public:
     /// Most keys to read for one page, because other requests wait for the same thread.
     static constexpr qint64 kKeysMax = 10'000;
+    /// For the same reason, a page ends when so many bytes of values have been searched.
+    static constexpr qint64 kValueBytesMax = qint64{1} << 20;
 
-    /// A `*` in \a pattern stands for any text. The page gets at most \a limit keys.
-    KeySearch(const QByteArray &pattern, int limit);
+    /// An empty pattern matches everything. The page gets at most \a limit keys.
+    KeySearch(const QByteArray &inName, const QByteArray &inValue, int limit);
 
-    /// Returns whether \a key contains the pattern. Ignores case.
-    [[nodiscard]] bool matches(const QByteArray &key) const;
-    /// Searches \a listing. Returns whether the listing that follows it is needed too.
-    bool add(const table::Listing &listing);
+    /// Searches \a listing. Returns whether the listing that follows it is needed too. A search in
+    /// values calls \a readLive once for each key, in order.
+    bool add(const table::Listing &listing, const ReadLive &readLive);
+
     /// Returns the matching keys. `lastRow` is the last key that was read.
     [[nodiscard]] const table::Listing &found() const { return m_found; }
     [[nodiscard]] qint64 searched() const { return m_searched; }
 
 private:
-    [[nodiscard]] QByteArray folded(const QByteArray &text) const;
+    bool matches(const QByteArray &key, const ReadLive &readLive);
 
-    bool m_isUnicode; ///< The pattern has characters outside of ASCII.
-    QByteArrayList m_parts;
+    SearchPattern m_inName;
+    SearchPattern m_inValue;
+    bool m_readsValues;
     int m_limit;
     table::Listing m_found;
     qint64 m_searched = 0;
+    qint64 m_valueBytes = 0;
 };
 
 } // namespace dynakv::rest

@@ -14,6 +14,8 @@
 #include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
 
+#include <QSet>
+
 #include <algorithm>
 
 namespace dynakv::rest {
@@ -32,10 +34,13 @@ struct ListRequest
     table::ListQuery list = {};
     bool hasValues = false;
     QByteArray search = {};
-    bool isStale = false; ///< The page may lack acknowledged writes.
-    /// With `majority`: the partitions that had no majority, and those that no member has listed.
-    qint64 withoutMajority = 0;
-    qint64 unread = 0;
+    QByteArray valueSearch = {};
+    bool mayBePartial = false;
+    bool isStale = false;       ///< The page may lack acknowledged writes.
+    qint64 withoutMajority = 0; ///< With `majority`: the partitions that had no majority.
+    qint64 unread = 0;          ///< The partitions that no member has listed.
+
+    [[nodiscard]] bool isSearch() const { return !search.isEmpty() || !valueSearch.isEmpty(); }
 };
 
 /// Reads the parameters of a listing, except `after`.
@@ -59,7 +64,11 @@ base::Result<ListRequest> readListRequest(const Query &query)
         return hasHistory.error();
     if (*hasHistory && !*isMajority)
         return {base::ErrorCode::Invalid, "'history' is for backups, and needs 'majority'."};
+    const auto mayBePartial = query.flag("partial");
+    if (!mayBePartial)
+        return mayBePartial.error();
     ListRequest request;
+    request.mayBePartial = *mayBePartial;
     request.list.hasHidden = *hasHistory;
     request.hasValues = *hasValues;
     request.list.hasDead = *isMajority;
@@ -67,19 +76,18 @@ base::Result<ListRequest> readListRequest(const Query &query)
     request.list.order = *isReversed ? table::Order::Descending : table::Order::Ascending;
     for (const auto &[name, text] :
          {std::pair{"prefix", &request.list.prefix}, std::pair{"from", &request.list.from},
-          std::pair{"delimiter", &request.list.delimiter}, std::pair{"search", &request.search}}) {
+          std::pair{"delimiter", &request.list.delimiter}, std::pair{"search", &request.search},
+          std::pair{"value_search", &request.valueSearch}}) {
         *text = query.value(name).value_or(QByteArray());
         if (text->size() > base::limits::kKeyBytesMax)
-            return {base::ErrorCode::Invalid,
-                    QByteArray("The parameter '") + name +
-                        "' is too long: no key has more than 1024 bytes."};
+            return {base::ErrorCode::Invalid, QByteArray("The parameter '") + name +
+                                                  "' is too long: it may have 1024 bytes."};
     }
-    if (!request.search.isEmpty() && !request.list.delimiter.isEmpty())
-        return {base::ErrorCode::Invalid, "'search' and 'delimiter' cannot be used together."};
-    if (*isMajority &&
-        (*isReversed || !request.search.isEmpty() || !request.list.delimiter.isEmpty()))
+    if (request.isSearch() && !request.list.delimiter.isEmpty())
+        return {base::ErrorCode::Invalid, "A search cannot be used with 'delimiter'."};
+    if (*isMajority && (*isReversed || request.isSearch() || !request.list.delimiter.isEmpty()))
         return {base::ErrorCode::Invalid,
-                "'majority' cannot be used with 'search', 'delimiter' or 'reverse'."};
+                "'majority' cannot be used with a search, 'delimiter' or 'reverse'."};
     return request;
 }
 
@@ -94,6 +102,9 @@ QByteArray linkToNext(const ListRequest &request, const QByteArray &next)
     add("delimiter", request.list.delimiter);
     add("from", request.list.from);
     add("search", request.search);
+    add("value_search", request.valueSearch);
+    if (request.mayBePartial)
+        link += "partial=true&";
     if (request.list.order == table::Order::Descending)
         link += "reverse=true&";
     if (request.hasValues)
@@ -117,12 +128,12 @@ HttpResponse pageResponse(const ListRequest &request, const table::Listing &list
         next = PageCursor{page.lastRow}.toText(identityOf(request.list));
         json.text("next", next);
     }
-    if (!request.search.isEmpty())
+    if (request.isSearch())
         json.integer("searched", searched);
-    if (request.list.hasDead) {
+    if (request.list.hasDead)
         json.integer("partitions_without_majority", request.withoutMajority);
+    if (request.list.hasDead || request.mayBePartial)
         json.integer("partitions_unread", request.unread);
-    }
     json.integer("total_estimate", listing.totalEstimate);
     HttpResponse response = jsonResponse(json.endObject().take());
     response.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
@@ -147,11 +158,14 @@ ReadLive readFrom(const std::vector<core::Record> &values)
 HttpResponse listedResponse(const ListRequest &request, core::ListedPage page,
                             const EventId &eventId)
 {
-    KeySearch search(request.search, request.list.limit);
-    if (!request.search.isEmpty()) {
-        search.add(page.listing);
+    KeySearch search(request.search, request.valueSearch, request.list.limit);
+    if (request.isSearch()) {
+        search.add(page.listing, readFrom(page.values));
         page.listing = search.found();
-        std::erase_if(page.values, [&](const auto &each) { return !search.matches(each.key); });
+        QSet<QByteArray> found;
+        for (const table::ListedKey &row : page.listing.keys)
+            found.insert(row.key);
+        std::erase_if(page.values, [&](const auto &each) { return !found.contains(each.key); });
     }
     return pageResponse(request, page.listing,
                         request.hasValues ? readFrom(page.values) : ReadLive(), eventId,
@@ -282,7 +296,7 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
     if (parameters->list.hasHidden && !request.rights->mayRead({}))
         return problemResponse(403, "forbidden", kLacksReadAll);
     table::ListQuery list = parameters->list;
-    if (!parameters->search.isEmpty())
+    if (parameters->isSearch())
         list.limit = base::limits::kPageKeysMax;
     // Taken before the clock and the listing, so that every later change has a later event id.
     const auto view = context.coordinator.clusterView();
@@ -303,7 +317,8 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
         return listFromMajority(*parameters, list, eventId, context);
     if (!view->listsAlone(context.coordinator.monoMs())) {
         return Pending<core::ListingRequest>{
-            {list, parameters->hasValues, base::limits::kRequestTimeoutMsDefault},
+            {list, parameters->hasValues || !parameters->valueSearch.isEmpty(),
+             base::limits::kRequestTimeoutMsDefault, parameters->mayBePartial},
             [parameters = *parameters, hasAllKeys, eventId,
              &context](const core::ListingOutcome &outcome) {
                 if (!outcome.page)
@@ -313,22 +328,21 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
                 const EventId theirs = {outcome.page->boot, outcome.page->seq};
                 ListRequest listed = parameters;
                 listed.isStale = outcome.isStale;
+                listed.unread = outcome.unread;
                 return listedResponse(listed, *outcome.page, hasAllKeys ? theirs : eventId);
             }};
     }
-    ReadLive readLive;
-    if (parameters->hasValues) {
-        readLive = [&context, wallMs = context.wallMs()](const QByteArray &key) {
-            auto record = context.table.find(key);
-            return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
-        };
-    }
-    if (parameters->search.isEmpty())
-        return pageResponse(*parameters, context.table.list(list), readLive, eventId);
-    KeySearch search(parameters->search, parameters->list.limit);
-    while (search.add(context.table.list(list)))
+    const ReadLive readLive = [&context, wallMs = context.wallMs()](const QByteArray &key) {
+        auto record = context.table.find(key);
+        return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
+    };
+    const ReadLive shownValues = parameters->hasValues ? readLive : ReadLive();
+    if (!parameters->isSearch())
+        return pageResponse(*parameters, context.table.list(list), shownValues, eventId);
+    KeySearch search(parameters->search, parameters->valueSearch, parameters->list.limit);
+    while (search.add(context.table.list(list), readLive))
         list.after = search.found().lastRow;
-    return pageResponse(*parameters, search.found(), readLive, eventId, search.searched());
+    return pageResponse(*parameters, search.found(), shownValues, eventId, search.searched());
 }
 
 HandlerResult getWatch(const HttpRequest &request, const Query &query, const ApiContext &context)

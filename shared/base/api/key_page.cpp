@@ -74,6 +74,7 @@ Result<KeyPage> keyPageFromJson(const QJsonObject &object)
     page.totalEstimate = reader.integer("total_estimate");
     page.next = reader.optionalText("next");
     page.searched = object.value(QLatin1String("searched")).toInt();
+    page.partitionsUnread = object.value(QLatin1String("partitions_unread")).toInt();
     if (!reader.ok())
         return reader.error();
     if (keys.size() + prefixes.size() > limits::kPageKeysMax)

@@ -40,6 +40,7 @@ struct KeyPage
     QByteArray next = {};
     std::vector<PrefixEntry> prefixes = {}; ///< Groups, in the same order as the keys.
     qint64 searched = 0;                    ///< Keys that a search has read for this page.
+    qint64 partitionsUnread = 0; ///< Partitions whose keys are missing from a partial listing.
     bool operator==(const KeyPage &) const = default;
 };
 

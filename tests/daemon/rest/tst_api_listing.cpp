@@ -34,6 +34,7 @@ private Q_SLOTS:
     void omitsExpiredKeys();
     void searchFindsPartsOfNames();
     void searchGoesOnAfterEmptyPage();
+    void searchInValuesReadsLimitedBytes();
 };
 
 /// A node that is not ready returns the page of another member, not of its own table. The cursor of
@@ -113,6 +114,25 @@ void TestApiListing::searchGoesOnAfterEmptyPage()
     QCOMPARE(last[QLatin1String("keys")].toArray().size(), 1);
     QCOMPARE(last[QLatin1String("searched")].toInt(), 1);
     QVERIFY(!last.contains(QLatin1String("next")));
+}
+
+void TestApiListing::searchInValuesReadsLimitedBytes()
+{
+    const QByteArray large = '"' + QByteArray(rest::KeySearch::kValueBytesMax / 2, 'x') + '"';
+    store("a", large);
+    store("b", large);
+    store("c", R"({"host":"DB.example.org"})");
+    store("db.example", "1");
+    const HttpResponse first = get("/v1/keys?value_search=db.*org");
+    QVERIFY(objectOf(first)[QLatin1String("keys")].toArray().isEmpty());
+    QCOMPARE(objectOf(first)[QLatin1String("searched")].toInt(), 2);
+    const QJsonObject last = objectOf(get(headerOf(first, "Link").mid(1).split('>').first()));
+    const QJsonArray keys = last[QLatin1String("keys")].toArray();
+    QCOMPARE(keys.size(), 1);
+    QCOMPARE(keys[0][QLatin1String("key")].toString(), u"c");
+    QVERIFY(!last.contains(QLatin1String("next")));
+    QCOMPARE(get("/v1/keys?value_search=a&delimiter=/").status, 400);
+    QCOMPARE(get("/v1/keys?value_search=a&majority").status, 400);
 }
 
 void TestApiListing::listsPageByPage()
