@@ -51,7 +51,7 @@ packages_of() {
         echo "qt6-svg-plugins|libqt6svg6 qt6-image-formats-plugins"
         echo "libabsl-dev liblua5.4-dev libssl-dev libxxhash-dev libyaml-dev rapidjson-dev zlib1g-dev"
         ;;
-    run) echo "curl" ;;
+    run) echo "curl fonts-inter" ;;
     test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;
     display) echo "xvfb openbox" ;;
     lint) echo "clang libclang-rt-dev clang-tidy clang-format lld shellcheck git patch" ;;

@@ -146,7 +146,7 @@ set(CPACK_DEBIAN_ADMIN_PACKAGE_NAME dynakv-admin)
 # The plugins for SVG images and platform themes are loaded at run time, so SHLIBDEPS does not find them.
 # Debian 12 has the first one in libqt6svg6.
 set(CPACK_DEBIAN_ADMIN_PACKAGE_DEPENDS "qt6-svg-plugins | libqt6svg6 (<< 6.5), qt6-qpa-plugins")
-set(CPACK_DEBIAN_ADMIN_PACKAGE_RECOMMENDS "qt6-wayland, qt6-image-formats-plugins")
+set(CPACK_DEBIAN_ADMIN_PACKAGE_RECOMMENDS "qt6-wayland, qt6-image-formats-plugins, fonts-inter")
 set(CPACK_DEBIAN_ADMIN_PACKAGE_SUGGESTS "dynakv-server")
 set(CPACK_DEBIAN_ADMIN_DESCRIPTION "distributed key-value store, desktop application\n\
 Shows the members of a DynaKV cluster and the keys it holds, and edits their\n\

@@ -5,9 +5,11 @@
 
 #include <QApplication>
 #include <QFile>
+#include <QFontDatabase>
+#include <QKeyEvent>
+#include <QProxyStyle>
 #include <QPalette>
 #include <QSettings>
-#include <QStyleFactory>
 #include <QStyleHints>
 
 namespace dynakv::admin {
@@ -16,6 +18,58 @@ namespace {
 const QString kSetting = QStringLiteral("view/theme");
 const QStringList kChoiceNames{QStringLiteral("system"), QStringLiteral("light"),
                                QStringLiteral("dark")}; // In the order of Theme::Choice.
+
+/// Fusion, with mnemonics that are underlined only while the user holds Alt.
+class QuietStyle final : public QProxyStyle
+{
+public:
+    QuietStyle()
+        : QProxyStyle(QStringLiteral("Fusion"))
+    {
+        qApp->installEventFilter(this);
+    }
+
+    int styleHint(StyleHint hint, const QStyleOption *option, const QWidget *widget,
+                  QStyleHintReturn *result) const override
+    {
+        return hint == SH_UnderlineShortcut ? int(m_underlines)
+                                            : QProxyStyle::styleHint(hint, option, widget, result);
+    }
+
+protected:
+    bool eventFilter(QObject *, QEvent *event) override
+    {
+        const QEvent::Type type = event->type();
+        // A menu that was opened with the keyboard keeps its underlines.
+        if (type == QEvent::KeyPress && static_cast<QKeyEvent *>(event)->key() == Qt::Key_Alt)
+            setUnderlines(true);
+        else if (type == QEvent::MouseButtonPress || type == QEvent::ApplicationDeactivate ||
+                 (type == QEvent::KeyRelease && !QApplication::activePopupWidget()))
+            setUnderlines(false);
+        return false;
+    }
+
+private:
+    void setUnderlines(bool isOn)
+    {
+        if (std::exchange(m_underlines, isOn) != isOn)
+            for (QWidget *window : QApplication::topLevelWidgets())
+                window->update();
+    }
+
+    bool m_underlines = false;
+};
+
+/// Qt names only a generic family if the desktop has chosen no font.
+void preferInter()
+{
+    const QString inter = QStringLiteral("Inter");
+    QFont font = QApplication::font();
+    if (font.family() != u"Sans Serif" || !QFontDatabase::hasFamily(inter))
+        return;
+    font.setFamily(inter);
+    QApplication::setFont(font);
+}
 
 QPalette paletteOf(const Tokens &colours)
 {
@@ -82,7 +136,8 @@ Theme::Theme(QApplication &application)
     // Our own palette is not set yet, so this is the palette of the system.
     m_startedDark(application.palette().color(QPalette::Window).lightness() < 128)
 {
-    application.setStyle(QStyleFactory::create(QStringLiteral("Fusion")));
+    application.setStyle(new QuietStyle);
+    preferInter();
 #if QT_VERSION >= QT_VERSION_CHECK(6, 5, 0)
     connect(QGuiApplication::styleHints(), &QStyleHints::colorSchemeChanged, this, [this] {
         if (m_choice == Choice::System)

@@ -2,6 +2,7 @@
 dynakv_library(dynakv_admin_cluster
     SOURCES
         backup_dialog.h backup_dialog.cpp
+        busiest_panel.h busiest_panel.cpp
         chart.h chart.cpp
         cluster_banner.h cluster_banner.cpp
         cluster_page.h cluster_page.cpp
@@ -12,4 +13,5 @@ dynakv_library(dynakv_admin_cluster
         node_panel.h node_panel.cpp
         node_picture.h node_picture.cpp
         partition_map.h partition_map.cpp
+        totals_row.h totals_row.cpp
     LINK dynakv_admin_dialogs dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)

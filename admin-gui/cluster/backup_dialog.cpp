@@ -40,8 +40,9 @@ void BackupDialog::finish(const transfer::ExportTrailer &trailer, const QString 
     deleteLater();
     if (const QByteArray lack = toText(trailer.coverage); !lack.isEmpty())
         m_warnings += lack;
-    QString text = tr("Keys in %1: %2. The command “dynakv restore” loads them into a cluster.")
-                       .arg(QDir::toNativeSeparators(path), displayCount(m_exporter.records()));
+    QString text =
+        tr("Keys in %1: %2. To load them, choose “Restore a backup” or run “dynakv restore”.")
+            .arg(QDir::toNativeSeparators(path), displayCount(m_exporter.records()));
     for (const QByteArray &warning : m_warnings)
         text += QLatin1String("\n\n") + displaySentence(warning);
     showText(parentWidget(),

@@ -15,7 +15,7 @@ constexpr int kMarkSize = 30;
 
 Verdict verdictOf(const Session &session)
 {
-    const QString outdated = ClusterBanner::tr("This page shows the nodes of the last answer.");
+    const QString outdated = ClusterBanner::tr("This page shows the last known state.");
     if (session.state() == Session::State::Unreachable)
         return {Verdict::Level::Outage,
                 session.isRefused() ? ClusterBanner::tr("Access refused")
@@ -42,13 +42,17 @@ ClusterBanner::ClusterBanner(QLayout *tools, QWidget *parent)
     setObjectName(QStringLiteral("clusterBanner"));
     m_progress->setAccessibleName(tr("Progress of the move"));
     m_progress->setFormat(tr("about %p %"));
+    m_progress->setFixedWidth(140);
     m_progress->hide();
     // There is always space for one cause, so that the picture stays in place when a node fails.
-    setMinimumHeight(68);
+    setMinimumHeight(64);
     fillBox(new QHBoxLayout(this),
-            {kMarkSize + 2 * space::kMedium, space::kSmall, space::kMedium, space::kSmall},
+            {kMarkSize + 2 * space::kMedium, space::kSmall, space::kMedium, space::kSmall - 2},
             space::kMedium,
-            {{fillBox(new QVBoxLayout, {}, space::kTiny, {m_headline, m_causes, m_progress}), 1},
+            {{fillBox(new QVBoxLayout, {}, 2,
+                      {m_headline,
+                       fillBox(new QHBoxLayout, {}, space::kSmall, {{m_causes, 1}, m_progress})}),
+              1},
              tools});
 }
 
@@ -58,8 +62,9 @@ void ClusterBanner::refresh(const Session &session)
     if (std::exchange(m_tone, toneOf(verdict.level)) != toneOf(verdict.level))
         update();
     m_headline->setText(verdict.headline);
-    m_causes->setText(verdict.causes.join(u'\n'));
-    m_causes->setVisible(!verdict.causes.isEmpty());
+    m_causes->setText(verdict.causes.isEmpty() && verdict.level == Verdict::Level::Good
+                          ? tr("Every key has all its copies.")
+                          : verdict.causes.join(u'\n'));
     const bool isMoving = session.isCurrent() && session.status().placement.moving > 0;
     m_progress->setVisible(isMoving);
     if (isMoving)

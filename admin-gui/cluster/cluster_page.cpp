@@ -2,11 +2,13 @@
 #include "admin-gui/cluster/cluster_page.h"
 
 #include "admin-gui/cluster/backup_dialog.h"
+#include "admin-gui/cluster/busiest_panel.h"
 #include "admin-gui/cluster/cluster_banner.h"
 #include "admin-gui/cluster/data_panel.h"
 #include "admin-gui/cluster/member_table.h"
 #include "admin-gui/cluster/node_panel.h"
 #include "admin-gui/cluster/node_picture.h"
+#include "admin-gui/cluster/totals_row.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/sample_cluster.h"
@@ -30,7 +32,7 @@ namespace dynakv::admin {
 
 using base::api::MemberStatus;
 
-constexpr int kSideWidth = 360;
+constexpr int kSideWidth = 314;
 constexpr int kEventsMax = 200;
 
 /// Returns the command that starts a new node and lets it join.
@@ -54,9 +56,12 @@ ClusterPage::ClusterPage(Session &session, SampleCluster &sample, QWidget *paren
     , m_session(session)
     , m_sample(sample)
     , m_banner(new ClusterBanner(newTools(), this))
+    , m_totals(new TotalsRow(this))
     , m_views(new QStackedWidget(this))
     , m_picture(new NodePicture(this))
     , m_table(new MemberTable(session, this))
+    , m_side(new QWidget(this))
+    , m_busiest(new BusiestPanel(session, this))
     , m_data(new DataPanel(session, this))
     , m_node(new NodePanel(session, this))
 {
@@ -66,14 +71,17 @@ ClusterPage::ClusterPage(Session &session, SampleCluster &sample, QWidget *paren
     m_views->addWidget(m_table);
     auto *frame = setRole(new QFrame(this), "card");
     fillBox(new QVBoxLayout(frame), QMargins() + space::kSmall, 0, {m_views});
-    QWidget *timeline = newTimeline();
-    for (QWidget *side : {static_cast<QWidget *>(m_data), timeline})
-        side->setFixedWidth(kSideWidth);
+    m_side->setFixedWidth(kSideWidth);
+    fillBox(new QVBoxLayout(m_side), {}, space::kSmall,
+            {{m_busiest, 3}, m_data, {newTimeline(), 2}});
     auto *content = new QWidget(this);
-    fillBox(new QVBoxLayout(content), QMargins() + space::kMedium, space::kSmall,
-            {m_banner,
-             {fillBox(new QHBoxLayout, {}, space::kSmall, {{frame, 1}, m_data}), 1},
-             fillBox(new QHBoxLayout, {}, space::kSmall, {{m_node, 1}, timeline})});
+    fillBox(
+        new QVBoxLayout(content), QMargins() + space::kMedium, space::kSmall,
+        {m_banner,
+         {fillBox(new QHBoxLayout, {}, space::kSmall,
+                  {{fillBox(new QVBoxLayout, {}, space::kSmall, {m_totals, {frame, 1}, m_node}), 1},
+                   m_side}),
+          1}});
     setWidget(content);
     setWidgetResizable(true);
     setFrameShape(QFrame::NoFrame);
@@ -97,11 +105,11 @@ QWidget *ClusterPage::newTimeline()
     auto *frame = setRole(new QFrame(this), "card");
     m_timeline = newList("timeline", {tr("Events"), {}}, frame);
     m_timeline->setHeaderHidden(true);
-    m_timeline->setColumnWidth(1, 84);
+    m_timeline->setColumnWidth(1, 64);
     m_timeline->setSizePolicy(QSizePolicy::Preferred, QSizePolicy::Ignored);
-    m_timeline->setMinimumHeight(80);
-    fillBox(new QVBoxLayout(frame), QMargins() + space::kMedium, space::kTiny,
-            {newHelpLabel(m_timeline->accessibleName(), frame, "field"), {m_timeline, 1}});
+    m_timeline->setMinimumHeight(60);
+    fillBox(new QVBoxLayout(frame), {space::kMedium, space::kSmall, space::kMedium, space::kTiny},
+            2, {newHelpLabel(m_timeline->accessibleName(), frame, "field"), {m_timeline, 1}});
     return frame;
 }
 
@@ -109,7 +117,7 @@ void ClusterPage::connectParts()
 {
     connect(m_tableView, &QPushButton::toggled, this, [this](bool isOn) {
         m_views->setCurrentIndex(isOn ? 1 : 0);
-        m_data->setVisible(!isOn); // The table needs the whole width.
+        m_side->setVisible(!isOn); // The table needs the whole width.
     });
     connect(m_backup, &QPushButton::clicked, this, [this] {
         const QString name = QDate::currentDate().toString(Qt::ISODate) + QLatin1String(".backup");
@@ -117,6 +125,7 @@ void ClusterPage::connectParts()
                    [this](const QString &path) { new BackupDialog(m_session, path, this); });
     });
     connect(m_add, &QPushButton::clicked, this, &ClusterPage::addNode);
+    connect(m_busiest, &BusiestPanel::keyRequested, this, &ClusterPage::keyRequested);
     connect(m_picture, &NodePicture::selected, this, &ClusterPage::select);
     connect(m_table, &MemberTable::selected, this, &ClusterPage::select);
     connect(m_picture, &NodePicture::forgetRequested, this, [this](const QByteArray &id) {
@@ -158,6 +167,7 @@ void ClusterPage::noteStatus()
     using Kind = ClusterHistory::Event::Kind;
     const auto addRow = [this](const QIcon &mark, const QString &text) {
         auto *row = new QTreeWidgetItem({text, QTime::currentTime().toString()});
+        row->setToolTip(0, toolTipOf(text));
         row->setIcon(0, mark);
         m_timeline->insertTopLevelItem(0, row);
         delete m_timeline->topLevelItem(kEventsMax);
@@ -215,6 +225,14 @@ NodeFace ClusterPage::faceOf(const MemberStatus &member, const QByteArrayList &r
         }
         face.memoryPermille = member.memoryUsedPermille;
         face.requestsPerSecond = member.requestsPerSecond;
+        face.keys = member.keys;
+        face.partitions = member.partitions;
+        // The chart begins at its full length, so that an idle card need not be painted again.
+        face.recentRates.fill(0, NodeFace::kRatesMax);
+        const QList<ClusterHistory::Sample> samples = m_history.samplesOf(member.id);
+        std::transform(
+            samples.crbegin(), samples.crbegin() + std::min(samples.size(), NodeFace::kRatesMax),
+            face.recentRates.rbegin(), [](const auto &each) { return each.requestsPerSecond; });
     }
     face.icon = mark.icon;
     face.tone = mark.tone;
@@ -241,14 +259,16 @@ void ClusterPage::refresh()
         if (m_selected.isEmpty() ? member.isSelf : member.id == m_selected)
             m_node->showMember(member, m_history.samplesOf(member.id), m_clock.elapsed());
     }
-    m_picture->setNodes(faces, m_session.isCurrent()
-                                   ? linksOf(status, faces.size() <= kLargeCardsMax)
-                                   : std::vector<NodeLink>());
+    m_picture->setNodes(faces,
+                        m_session.isCurrent() ? linksOf(status, faces.size() <= kLargeCardsMax)
+                                              : std::vector<NodeLink>(),
+                        m_session.isCurrent() ? m_history.moves() : QList<NodeMove>());
     m_picture->select(m_selected);
     m_table->refresh();
     m_table->select(m_selected);
     m_backup->setEnabled(m_session.mayBackUp());
     m_banner->refresh(m_session);
+    m_totals->refresh(m_session);
     m_data->refresh(m_selected);
 }
 
@@ -272,7 +292,7 @@ void ClusterPage::addNode()
     ask(this, {Tone::Accent,
                tr("Add a node"),
                m_session.isProtected()
-                   ? text + u' ' + tr("It needs the file with the secret of the cluster.")
+                   ? text + u' ' + tr("The node needs the file with the cluster secret.")
                    : text,
                {{tr("Copy"), Question::Kind::Main, copy}, {tr("Close")}},
                command});

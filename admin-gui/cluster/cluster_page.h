@@ -13,6 +13,7 @@ class QTreeWidget;
 
 namespace dynakv::admin {
 
+class BusiestPanel;
 class ClusterBanner;
 class DataPanel;
 class MemberTable;
@@ -20,9 +21,11 @@ class NodePanel;
 class NodePicture;
 class SampleCluster;
 class Session;
+class TotalsRow;
 
-/// Shows whether all is well, and which node is not: a picture of the nodes, a map of the data, the
-/// selected node, and what has happened since the window connected.
+/// Shows whether all is well, and which node is not: the totals, a picture of the nodes, the
+/// busiest keys, a map of the data, the selected node, and what has happened since the window
+/// connected.
 class ClusterPage final : public QScrollArea
 {
     Q_OBJECT
@@ -34,6 +37,10 @@ public:
     void locate(const QByteArray &key);
     /// Returns the buttons that the menu repeats.
     [[nodiscard]] QList<QPushButton *> commands() const;
+
+Q_SIGNALS:
+    /// The user wants to open \a key.
+    void keyRequested(const QByteArray &key);
 
 private:
     QLayout *newTools();
@@ -55,9 +62,12 @@ private:
     QPushButton *m_backup = nullptr;
     QPushButton *m_add = nullptr;
     ClusterBanner *m_banner;
+    TotalsRow *m_totals;
     QStackedWidget *m_views;
     NodePicture *m_picture;
     MemberTable *m_table;
+    QWidget *m_side; ///< The column at the right.
+    BusiestPanel *m_busiest;
     DataPanel *m_data;
     NodePanel *m_node;
     QTreeWidget *m_timeline = nullptr;

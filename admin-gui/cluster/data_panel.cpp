@@ -61,13 +61,21 @@ DataPanel::DataPanel(Session &session, QWidget *parent)
     , m_map(new PartitionMap(this))
     , m_safety(named(newHelpLabel({}, this), "safetyHeadline"))
     , m_details(named(newHelpLabel({}, this), "safetyDetails", "muted"))
-    , m_field(newField("locateKey", tr("Where is this key? Type it, and press Enter"), this))
+    , m_field(newField("locateKey", tr("Find the nodes of a key"), this))
 {
     m_field->setClearButtonEnabled(true);
     m_field->addAction(icon("locate", Tone::Muted), QLineEdit::LeadingPosition);
-    fillBox(new QVBoxLayout(setRole(this, "card")), QMargins() + space::kMedium, space::kSmall,
-            {newHelpLabel(tr("Partitions"), this, "field"), m_map, m_safety, m_details, spring(1),
-             m_field});
+    // The texts get a fixed space, so that a longer one moves nothing. The tool tip has all of
+    // them.
+    auto *const texts = new QWidget(this);
+    texts->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Fixed);
+    texts->setFixedHeight(5 * fontMetrics().lineSpacing() + space::kTiny);
+    m_details->setAlignment(Qt::AlignTop);
+    m_details->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Ignored);
+    fillBox(new QVBoxLayout(texts), {}, space::kTiny, {m_safety, {m_details, 1}});
+    fillBox(new QVBoxLayout(setRole(this, "card")),
+            {space::kMedium, space::kSmall, space::kMedium, space::kMedium}, space::kTiny,
+            {newHelpLabel(tr("Partitions"), this, "field"), m_map, texts, m_field});
     connect(m_field, &QLineEdit::returnPressed, this,
             [this] { locate(keyFromDisplay(m_field->text()).value_or(m_field->text().toUtf8())); });
     connect(m_field, &QLineEdit::textEdited, this, [this](const QString &text) {
@@ -147,7 +155,7 @@ void DataPanel::showCopies(const client::Replicas &found)
         m_copies[replica.member] = copyOf(replica, newest);
     const auto current = std::ranges::count(replicas, newest, &client::Replica::version);
     m_keyText = newest.isEmpty()
-                    ? tr("No node that answers has “%1”. It would be in partition %2.")
+                    ? tr("None of the reachable nodes has “%1”. It would be in partition %2.")
                           .arg(displayKey(m_key), QString::number(*m_partition))
                     : tr("“%1” is in partition %2. %3 of its %4 nodes have the newest version.")
                           .arg(displayKey(m_key), QString::number(*m_partition),

@@ -17,10 +17,19 @@ static QString rateText(const NodeFace &face)
     return NodeCard::tr("%1 req/s").arg(displayCount(face.requestsPerSecond.value_or(0)));
 }
 
+static QString contentText(const NodeFace &face)
+{
+    const qint64 keys = face.keys.value_or(0);
+    return NodeCard::tr("%1 · %2 partitions")
+        .arg(keys < 10'000 ? displayKeyCount(keys)
+                           : NodeCard::tr("%1 keys").arg(displayEstimate(keys)))
+        .arg(face.partitions);
+}
+
 NodeCard::NodeCard(QWidget *parent)
     : QAbstractButton(parent)
-    , m_power(named(new QPushButton(this), "cardPower", "small"))
-    , m_forget(named(new QPushButton(tr("Forget…"), this), "cardForget", "small"))
+    , m_power(newSmallButton("cardPower", {}, false, this))
+    , m_forget(newSmallButton("cardForget", tr("Forget…"), true, this))
 {
     setObjectName(QStringLiteral("nodeCard"));
     setCheckable(true);
@@ -37,7 +46,8 @@ void NodeCard::setFace(const NodeFace &face)
     const QString address = displayKey(face.address);
     QStringList lines{address, face.state};
     if (face.requestsPerSecond)
-        lines << tr("Memory %1, %2").arg(displayShare(face.memoryPermille), rateText(face));
+        lines << tr("Memory %1, %2").arg(displayShare(face.memoryPermille), rateText(face))
+              << contentText(face);
     lines << face.copy << face.detail;
     lines.removeAll(QString());
     setAccessibleName(lines.join(u", "));
@@ -67,7 +77,7 @@ void NodeCard::placeButtons()
         const QSize size = button->sizeHint();
         const bool isInLastRow = isSmall() || !m_face.requestsPerSecond;
         const int top =
-            isInLastRow ? height() - margin - size.height() : (height() - size.height()) / 2;
+            isInLastRow ? height() - margin - size.height() : height() * 3 / 8 - size.height() / 2;
         button->setGeometry({{right - size.width(), top}, size});
         right -= size.width() + space::kTiny;
     }
@@ -91,10 +101,10 @@ void NodeCard::paintEvent(QPaintEvent *)
     painter.drawRoundedRect(QRectF(rect()).adjusted(1, 1, -1, -1), 8, 8);
     painter.setOpacity(m_face.isDimmed ? 0.4 : 1);
 
-    const int margin = isSmall() ? space::kTiny + 1 : space::kSmall + 2;
-    const int rows = isSmall() ? 2 : 3;
-    const int iconSize = isSmall() ? 14 : 20;
-    QRect row(margin, margin - 2, width() - 2 * margin, (height() - 2 * margin + 4) / rows);
+    const int margin = isSmall() ? space::kTiny + 1 : space::kSmall;
+    const int rows = isSmall() ? 2 : 4;
+    const int iconSize = isSmall() ? 14 : 18;
+    QRect row(margin, margin - 2, width() - 2 * margin, (height() - 2 * margin + 2) / rows);
     const auto write = [&painter](const QRect &box, const QColor &colour, const QString &text,
                                   Qt::TextElideMode mode) {
         painter.setPen(colour);
@@ -112,7 +122,16 @@ void NodeCard::paintEvent(QPaintEvent *)
     row.translate(0, row.height());
     const bool hasFigures = m_face.requestsPerSecond.has_value();
     if (!isSmall() || !hasFigures || (!isCalm && m_face.copy.isEmpty())) {
-        write(row, colours.of(m_face.tone), m_face.state, Qt::ElideRight);
+        const bool hasButton = hasFigures && !m_power->isHidden();
+        const QString memory =
+            tr("%1 · Memory %2").arg(m_face.state, displayShare(m_face.memoryPermille));
+        write(row.adjusted(0, 0, hasButton ? -m_power->width() : 0, 0), colours.of(m_face.tone),
+              hasFigures && isCalm && m_face.memoryPermille ? memory : m_face.state,
+              Qt::ElideRight);
+        row.translate(0, row.height());
+    }
+    if (hasFigures && !isSmall()) {
+        write(row, colours.muted, contentText(m_face), Qt::ElideRight);
         row.translate(0, row.height());
     }
     if (hasFigures && row.bottom() < height() && !m_face.copy.isEmpty())
@@ -123,20 +142,30 @@ void NodeCard::paintEvent(QPaintEvent *)
 
 void NodeCard::paintLoad(QPainter &painter, const QRect &row) const
 {
-    const QString memory = displayShare(m_face.memoryPermille);
-    painter.setPen(tokens().muted);
+    painter.setPen(tokens().text);
     painter.drawText(row, Qt::AlignVCenter | Qt::AlignRight, rateText(m_face));
-    for (const QString &text : {tr("Memory %1").arg(memory), tr("Mem %1").arg(memory), memory}) {
-        if (fontMetrics().horizontalAdvance(text + u' ' + rateText(m_face)) < row.width()) {
-            painter.drawText(row, Qt::AlignVCenter, text);
-            break;
-        }
-    }
-    const QRectF bar(row.left(), row.bottom() - 1, row.width(), isSmall() ? 2 : 3);
-    const double share = std::clamp(double(m_face.memoryPermille.value_or(0)) / 1000, 0.0, 1.0);
-    painter.fillRect(bar, tokens().border);
-    painter.fillRect(QRectF(bar.topLeft(), QSizeF(bar.width() * share, bar.height())),
-                     share >= 0.9 ? tokens().warningFill : tokens().accent);
+    const int textWidth = std::max(fontMetrics().horizontalAdvance(rateText(m_face)),
+                                   fontMetrics().horizontalAdvance(tr("%1 req/s").arg(888)));
+    paintRates(painter, row.adjusted(0, 2, -textWidth - space::kSmall, -2));
+}
+
+/// Paints a small chart without axes. The newest rate is at the right.
+void NodeCard::paintRates(QPainter &painter, const QRectF &box) const
+{
+    const QList<qint64> &rates = m_face.recentRates;
+    if (rates.size() < 2)
+        return;
+    const double top = double(std::max<qint64>(std::ranges::max(rates), 5));
+    const double step = box.width() / double(rates.size() - 1);
+    QPolygonF line;
+    for (const qint64 rate : rates)
+        line += QPointF(box.left() + step * double(line.size()),
+                        box.bottom() - box.height() * double(rate) / top);
+    painter.setPen(Qt::NoPen);
+    painter.setBrush(tokens().selection);
+    painter.drawPolygon(QPolygonF(line) << box.bottomRight() << box.bottomLeft());
+    painter.setPen(QPen(tokens().accent, 1.25));
+    painter.drawPolyline(line);
 }
 
 } // namespace dynakv::admin

@@ -17,6 +17,8 @@ struct NodeFace
     /// The state of its process, if this window has started it.
     enum class Process : quint8 { Foreign, Running, Stopped };
 
+    static constexpr qsizetype kRatesMax = 40;
+
     QByteArray id = {};
     QByteArray address = {};
     QString zone = {};
@@ -25,6 +27,9 @@ struct NodeFace
     QString state = {};
     std::optional<qint64> memoryPermille = {};
     std::optional<qint64> requestsPerSecond = {};
+    std::optional<qint64> keys = {};
+    qint64 partitions = 0;
+    QList<qint64> recentRates = {}; ///< Requests a second for the small chart, the oldest first.
     QString copy = {};   ///< Its version of the key that the user looks for. Replaces the load.
     QString detail = {}; ///< The text of the tool tip.
     bool isDimmed = false;
@@ -57,6 +62,7 @@ private:
     [[nodiscard]] bool isSmall() const { return height() < 70; }
     void placeButtons();
     void paintLoad(QPainter &painter, const QRect &row) const;
+    void paintRates(QPainter &painter, const QRectF &box) const;
 
     NodeFace m_face;
     QPushButton *m_power;

@@ -18,11 +18,11 @@ struct NodeLayout
     int heightMin = 0; ///< If the area is lower than this, the cards end below it.
 };
 
-/// Places the cards of zones that have \a counts nodes. A few nodes of one zone form a ring.
-/// Otherwise each zone is a box with a grid.
+/// Places the cards of zones that have \a counts nodes. A few nodes of one zone form a ring if it
+/// fits. Otherwise each zone is a box with a grid.
 NodeLayout layOutNodes(const QList<int> &counts, QSize area);
 
-/// Returns the line between two \a cards. It bends around the others, if that is possible.
+/// Returns the shortest line between the centres of two \a cards that touches no other card.
 QPainterPath routeBetween(const QList<QRect> &cards, qsizetype from, qsizetype to, QSize area);
 
 } // namespace dynakv::admin

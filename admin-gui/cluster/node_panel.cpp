@@ -38,16 +38,16 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
         {Operation::Compact, "compact", tr("Compact"),
          tr("Rewrites its data file without deleted data.")},
         {Operation::Repair, "repair", tr("Repair"),
-         tr("Starts to compare its keys with all other nodes.")},
+         tr("Compares its keys with the other nodes, and fixes differences.")},
         {Operation::Leave, "leave", tr("Leave"),
          tr("The node hands over its data and leaves permanently."), true},
         {Operation::Forget, "forget", tr("Forget"),
-         tr("Removes a dead node permanently, with writes that only it has."), true}};
+         tr("Removes a dead node permanently. Writes that only this node had are lost."), true}};
     auto *buttons = new QHBoxLayout;
     for (const Button &each : operations) {
-        auto *button = named(new QPushButton(each.title, this), each.name);
+        auto *button = newSmallButton(each.name, each.title, each.isFinal, this);
         button->setToolTip(each.help);
-        buttons->addWidget(setRole(button, "small"));
+        buttons->addWidget(button);
         connect(button, &QPushButton::clicked, this, [this, each] {
             if (!each.isFinal)
                 return run(each.title, each.operation, m_member);
@@ -107,7 +107,7 @@ void NodePanel::showMember(const base::api::MemberStatus &member,
                                           : QStringLiteral("–")),
                          points);
     };
-    show(m_rate, tr("Requests a second: %1"), rates, 0);
+    show(m_rate, tr("Requests per second: %1"), rates, 0);
     show(m_latency, tr("Mean latency in ms: %1"), latencies, 2);
 }
 

@@ -17,6 +17,11 @@ NodePicture::NodePicture(QWidget *parent)
     setMinimumWidth(230);
     m_overlay->setAttribute(Qt::WA_TransparentForMouseEvents);
     m_overlay->installEventFilter(this);
+    m_animation.setInterval(50);
+    connect(&m_animation, &QTimer::timeout, this, [this] {
+        ++m_frame;
+        update();
+    });
 }
 
 qsizetype NodePicture::indexOf(const QByteArray &id) const
@@ -41,13 +46,18 @@ NodeCard *NodePicture::cardFor(const QByteArray &id)
     return card;
 }
 
-void NodePicture::setNodes(QList<NodeFace> faces, const std::vector<NodeLink> &links)
+void NodePicture::setNodes(QList<NodeFace> faces, const std::vector<NodeLink> &links,
+                           QList<NodeMove> moves)
 {
     std::ranges::sort(faces, {}, [](const NodeFace &each) {
         return std::tuple(each.zone, each.address.size(), each.address, each.id);
     });
     QList<NodeCard *> cards;
-    bool hasChanged = links != m_links;
+    moves.removeIf([&faces](const NodeMove &move) {
+        return std::ranges::count(faces, move.from, &NodeFace::id) == 0 ||
+               std::ranges::count(faces, move.to, &NodeFace::id) == 0;
+    });
+    bool hasChanged = links != m_links || moves != m_moves;
     for (const NodeFace &face : faces) {
         cards += cardFor(face.id);
         hasChanged |= cards.last()->face().zone != face.zone;
@@ -69,6 +79,11 @@ void NodePicture::setNodes(QList<NodeFace> faces, const std::vector<NodeLink> &l
             setTabOrder(std::exchange(before, next), next);
     setFocusPolicy(Qt::NoFocus);
     m_links = links;
+    m_moves = moves;
+    if (m_moves.isEmpty())
+        m_animation.stop();
+    else
+        m_animation.start();
     arrange();
 }
 
@@ -98,6 +113,9 @@ void NodePicture::arrange()
     m_routes.clear();
     for (const NodeLink &link : m_links)
         m_routes += routeBetween(m_layout.cards, indexOf(link.one), indexOf(link.other), size());
+    m_moveRoutes.clear();
+    for (const NodeMove &move : m_moves)
+        m_moveRoutes += routeBetween(m_layout.cards, indexOf(move.from), indexOf(move.to), size());
     m_overlay->setGeometry(rect());
     m_overlay->setVisible(std::ranges::count(m_links, NodeLink::State::Good, &NodeLink::state) <
                           std::ssize(m_links));
@@ -137,7 +155,34 @@ void NodePicture::paintEvent(QPaintEvent *)
                          tr("With this many nodes, only broken and slow connections are drawn."));
     for (qsizetype i = 0; i < m_routes.size(); ++i)
         if (m_links[std::size_t(i)].state == NodeLink::State::Good)
-            painter.strokePath(m_routes[i], QPen(tokens().line, 1.5));
+            painter.strokePath(m_routes[i], QPen(tokens().border, 1.25));
+    paintMoves(painter);
+}
+
+/// Paints dashes that run towards an arrowhead at the edge of the receiver.
+void NodePicture::paintMoves(QPainter &painter) const
+{
+    constexpr double headLength = 12;
+    QPen pen(tokens().accent, 2.5, Qt::CustomDashLine, Qt::RoundCap);
+    pen.setDashPattern({2, 3});
+    pen.setDashOffset(5 - (m_frame % 10) / 2.0);
+    for (qsizetype i = 0; i < m_moves.size(); ++i) {
+        const QPainterPath &route = m_moveRoutes[i];
+        const QRectF receiver = m_layout.cards[indexOf(m_moves[i].to)];
+        const auto pointAt = [&route](double length) {
+            return route.pointAtPercent(route.percentAtLength(std::max(length, 0.0)));
+        };
+        double tip = route.length();
+        while (tip > 0 && receiver.contains(pointAt(tip)))
+            tip -= 2;
+        const QPointF base = pointAt(tip - headLength);
+        const QPointF along = (pointAt(tip) - base) / 2;
+        const QPointF across(-along.y(), along.x());
+        painter.strokePath(route, pen);
+        painter.setPen(Qt::NoPen);
+        painter.setBrush(tokens().accent);
+        painter.drawPolygon(QPolygonF({pointAt(tip), base + across, base - across}));
+    }
 }
 
 bool NodePicture::eventFilter(QObject *, QEvent *event)

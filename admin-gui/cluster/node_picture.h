@@ -3,8 +3,10 @@
 
 #include "admin-gui/cluster/node_card.h"
 #include "admin-gui/cluster/node_layout.h"
+#include "admin-gui/models/cluster_history.h"
 #include "admin-gui/models/cluster_state.h"
 
+#include <QTimer>
 #include <QWidget>
 
 namespace dynakv::admin {
@@ -17,10 +19,12 @@ class NodePicture final : public QWidget
 public:
     explicit NodePicture(QWidget *parent);
 
-    void setNodes(QList<NodeFace> faces, const std::vector<NodeLink> &links);
+    /// Each of the \a moves is an animated arrow.
+    void setNodes(QList<NodeFace> faces, const std::vector<NodeLink> &links, QList<NodeMove> moves);
     /// Marks the node \a id, or none if it is empty.
     void select(const QByteArray &id);
     [[nodiscard]] const std::vector<NodeLink> &links() const { return m_links; }
+    [[nodiscard]] const QList<NodeMove> &moves() const { return m_moves; }
 
 Q_SIGNALS:
     /// \a id is empty if the user has cleared the selection.
@@ -39,13 +43,18 @@ private:
     [[nodiscard]] qsizetype indexOf(const QByteArray &id) const;
     void arrange();
     void paintFaults();
+    void paintMoves(QPainter &painter) const;
 
     QList<NodeCard *> m_cards; ///< Sorted by zone and address.
     QStringList m_zones;
     NodeLayout m_layout;
     std::vector<NodeLink> m_links;
     QList<QPainterPath> m_routes; ///< One for each link.
-    QWidget *m_overlay;           ///< Shows the faulty links above the cards.
+    QList<NodeMove> m_moves;
+    QList<QPainterPath> m_moveRoutes; ///< One for each move.
+    QTimer m_animation;               ///< Runs only while there are moves.
+    int m_frame = 0;
+    QWidget *m_overlay; ///< Shows the faulty links above the cards.
 };
 
 } // namespace dynakv::admin

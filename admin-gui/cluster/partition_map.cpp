@@ -10,9 +10,10 @@
 namespace dynakv::admin {
 namespace {
 
-constexpr int kColumns = 16;
-constexpr int kCell = 12;
-constexpr int kMapSize = kColumns * kCell;
+constexpr int kColumns = 32;
+constexpr int kCell = 9;
+constexpr int kMapHeight = kPartitions / kColumns * kCell;
+constexpr int kLegendRowHeight = 18;
 constexpr Copies kLegend[] = {Copies::All, Copies::Moving, Copies::Fewer, Copies::NoMajority,
                               Copies::None};
 
@@ -28,10 +29,10 @@ QString nameOf(Copies state)
 void paintCell(QPainter &painter, QPointF corner, Copies state)
 {
     const Tokens &colours = tokens();
-    const QRectF box(corner, QSizeF(kCell - 2, kCell - 2));
+    const QRectF box(corner, QSizeF(kCell - 1, kCell - 1));
     const QRectF inner = box.adjusted(2, 2, -2, -2);
     const auto fill = [&](const QColor &colour) { painter.fillRect(box, colour); };
-    painter.setPen(QPen(colours.surface, 1.5));
+    painter.setPen(QPen(colours.surface, 1.25));
     switch (state) {
     case Copies::All:
         return fill(colours.goodFill);
@@ -61,8 +62,7 @@ PartitionMap::PartitionMap(QWidget *parent)
 {
     setObjectName(QStringLiteral("partitionMap"));
     setToolTip(tr("The keys are spread over 256 partitions. Each square is one of them."));
-    setFixedHeight(kMapSize);
-    setMinimumWidth(kMapSize + 140);
+    setFixedSize(kColumns * kCell, kMapHeight + space::kTiny + 2 * kLegendRowHeight);
 }
 
 void PartitionMap::setContent(const Content &content)
@@ -85,22 +85,26 @@ void PartitionMap::paintEvent(QPaintEvent *)
         const QPoint corner(i % kColumns * kCell, i / kColumns * kCell);
         painter.setOpacity(m_content.lit[std::size_t(i)] ? 1 : 0.18);
         if (m_content.isOutdated)
-            painter.fillRect(QRect(corner, QSize(kCell - 2, kCell - 2)), tokens().border);
+            painter.fillRect(QRect(corner, QSize(kCell - 1, kCell - 1)), tokens().border);
         else
             paintCell(painter, corner, m_content.states[std::size_t(i)]);
     }
-    QRect row(kMapSize + space::kMedium, 0, width() - kMapSize - space::kMedium, 24);
+    painter.setOpacity(1);
+    // The legend names only the states that the map has.
+    QPoint at(0, kMapHeight + space::kTiny);
     for (const Copies state : kLegend) {
         const auto count = m_content.isOutdated ? 0 : std::ranges::count(m_content.states, state);
-        painter.setOpacity(count > 0 ? 1 : 0.45);
-        paintCell(painter, {qreal(row.left()), row.center().y() - 4.0}, state);
-        painter.setOpacity(1);
-        painter.setPen(count > 0 ? tokens().text : tokens().muted);
-        painter.drawText(row.adjusted(kCell + space::kTiny, 0, 0, 0), Qt::AlignVCenter,
-                         nameOf(state));
-        if (count > 0)
-            painter.drawText(row, Qt::AlignVCenter | Qt::AlignRight, QString::number(count));
-        row.translate(0, row.height());
+        if (count == 0)
+            continue;
+        const QString text = tr("%1: %2").arg(nameOf(state)).arg(count);
+        const int needed = kCell + space::kTiny + fontMetrics().horizontalAdvance(text);
+        if (at.x() + needed > width())
+            at = {0, at.y() + kLegendRowHeight};
+        paintCell(painter, at + QPoint(0, (kLegendRowHeight - kCell) / 2 + 1), state);
+        painter.setPen(tokens().text);
+        painter.drawText(QRect(at, QSize(needed, kLegendRowHeight)),
+                         Qt::AlignVCenter | Qt::AlignRight, text);
+        at.rx() += needed + space::kSmall;
     }
 }
 

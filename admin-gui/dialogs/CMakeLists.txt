@@ -1,6 +1,8 @@
 dynakv_library(dynakv_admin_dialogs
     SOURCES
         bulk_job.h bulk_job.cpp
+        bulk_questions.h bulk_questions.cpp
+        preview_dialog.h preview_dialog.cpp
         command_palette.h command_palette.cpp
         history_dialogs.h history_dialogs.cpp
         key_job.h key_job.cpp

@@ -4,99 +4,250 @@
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
+#include "shared/bulk/cluster_source.h"
+#include "shared/bulk/file_source.h"
+#include "shared/bulk/revert_plan.h"
 
+#include <QFileInfo>
 #include <QProgressBar>
 #include <QProgressDialog>
 
 namespace dynakv::admin {
-namespace {
 
-QProgressDialog *openProgress(QWidget *parent, const QString &title, qint64 total)
+static QString keysText(const QByteArray &prefix)
 {
-    auto *const dialog = new QProgressDialog(title, tr("Stop"), 0, static_cast<int>(total), parent);
-    dialog->setWindowTitle(title);
-    dialog->setMinimumWidth(360);
-    dialog->QDialog::open();
-    return dialog;
+    return prefix.isEmpty() ? BulkJob::tr("all keys") : displayKey(prefix);
 }
 
-void closeProgress(QProgressDialog *dialog)
+BulkJob::BulkJob(QWidget *page, Session &session, QString clusterName)
+    : QObject(page)
+    , m_page(page)
+    , m_session(session)
+    , m_target(&session)
+    , m_targetName(std::move(clusterName))
 {
-    dialog->hide();
-    dialog->deleteLater();
 }
 
-} // namespace
-
-void planChanges(QWidget *parent, Session &session, const QString &title, bulk::Source source,
-                 std::function<void(const bulk::Plan &)> done)
+BulkJob::~BulkJob()
 {
-    QProgressDialog *const dialog = openProgress(parent, title, 0);
-    auto *const planner = new bulk::Planner(*session.client(), {}, std::move(source), dialog);
-    QObject::connect(dialog, &QProgressDialog::canceled, dialog, &QObject::deleteLater);
+    delete m_progress;
+}
+
+void BulkJob::importFile(const QString &path)
+{
+    m_preview = {tr("Import into %1").arg(m_targetName),
+                 tr("These keys of %1 differ from the cluster.").arg(QFileInfo(path).fileName())};
+    compareFile(path, transfer::ImportFormat::Records, {});
+}
+
+void BulkJob::restore(const QString &path, const QByteArray &prefix)
+{
+    m_preview = {tr("Restore %1 into %2").arg(keysText(prefix), m_targetName),
+                 tr("Keys that are not in %1 are deleted only if you tick them. To restore the "
+                    "history and the settings too, use “dynakv restore”.")
+                     .arg(QFileInfo(path).fileName())};
+    compareFile(path, transfer::ImportFormat::Export, {prefix, true});
+}
+
+void BulkJob::revert(const QByteArray &prefix, qint64 unixMs)
+{
+    m_preview = {tr("Revert %1 in %2").arg(keysText(prefix), m_targetName),
+                 tr("The keys get the values that they had at %1. Keys that were created later are "
+                    "deleted.")
+                     .arg(displayTime(unixMs)),
+                 true};
+    openProgress(tr("Reading the history…"));
+    estimateKeys(prefix, [=, this] {
+        bulk::planRevert(
+            *m_session.client(), prefix, unixMs, this, [this](const auto &plan) { showPlan(plan); },
+            [this](qint64 keys) { showCompared(keys); });
+    });
+}
+
+void BulkJob::copy(const QByteArray &prefix, const Connection &target)
+{
+    m_preview.title = tr("Copy into %1").arg(target.title());
+    const auto node = parseNodeAddress(target.address);
+    const auto access = target.accessFile.isEmpty()
+                            ? base::Result<client::AccessFile>(client::AccessFile())
+                            : client::readAccessFile(target.accessFile);
+    if (!node || !access)
+        return fail(displaySentence(node ? access.error().message : node.error().message));
+    openProgress(tr("Connecting to %1…").arg(target.title()));
+    m_target = new Session(this);
+    connect(m_target, &Session::connectFailed, this, &BulkJob::fail);
+    connect(
+        m_target, &Session::clusterUpdated, this, [=, this] { compareClusters(prefix, target); },
+        Qt::SingleShotConnection);
+    m_target->connectTo(*node, access->credentials);
+    m_target->setFallback(target.members, target.clusterId);
+}
+
+void BulkJob::compareClusters(const QByteArray &prefix, Connection target)
+{
+    // The name and the read-only mode belong to the cluster that has answered.
+    target =
+        connections::recognise({target.address, target.accessFile, m_target->status().clusterId});
+    if (m_target->status().clusterId == m_session.status().clusterId)
+        return fail(tr("%1 is the cluster that this window shows.").arg(target.address));
+    m_target->setReadOnly(target.isReadOnly);
+    const QString source = std::exchange(m_targetName, target.title());
+    m_preview = {tr("Copy %1 from %2 into %3").arg(keysText(prefix), source, m_targetName),
+                 tr("Keys that only %1 has are deleted only if you tick them.").arg(m_targetName)};
+    estimateKeys(prefix, [=, this] {
+        compare(bulk::clusterSource(*m_session.client(), prefix, this), {prefix, true});
+    });
+}
+
+void BulkJob::openProgress(const QString &text)
+{
+    m_progress = new QProgressDialog(text, tr("Stop"), 0, 0, m_page);
+    m_progress->setWindowTitle(m_preview.title);
+    m_progress->setMinimumWidth(360);
+    m_progress->QDialog::open();
+    connect(m_progress, &QProgressDialog::canceled, this, &BulkJob::end);
+}
+
+void BulkJob::showProgress(const QString &text, qint64 done, qint64 total)
+{
+    if (!m_progress)
+        return;
+    total = std::max(done, total);
+    m_progress->setLabelText(text.arg(displayCount(done), displayKeyCount(total)));
+    // QProgressDialog::setValue() would handle events in the middle of a callback.
+    auto *const bar = m_progress->findChild<QProgressBar *>();
+    bar->setMaximum(static_cast<int>(total));
+    bar->setValue(static_cast<int>(done));
+}
+
+void BulkJob::end()
+{
+    if (m_progress) {
+        m_progress->hide();
+        std::exchange(m_progress, nullptr)->deleteLater();
+    }
+    deleteLater();
+}
+
+void BulkJob::fail(const QString &why)
+{
+    end();
+    showText(m_page, tr("Nothing was changed"), why);
+}
+
+/// Reads the file once to count its keys, a page at a time, so that the window stays responsive.
+void BulkJob::countFile(const bulk::Source &source, qint64 count, const std::function<void()> &then)
+{
+    source([=, this](const client::Result<bulk::Page> &page) {
+        if (!page.ok())
+            return fail(displaySentence(page.failure.message));
+        m_total = count + std::ssize(page.value->changes);
+        if (page.value->isLast)
+            return then();
+        QTimer::singleShot(0, this, [=, this] { countFile(source, m_total, then); });
+    });
+}
+
+void BulkJob::estimateKeys(const QByteArray &prefix, const std::function<void()> &then)
+{
+    m_session.client()->keys({.prefix = prefix, .limit = 1}, this, [=, this](const auto &page) {
+        if (!page.ok())
+            return fail(displaySentence(page.failure.message));
+        m_total = page.value->totalEstimate;
+        then();
+    });
+}
+
+void BulkJob::compareFile(const QString &path, transfer::ImportFormat format,
+                          const bulk::Planner::Options &options)
+{
+    openProgress(tr("Checking the file…"));
+    countFile(bulk::fileSource(path, options.prefix, format), 0,
+              [=, this] { compare(bulk::fileSource(path, options.prefix, format), options); });
+}
+
+void BulkJob::compare(bulk::Source source, const bulk::Planner::Options &options)
+{
+    auto *const planner = new bulk::Planner(*m_target->client(), options, std::move(source), this);
+    planner->spare({}); // The keys that only the target has are listed also if the source is empty.
     planner->planAll(
-        session.status().timeMs,
-        [=](const client::Result<bulk::Plan> &plan) {
-            closeProgress(dialog);
-            if (plan.ok())
-                done(*plan.value);
-            else
-                showText(parent, tr("Nothing was changed"), displaySentence(plan.failure.message));
-        },
-        [dialog](qint64 keys) {
-            dialog->setLabelText(tr("Compared %1 so far").arg(displayKeyCount(keys)));
-        });
+        m_target->status().timeMs, [this](const auto &plan) { showPlan(plan); },
+        [this](qint64 keys) { showCompared(keys); });
 }
 
-void writeChanges(QWidget *parent, Session &session, const QString &title,
-                  std::vector<bulk::Change> changes,
-                  std::function<void(const bulk::WriteCounts &)> done)
+void BulkJob::showCompared(qint64 keys)
+{
+    showProgress(tr("Compared %1 of %2"), keys, m_total);
+}
+
+void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
+{
+    if (!m_progress) // The user has stopped the job.
+        return;
+    if (!plan.ok())
+        return fail(displaySentence(plan.failure.message));
+    if (plan.value->changes.empty() && plan.value->leftAlone.empty()) {
+        end();
+        return showText(m_page, tr("No differences"),
+                        tr("%1: there is nothing to change. %2 compared.")
+                            .arg(m_preview.title, displayCount(plan.value->same, tr("1 key was"),
+                                                               tr("%1 keys were"))),
+                        Tone::Good);
+    }
+    delete m_progress;
+    m_preview.isReadOnly = !m_target->mayWrite();
+    auto *const dialog = new PreviewDialog(m_preview, *plan.value, m_page);
+    dialog->setAttribute(Qt::WA_DeleteOnClose);
+    connect(dialog, &QDialog::rejected, this, &BulkJob::end);
+    connect(dialog, &QDialog::accepted, this, [this, dialog] { write(dialog->chosen()); });
+    dialog->open();
+}
+
+void BulkJob::write(std::vector<bulk::Change> changes)
 {
     constexpr qsizetype kFaultsShown = 5;
     using bulk::ChangeWriter;
-    const qint64 total = std::ssize(changes);
-    QProgressDialog *const dialog = openProgress(parent, title, total);
-    auto *const writer = new ChangeWriter(*session.client(), bulk::WriteMode::AsPlanned,
-                                          [&session] { return session.status().timeMs; });
-    writer->setParent(dialog);
-    const auto faults = std::make_shared<QStringList>();
-    const auto addFault = [faults](const QByteArray &key, const QString &why) {
-        if (faults->size() < kFaultsShown)
-            *faults += tr("“%1”: %2").arg(displayKey(key), why);
+    m_total = std::ssize(changes);
+    openProgress(tr("Writing…"));
+    auto *const writer = new ChangeWriter(*m_target->client(), bulk::WriteMode::AsPlanned,
+                                          [this] { return m_target->status().timeMs; });
+    writer->setParent(this);
+    const auto addFault = [this](const QByteArray &key, const QString &why) {
+        if (m_faults.size() < kFaultsShown)
+            m_faults += tr("“%1”: %2").arg(displayKey(key), why);
     };
-    QObject::connect(writer, &ChangeWriter::conflicted, dialog, [=](const QByteArray &key) {
+    connect(writer, &ChangeWriter::conflicted, this, [=](const QByteArray &key) {
         addFault(key, tr("Another client has changed it since the comparison."));
     });
-    QObject::connect(writer, &ChangeWriter::recordRefused, dialog,
-                     [=](qint64, const QByteArray &key, const QByteArray &why) {
-                         addFault(key, displaySentence(why));
-                     });
-    const auto update = [=] {
-        dialog->setLabelText(
-            tr("%1 of %2").arg(displayCount(writer->done()), displayKeyCount(total)));
-        // QProgressDialog::setValue() would handle events in the middle of this callback.
-        dialog->findChild<QProgressBar *>()->setValue(static_cast<int>(writer->done()));
-        if (!writer->isIdle())
-            return;
-        writer->disconnect(dialog);
-        closeProgress(dialog);
-        const bulk::WriteCounts &counts = writer->counts();
-        const qint64 changed = counts.written + counts.deleted;
-        if (!writer->stopReason().isEmpty())
-            *faults += displaySentence(writer->stopReason()) + u' ' +
-                       tr("Some other keys may have been changed too.");
-        if (!faults->isEmpty())
-            showText(parent,
-                     tr("Changed only %1 of %2").arg(displayCount(changed), displayKeyCount(total)),
-                     faults->join(u'\n'));
-        done(counts);
-    };
-    QObject::connect(writer, &ChangeWriter::progressed, dialog, update);
-    QObject::connect(dialog, &QProgressDialog::canceled, writer, [writer] {
-        writer->stop("you have stopped it");
-        Q_EMIT writer->progressed();
+    connect(writer, &ChangeWriter::recordRefused, this,
+            [=](qint64, const QByteArray &key, const QByteArray &why) {
+                addFault(key, displaySentence(why));
+            });
+    connect(writer, &ChangeWriter::progressed, this, [this, writer] { showWritten(*writer); });
+    // A stop waits for the open requests, so that the user learns how many keys have changed.
+    disconnect(m_progress, &QProgressDialog::canceled, this, &BulkJob::end);
+    connect(m_progress, &QProgressDialog::canceled, writer, [this, writer] {
+        writer->stop("you stopped it");
+        showWritten(*writer);
     });
     writer->addAll(std::move(changes));
+}
+
+void BulkJob::showWritten(bulk::ChangeWriter &writer)
+{
+    showProgress(tr("Changed %1 of %2"), writer.done(), m_total);
+    if (!writer.isIdle() || !m_progress)
+        return;
+    end();
+    const qint64 changed = writer.counts().written + writer.counts().deleted;
+    if (!writer.stopReason().isEmpty())
+        m_faults += displaySentence(writer.stopReason()) + u' ' +
+                    tr("Some other keys may have been changed too.");
+    if (!m_faults.isEmpty())
+        showText(m_page,
+                 tr("Changed only %1 of %2").arg(displayCount(changed), displayKeyCount(m_total)),
+                 m_faults.join(u'\n'));
+    Q_EMIT wrote(tr("Changed %1 in %2").arg(displayKeyCount(changed), m_targetName));
 }
 
 } // namespace dynakv::admin

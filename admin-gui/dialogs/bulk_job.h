@@ -1,24 +1,67 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/dialogs/preview_dialog.h"
+#include "admin-gui/session/connections.h"
 #include "shared/bulk/change_writer.h"
-#include "shared/bulk/planner.h"
+#include "shared/transfer/import_source.h"
 
-#include <QWidget>
+#include <QPointer>
 
-/// The two steps of a bulk change. Each shows its progress in a dialog in which the user can stop
-/// it.
+class QProgressDialog;
+
 namespace dynakv::admin {
 
 class Session;
 
-/// Compares \a source with the cluster. Calls \a done, or else shows why nothing was changed.
-void planChanges(QWidget *parent, Session &session, const QString &title, bulk::Source source,
-                 std::function<void(const bulk::Plan &)> done);
+/// One bulk change: compares a source with a cluster, shows the preview, and writes the changes
+/// that the user chooses. A key that another client changes after the comparison is left alone.
+///
+/// Call one of the four functions that begin a change. The job deletes itself at its end.
+class BulkJob final : public QObject
+{
+    Q_OBJECT
+public:
+    /// \a session must outlive \a page. \a clusterName is what the user calls its cluster.
+    BulkJob(QWidget *page, Session &session, QString clusterName);
+    ~BulkJob() override;
 
-/// Writes \a changes, each with a condition. Shows which keys were not changed, and calls \a done.
-void writeChanges(QWidget *parent, Session &session, const QString &title,
-                  std::vector<bulk::Change> changes,
-                  std::function<void(const bulk::WriteCounts &)> done);
+    void importFile(const QString &path);
+    /// Restores the keys of \a prefix from a backup.
+    void restore(const QString &path, const QByteArray &prefix);
+    /// Gives the keys of \a prefix the values that they had at the Unix time \a unixMs.
+    void revert(const QByteArray &prefix, qint64 unixMs);
+    /// Copies the keys of \a prefix to the cluster of \a target.
+    void copy(const QByteArray &prefix, const Connection &target);
+
+Q_SIGNALS:
+    /// Keys may have changed. \a summary says how many, and where.
+    void wrote(const QString &summary);
+
+private:
+    void openProgress(const QString &text);
+    void showProgress(const QString &text, qint64 done, qint64 total);
+    void end();
+    void fail(const QString &why);
+    void countFile(const bulk::Source &source, qint64 count, const std::function<void()> &then);
+    void estimateKeys(const QByteArray &prefix, const std::function<void()> &then);
+    void compareFile(const QString &path, transfer::ImportFormat format,
+                     const bulk::Planner::Options &options);
+    void compareClusters(const QByteArray &prefix, Connection target);
+    void compare(bulk::Source source, const bulk::Planner::Options &options);
+    void showCompared(qint64 keys);
+    void showPlan(const client::Result<bulk::Plan> &plan);
+    void write(std::vector<bulk::Change> changes);
+    void showWritten(bulk::ChangeWriter &writer);
+
+    QWidget *m_page;
+    Session &m_session;
+    Session *m_target; ///< The session of the window, or a child of this job.
+    QString m_targetName;
+    PreviewDialog::Content m_preview;
+    QPointer<QProgressDialog> m_progress;
+    qint64 m_total = 0;   ///< The keys to compare, and later those to write.
+    QStringList m_faults; ///< The first keys that were not written, each with the reason.
+};
 
 } // namespace dynakv::admin

@@ -29,8 +29,12 @@ static void addCommands(QTreeWidget *list, const QWidget *menu, const QString &t
                                     << action->shortcut().toString(QKeySequence::NativeText));
             row->setData(0, Qt::UserRole, QVariant::fromValue(action));
             row->setDisabled(!action->isEnabled());
+            // Possible commands come first, and among them those that begin with the text.
+            const bool begins = QString(text).remove(u' ').startsWith(typed, Qt::CaseInsensitive);
+            const int rank = !action->isEnabled() ? 2 : begins ? 0 : 1;
+            row->setData(1, Qt::UserRole, rank);
             int at = list->topLevelItemCount();
-            while (action->isEnabled() && at > 0 && list->topLevelItem(at - 1)->isDisabled())
+            while (at > 0 && list->topLevelItem(at - 1)->data(1, Qt::UserRole).toInt() > rank)
                 --at;
             list->insertTopLevelItem(at, row);
         }

@@ -98,8 +98,9 @@ void askToTurnHistoryOff(QWidget *parent, Session &session, const QByteArray &ke
                 {Tone::Warning,
                  longest->isEmpty() ? tr("Turn history off for all keys?")
                                     : tr("Turn history off for %1*?").arg(displayKey(*longest)),
-                 tr("Later changes cannot be taken back. The stored versions stay until you erase "
-                    "them with `dynakv history --erase`."),
+                 tr("You will not be able to revert later changes. The stored versions stay until "
+                    "you erase "
+                    "them with “dynakv history --erase”."),
                  {{tr("Turn off"), Question::Kind::Destructive}}},
                 [=, &session] { setKeep(parent, session, *longest, 0, done); });
     };

@@ -23,6 +23,14 @@ KeyJob::KeyJob(QWidget *parent, const QString &title, Source source, Step step, 
     proceed({});
 }
 
+void KeyJob::expect(const std::vector<KeyRange> &ranges)
+{
+    for (const KeyRange &range : ranges) {
+        m_total += range.count;
+        m_isTotalEstimated |= range.isEstimated;
+    }
+}
+
 void KeyJob::proceed(const QByteArray &error)
 {
     const bool isStep = !m_items.empty();
@@ -35,8 +43,10 @@ void KeyJob::proceed(const QByteArray &error)
             proceed(result);
         });
     };
-    if (m_count > 0)
-        setLabelText(tr("%1: %2 so far").arg(windowTitle(), displayKeyCount(m_count)));
+    if (m_count > 0 && m_total > 0)
+        setLabelText(tr("%1: %2 of %3")
+                         .arg(windowTitle(), displayCount(m_count),
+                              displayKeyCount(std::max(m_count, m_total), m_isTotalEstimated)));
     const bool mayGoOn = error.isEmpty() && isVisible();
     if (mayGoOn && isStep)
         return m_step(m_items.front(), next);
@@ -53,8 +63,8 @@ void KeyJob::proceed(const QByteArray &error)
                            : tr("Stopped. Keys or folders done: %1").arg(displayCount(m_count));
         showText(parentWidget(), title,
                  !error.isEmpty()        ? key + displaySentence(error)
-                 : m_ifStopped.isEmpty() ? tr("The others were left as they are.")
-                                         : tr("You have stopped it."));
+                 : m_ifStopped.isEmpty() ? tr("The remaining keys were not changed.")
+                                         : tr("You stopped it."));
     }
     m_done(m_count, mayGoOn);
 }

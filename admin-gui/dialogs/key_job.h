@@ -29,6 +29,9 @@ public:
     /// \a ifStopped is for a job that leaves nothing behind if it stops. It tells the user so.
     KeyJob(QWidget *parent, const QString &title, Source source, Step step, Done done,
            QString ifStopped = {});
+    /// Lets the progress name the number of keys in \a ranges as the total.
+    void expect(const std::vector<KeyRange> &ranges);
+
     /// Returns a source that reads the current values of \a ranges.
     static Source valuesOf(Session &session, std::vector<KeyRange> ranges);
 
@@ -41,6 +44,8 @@ private:
     QString m_ifStopped;
     Items m_items;
     qint64 m_count = 0;
+    qint64 m_total = 0;
+    bool m_isTotalEstimated = false;
 };
 
 } // namespace dynakv::admin

@@ -37,7 +37,7 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     m_value->setAccessibleName(tr("Value"));
     m_value->setPlainText(QStringLiteral("{\n  \n}"));
     m_value->setMinimumHeight(220);
-    m_kind->setAccessibleName(tr("Kind of value"));
+    m_kind->setAccessibleName(tr("Value type"));
     m_kind->addItems({tr("JSON"), tr("Text"), tr("File…")});
     auto *cancel = named(new QPushButton(tr("Cancel"), this), "newKeyCancel");
 
@@ -78,7 +78,7 @@ void NewKeyDialog::changeKind()
         m_value->clear();
     check();
     if (m_kind->currentIndex() == File)
-        askForFile(this, tr("Take the value from a file"), {},
+        askForFile(this, tr("Load the value from a file"), {},
                    [this](const QString &path) { readFile(path); });
 }
 
@@ -90,7 +90,7 @@ void NewKeyDialog::readFile(const QString &path)
     if (!isOpen || file.error() != QFileDevice::NoError)
         return showFailure(tr("%1 was not read: %2").arg(path, file.errorString()));
     if (bytes.size() > base::limits::kValueBytesMax)
-        return showFailure(tr("%1 is larger than a value can be.").arg(path));
+        return showFailure(tr("%1 is too large for a value.").arg(path));
     m_file = {bytes, true, QMimeDatabase().mimeTypeForFileNameAndData(path, bytes).name().toUtf8()};
     m_value->setPlaceholderText(tr("%1 (%2)").arg(path, displaySize(bytes.size())));
     check();
@@ -103,9 +103,9 @@ QString NewKeyDialog::inputError() const
         return tr(
             "A backslash in a key is written \\\\, a byte \\xHH with two hexadecimal digits.");
     if (key->isEmpty())
-        return tr("A key has at least one character.");
+        return tr("Type a name for the key.");
     if (key->size() > base::limits::kKeyBytesMax)
-        return tr("The key has %1 bytes; at most %2 are possible.")
+        return tr("The key has %1 bytes; the limit is %2.")
             .arg(key->size())
             .arg(base::limits::kKeyBytesMax);
     if (const auto fault = m_value->isJson() ? m_value->fault() : std::nullopt)
@@ -172,7 +172,7 @@ void NewKeyDialog::reject()
         tr("What you typed has not been saved."),
         {{tr("Discard"), Question::Kind::Destructive, close}, {tr("Keep editing")}}};
     const Question unanswered{Tone::Warning,
-                              tr("Close without an answer?"),
+                              tr("Close without waiting?"),
                               tr("No node has answered yet. The key may still be created."),
                               {{tr("Close"), Question::Kind::Plain, close}, {tr("Wait")}}};
     ask(this, m_isBusy ? unanswered : unsaved);

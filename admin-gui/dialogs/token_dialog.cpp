@@ -80,7 +80,7 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
         const auto file = client::readAccessFile(path);
         if (file && file->secrets.empty())
             return remember(*file->credentials->rights);
-        showText(this, tr("No token was read"),
+        showText(this, tr("The file has no valid token"),
                  file ? path : displaySentence(file.error().message));
     };
     const auto own = accessFile.isEmpty() ? base::Error() : client::readAccessFile(accessFile);
@@ -106,8 +106,7 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
     auto *form = new QFormLayout(new QWidget);
     QLineEdit *read = newField("tokenRead", tr("config/, flags/ or * for all keys"), nullptr);
     QLineEdit *write = newField("tokenWrite", read->placeholderText(), nullptr);
-    QLineEdit *name =
-        newField("tokenName", tr("Who uses it; by default the name of the file"), nullptr);
+    QLineEdit *name = newField("tokenName", tr("Who uses it (default: the file name)"), nullptr);
     auto *days = new QSpinBox;
     days->setRange(1, 3650);
     days->setValue(90);
@@ -170,7 +169,7 @@ void TokenDialog::revoke()
     field->setText(m_list->currentIndex().siblingAtColumn(0).data().toString());
     const Question question{Tone::Bad,
                             tr("Revoke this token?"),
-                            tr("Each node refuses it as soon as it is reached."),
+                            tr("Nodes refuse the token as soon as they learn of this."),
                             {{tr("Revoke"), Question::Kind::Destructive}},
                             field};
     confirm(this, question, [this, field] {

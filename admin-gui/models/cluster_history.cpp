@@ -7,6 +7,31 @@
 
 namespace dynakv::admin {
 
+/// A move that began and ended between two statuses shows as a new voter of its partition.
+void ClusterHistory::noteMoves(const base::api::ClusterStatus &status, qint64 nowMs)
+{
+    using base::api::GroupStatus;
+    m_moves.removeIf(
+        [nowMs](QMap<NodeMove, qint64>::iterator move) { return *move < nowMs - kMoveShownMs; });
+    const QList<GroupStatus> before =
+        std::exchange(m_groups, status.groups.value_or(QList<GroupStatus>()));
+    for (qsizetype i = 0; i < m_groups.size(); ++i) {
+        const GroupStatus &now = m_groups.at(i);
+        const QByteArrayList &oldVoters = (before.isEmpty() ? now : before[i]).voters;
+        NodeMove move{now.outgoing, now.incoming};
+        for (const QByteArray &id : now.voters)
+            if (!oldVoters.contains(id))
+                move.to = id;
+        for (const QByteArray &id : oldVoters)
+            if (!now.voters.contains(id))
+                move.from = id;
+        if (move.from.isEmpty()) // The partition gets one more copy.
+            move.from = oldVoters.value(0);
+        if (!move.from.isEmpty() && !move.to.isEmpty() && move.from != move.to)
+            m_moves[move] = nowMs;
+    }
+}
+
 QList<ClusterHistory::Event> ClusterHistory::add(const base::api::ClusterStatus &status,
                                                  qint64 nowMs)
 {
@@ -29,10 +54,11 @@ QList<ClusterHistory::Event> ClusterHistory::add(const base::api::ClusterStatus 
                                                      : Event{Kind::Back, tr("%1 is back")};
         events.append({event.kind, event.text.arg(displayKey(member.address))});
     }
+    noteMoves(status, nowMs);
     const bool isMoving = status.placement.moving > 0;
     if (std::exchange(m_isMoving, isMoving) != isMoving)
-        events += isMoving ? Event{Kind::Moving, tr("Data began to move")}
-                           : Event{Kind::Moved, tr("Data has moved")};
+        events += isMoving ? Event{Kind::Moving, tr("Data started moving")}
+                           : Event{Kind::Moved, tr("Data finished moving")};
     return events;
 }
 

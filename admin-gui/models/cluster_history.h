@@ -4,10 +4,23 @@
 #include "shared/base/api/cluster_status.h"
 
 #include <QHash>
+#include <QMap>
 #include <QList>
 #include <QString>
 
 namespace dynakv::admin {
+
+/// Partitions go from one member to another. Both are named by their ids.
+struct NodeMove
+{
+    QByteArray from = {};
+    QByteArray to = {};
+    bool operator==(const NodeMove &) const = default;
+    bool operator<(const NodeMove &other) const
+    {
+        return std::tie(from, to) < std::tie(other.from, other.to);
+    }
+};
 
 /// Remembers what the window has seen of a cluster: the load of each member, and what has changed.
 /// Nodes keep no such history.
@@ -16,6 +29,9 @@ class ClusterHistory
 public:
     /// Samples are kept for this long.
     static constexpr qint64 kSpanMs = 120'000;
+
+    /// A move is shown for so long after its end, because a small one takes less than a second.
+    static constexpr qint64 kMoveShownMs = 5000;
 
     struct Sample
     {
@@ -39,10 +55,17 @@ public:
         return m_samples.value(id);
     }
 
+    /// Returns the moves that are under way or have just ended.
+    [[nodiscard]] QList<NodeMove> moves() const { return m_moves.keys(); }
+
 private:
+    void noteMoves(const base::api::ClusterStatus &status, qint64 nowMs);
+
     /// The state of each member id: `alive`, `down` or `left`.
     QHash<QByteArray, QByteArray> m_states;
     QHash<QByteArray, QList<Sample>> m_samples;
+    QList<base::api::GroupStatus> m_groups; ///< Those of the last status.
+    QMap<NodeMove, qint64> m_moves;         ///< When each move was last seen.
     bool m_isMoving = false;
 };
 

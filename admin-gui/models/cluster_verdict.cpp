@@ -55,7 +55,7 @@ void addOutage(Verdict &verdict, const PartitionStates &states)
         addCause(verdict, Level::Outage,
                  tr("Outage: locks, counters and conditional writes fail for %1")
                      .arg(lacking == 100 ? tr("all data") : tr("%1 % of the data").arg(lacking)),
-                 tr("Plain reads and writes go on, but reads can be old."));
+                 tr("Plain reads and writes still work, but reads may be out of date."));
 }
 
 /// Returns whether a member is down.
@@ -127,9 +127,10 @@ void addProblems(Verdict &verdict, const ClusterStatus &status, const QByteArray
             details[problem.code] += problem.detail;
     for (const auto [code, all] : details.asKeyValueRange()) {
         const QString more =
-            all.size() == 1 ? QString()
-                            : u' ' + displayCount(all.size() - 1, tr("1 more node has this too."),
-                                                  tr("%1 more nodes have this too."));
+            all.size() == 1
+                ? QString()
+                : u' ' + displayCount(all.size() - 1, tr("This also affects 1 other node."),
+                                      tr("This also affects %1 other nodes."));
         const bool isPassing = code == "not_ready";
         addCause(verdict, isPassing ? Level::Busy : Level::Warning,
                  isPassing ? tr("A node is joining or leaving")

@@ -31,6 +31,9 @@ public:
     /// Drops all rows if the delimiter changes.
     void setDelimiter(const QByteArray &delimiter);
     [[nodiscard]] const QByteArray &delimiter() const { return m_delimiter; }
+    /// Returns the delimiter inside the folder \a prefix. Where it is `/`, the keys of a Redis
+    /// database are still grouped at `:`.
+    [[nodiscard]] QByteArray delimiterIn(const QByteArray &prefix) const;
     void clear() override;
     void refreshVisible(const QModelIndexList &rows) override;
     void refreshAround(const QByteArray &key) override;

@@ -38,13 +38,21 @@ void KeyModel::clear()
     Q_EMIT progressed();
 }
 
-void KeyModel::search(const QByteArray &prefix, const QByteArray &text)
+void KeyModel::search(const QByteArray &prefix, const QByteArray &text, bool isInValues)
 {
     clear();
     restart(prefix);
     m_search = text;
+    m_isInValues = isInValues;
     m_isActive = true;
     fetchNextPage();
+}
+
+client::ListQuery KeyModel::queryFor(const QByteArray &prefix) const
+{
+    client::ListQuery query{.prefix = prefix, .limit = kPageRows};
+    (m_isInValues ? query.valueSearch : query.search) = m_search;
+    return query;
 }
 
 void KeyModel::retry()
@@ -76,7 +84,9 @@ void KeyModel::fetchNextPage()
         return;
     m_isFetchingNextPage = true;
     Q_EMIT progressed();
-    fetch({prefix(), {}, m_nextCursor, kPageRows, {}, m_search}, [this](const KeyPage *page) {
+    client::ListQuery query = queryFor(prefix());
+    query.after = m_nextCursor;
+    fetch(query, [this](const KeyPage *page) {
         m_isFetchingNextPage = false;
         m_hasNextPageFailed = !page;
         if (page) {
@@ -132,7 +142,9 @@ void KeyModel::appendHits(const KeyPage &page)
 
 void KeyModel::refreshHit(const QByteArray &key)
 {
-    fetch({key, {}, {}, 1, {}, m_search}, [this, key](const KeyPage *page) {
+    client::ListQuery query = queryFor(key);
+    query.limit = 1;
+    fetch(query, [this, key](const KeyPage *page) {
         if (!page || (!m_isComplete && rowOf(key) < 0))
             return;
         Entries hits = m_segments[0].entries;

@@ -36,26 +36,39 @@ void KeyRows::restart(const QByteArray &prefix)
 {
     ++m_generation;
     m_prefix = prefix;
+    m_partitionsUnread = 0;
     m_hasAnswer = m_isOutdated = m_hasExpiringKeys = false;
+}
+
+template <typename Page>
+client::Callback<Page> KeyRows::callbackFor(std::function<void(const Page *)> done)
+{
+    return [this, generation = m_generation,
+            done = std::move(done)](const client::Result<Page> &answer) {
+        if (generation != m_generation)
+            return;
+        m_isOutdated = !answer.ok();
+        if (!answer.ok())
+            Q_EMIT failed(displaySentence(answer.failure.message));
+        done(answer.ok() ? &*answer.value : nullptr);
+    };
 }
 
 void KeyRows::fetch(const client::ListQuery &query, std::function<void(const KeyPage *)> done)
 {
-    m_source.fetchKeys(query, this,
-                       [this, generation = m_generation,
-                        done = std::move(done)](const client::Result<KeyPage> &answer) {
-                           if (generation != m_generation)
-                               return;
-                           m_isOutdated = !answer.ok();
-                           if (!answer.ok())
-                               Q_EMIT failed(displaySentence(answer.failure.message));
-                           done(answer.ok() ? &*answer.value : nullptr);
-                       });
+    m_source.fetchKeys(query, this, callbackFor(std::move(done)));
+}
+
+void KeyRows::fetchValues(const client::ListQuery &query,
+                          std::function<void(const client::ValuePage *)> done)
+{
+    m_source.fetchValues(query, this, callbackFor(std::move(done)));
 }
 
 void KeyRows::updateFlags(const KeyPage &page)
 {
     m_hasAnswer = true;
+    m_partitionsUnread = page.partitionsUnread;
     m_hasExpiringKeys |= std::ranges::any_of(
         page.keys, [](const KeyEntry &entry) { return entry.expiresAtMs.has_value(); });
 }

@@ -38,14 +38,19 @@ public:
     /// was deleted.
     virtual void fetchKeys(const client::ListQuery &query, QObject *context,
                            client::Callback<base::api::KeyPage> done) = 0;
+    /// Works like fetchKeys(), but the page has the values.
+    virtual void fetchValues(const client::ListQuery &, QObject *,
+                             client::Callback<client::ValuePage>)
+    {
+    }
     /// Returns what is known of a value, and may begin to load it. Call it only for visible rows.
     [[nodiscard]] virtual ValuePreview previewOf(const base::api::KeyEntry &) { return {}; }
     /// Returns the time of the cluster, Unix ms. The clock of this machine may be wrong.
     [[nodiscard]] virtual qint64 nowMs() const;
 };
 
-/// Base class for the keys under a prefix: as one list (KeyModel) or in folders (FolderModel).
-/// Loads only the parts that the user has looked at.
+/// Base class for the keys under a prefix: as one list (KeyModel), in folders (FolderModel), or
+/// sorted by a column (SortedKeys).
 ///
 /// Borrows the source, which must outlive the model.
 class KeyRows : public QAbstractItemModel
@@ -89,6 +94,8 @@ public:
     [[nodiscard]] bool hasAnswer() const { return m_hasAnswer; }
     /// Returns whether the last request has failed, so that the rows may be old.
     [[nodiscard]] bool isOutdated() const { return m_isOutdated; }
+    /// Returns the number of partitions whose keys the last page lacked, because of an outage.
+    [[nodiscard]] qint64 partitionsUnread() const { return m_partitionsUnread; }
     /// Returns whether a page since setPrefix() had a key that expires.
     [[nodiscard]] bool hasExpiringKeys() const { return m_hasExpiringKeys; }
 
@@ -115,7 +122,7 @@ protected:
     {
         return estimate > 1000 && qAbs(estimate - loaded) < loaded / 8 ? loaded : estimate;
     }
-    /// Updates hasAnswer() and hasExpiringKeys().
+    /// Updates hasAnswer(), partitionsUnread() and hasExpiringKeys().
     void updateFlags(const base::api::KeyPage &page);
     /// Replaces the rows \a begin to \a end by \a fresh. Inserts, removes and changes single rows,
     /// so that a view keeps its selection and scroll position.
@@ -127,13 +134,20 @@ protected:
     void mergeRows(std::vector<Row> &rows, std::size_t begin, std::size_t end,
                    std::vector<Row> fresh, Name name, Content content, const QModelIndex &parent,
                    int offset, const std::function<void()> &afterStep);
+    /// Works like fetch(), but the page has the values.
+    void fetchValues(const client::ListQuery &query,
+                     std::function<void(const client::ValuePage *)> done);
     /// Returns the data of a cell in the row of a key.
     [[nodiscard]] QVariant cell(const base::api::KeyEntry &entry, int column, int role) const;
 
 private:
+    template <typename Page>
+    client::Callback<Page> callbackFor(std::function<void(const Page *)> done);
+
     KeySource &m_source;
     QByteArray m_prefix;
     quint64 m_generation = 0;
+    qint64 m_partitionsUnread = 0;
     bool m_hasAnswer = false;
     bool m_isOutdated = false;
     bool m_hasExpiringKeys = false;

@@ -195,7 +195,7 @@ QVariant MemberModel::headerData(int section, Qt::Orientation orientation, int r
     static constexpr const char *kTitles[] = {
         QT_TR_NOOP("State"),      QT_TR_NOOP("Address"),    QT_TR_NOOP("Zone"),
         QT_TR_NOOP("Partitions"), QT_TR_NOOP("Keys"),       QT_TR_NOOP("Data"),
-        QT_TR_NOOP("Memory"),     QT_TR_NOOP("Disk"),       QT_TR_NOOP("To be sent"),
+        QT_TR_NOOP("Memory"),     QT_TR_NOOP("Disk"),       QT_TR_NOOP("Pending"),
         QT_TR_NOOP("Compared"),   QT_TR_NOOP("Round trip"), QT_TR_NOOP("Since"),
         QT_TR_NOOP("Version")};
     return tr(kTitles[section]);

@@ -3,9 +3,11 @@ dynakv_library(dynakv_admin_session
     SOURCES
         key_document.h key_document.cpp
         connections.h connections.cpp
+        deleted_keys.h deleted_keys.cpp
         session.h session.cpp
         heap.h heap.cpp
         readable_keys.h readable_keys.cpp
         sample_cluster.h sample_cluster.cpp
+        sample_data.h sample_data.cpp
         value_previews.h value_previews.cpp
     LINK dynakv_admin_models dynakv_client Qt6::Network)

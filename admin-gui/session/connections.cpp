@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/session/connections.h"
 
+#include "admin-gui/models/display_text.h"
 #include "shared/base/limits.h"
 
 #include <QSettings>
@@ -9,6 +10,14 @@
 #include <algorithm>
 
 namespace dynakv::admin {
+
+QString displayConnection(const Connection &connection)
+{
+    QStringList parts{connection.name, connection.address, connection.access,
+                      connection.isReadOnly ? tr("read only") : QString()};
+    parts.removeAll(QString());
+    return parts.join(QStringLiteral("  ·  "));
+}
 
 base::Result<base::Endpoint> parseNodeAddress(const QString &text)
 {

@@ -30,6 +30,9 @@ struct Connection
     }
 };
 
+/// Returns the name, the address and the rights of \a connection on one line.
+QString displayConnection(const Connection &connection);
+
 /// Parses an address as a user enters it: `HOST`, `HOST:PORT` or a URL like `http://HOST:PORT/`.
 base::Result<base::Endpoint> parseNodeAddress(const QString &text);
 

@@ -77,6 +77,7 @@ void KeyDocument::close()
     ++m_generation;
     m_key.clear();
     m_watch.reset();
+    m_newTtlSeconds.reset();
     m_value = {};
     startExpiry(0);
     setState(State::Empty);
@@ -88,6 +89,7 @@ void KeyDocument::open(const QByteArray &key)
         return;
     const quint64 generation = ++m_generation;
     m_key = key;
+    m_newTtlSeconds.reset();
     m_isChecking = false;
     m_watch = std::make_unique<client::Watch>(*m_session.client(), key, false,
                                               [this](const auto &event) { handleEvent(event); });
@@ -158,6 +160,13 @@ void KeyDocument::startExpiry(qint64 ttlSeconds)
 {
     m_ttlSeconds = ttlSeconds;
     m_expiry = expiryOf(ttlSeconds);
+}
+
+Value KeyDocument::withNewTtl(Value value) const
+{
+    value.keepsExpiry &= !m_newTtlSeconds;
+    value.ttlSeconds = m_newTtlSeconds.value_or(value.ttlSeconds);
+    return value;
 }
 
 QDeadlineTimer KeyDocument::expiryOf(qint64 ttlSeconds)
@@ -242,7 +251,7 @@ void KeyDocument::replace(const Value &value, const QByteArray &version)
         else
             reportConflict(conflictWith(stored));
     };
-    m_session.client()->replace(m_key, version, withSameExpiry(value), this, done);
+    m_session.client()->replace(m_key, version, withNewTtl(withSameExpiry(value)), this, done);
 }
 
 /// A save waits while the cluster notices a failure, but not for a majority that is known to be
@@ -320,7 +329,7 @@ void KeyDocument::put(const Value &value)
         else
             reportSaveFailure(answer.failure.message, answer.failure.outcomeUnknown);
     };
-    m_session.client()->put(m_key, withTimeLeft(value, m_expiry), this, done);
+    m_session.client()->put(m_key, withNewTtl(withTimeLeft(value, m_expiry)), this, done);
 }
 
 void KeyDocument::finishSave(const Value &value, const QByteArray &version)
@@ -328,9 +337,14 @@ void KeyDocument::finishSave(const Value &value, const QByteArray &version)
     m_value = value;
     m_value.version = version;
     m_value.updatedAtMs = m_session.nowMs();
-    setState(State::Ready);
     const auto before = std::exchange(m_before, std::nullopt);
-    Q_EMIT changed(before ? Change{m_key, *before, m_expiry, version} : Change());
+    const auto newTtlSeconds = std::exchange(m_newTtlSeconds, std::nullopt);
+    const Change change =
+        before ? Change{m_key, *before, m_expiry, version, newTtlSeconds.has_value()} : Change();
+    if (newTtlSeconds)
+        startExpiry(*newTtlSeconds);
+    setState(State::Ready);
+    Q_EMIT changed(change);
     Q_EMIT saved(m_key);
 }
 
@@ -415,8 +429,10 @@ void KeyDocument::undo(const Change &change)
         m_session.client()->create(change.key, withTimeLeft(change.before, change.expiry), this,
                                    done);
     else
-        m_session.client()->replace(change.key, change.version, withSameExpiry(change.before), this,
-                                    done);
+        m_session.client()->replace(change.key, change.version,
+                                    change.hasNewExpiry ? withTimeLeft(change.before, change.expiry)
+                                                        : withSameExpiry(change.before),
+                                    this, done);
 }
 
 /// It is not known whether \a change was undone. Reads the stored value to find out.

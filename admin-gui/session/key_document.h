@@ -35,7 +35,8 @@ public:
         QByteArray key = {};
         client::Value before = {};
         QDeadlineTimer expiry{QDeadlineTimer::Forever};
-        QByteArray version = {}; ///< The version after the change; empty if the key was deleted.
+        QByteArray version = {};   ///< The version after the change; empty if the key was deleted.
+        bool hasNewExpiry = false; ///< The save has replaced `expiry`, so undo() restores it.
     };
 
     /// Borrows the session, which must outlive the document.
@@ -51,6 +52,10 @@ public:
     /// Saves \a value even if another client changed the key. A stored key keeps its expiry. A
     /// deleted key is created with the time it had left, an expired one with its full time to live.
     void overwrite(const client::Value &value);
+    /// Lets the next save give the key a time to live of \a seconds, or none if that is 0. With
+    /// nothing, the save keeps the expiry.
+    void setNewTtl(std::optional<qint64> seconds) { m_newTtlSeconds = seconds; }
+    [[nodiscard]] std::optional<qint64> newTtl() const { return m_newTtlSeconds; }
     /// Deletes the value that the user has seen, or with \a isForced any value.
     void remove(bool isForced = false);
     /// Compares the value with the stored one soon. Emits outdated() if they differ.
@@ -112,6 +117,7 @@ private:
     void handleEvent(const client::Event &event);
     void checkNow();
     void startExpiry(qint64 ttlSeconds);
+    [[nodiscard]] client::Value withNewTtl(client::Value value) const;
     [[nodiscard]] bool hasExpired() const;
     void replace(const client::Value &value, const QByteArray &version);
     [[nodiscard]] bool mayRetry() const;
@@ -140,6 +146,7 @@ private:
     client::Value m_value;
     std::optional<client::Value> m_before; ///< The value that the running save replaces.
     qint64 m_ttlSeconds = 0;
+    std::optional<qint64> m_newTtlSeconds;
     QDeadlineTimer m_expiry{QDeadlineTimer::Forever}; ///< Expiry of the stored value.
     int m_patienceMs = 15'000; ///< A cluster needs a few seconds to notice that a node is down.
     QDeadlineTimer m_patience = {};

@@ -40,12 +40,13 @@ void Listing::ask(qsizetype index) const
     part.prefix = prefixes[index];
     part.after = index == first ? query.after.mid(colon + 1) : QByteArray();
     if (!isShown || !folder.isEmpty())
-        part = {.prefix = part.prefix, .limit = 1};
+        part = {.prefix = part.prefix, .limit = 1, .mayBePartial = query.mayBePartial};
     client->keys(part, context, [=, next = *this](client::Result<KeyPage> answer) mutable {
         if (!answer.ok())
             return next.done(answer);
         const qint64 count = answer.value->totalEstimate;
         next.page.totalEstimate += count;
+        next.page.partitionsUnread = answer.value->partitionsUnread;
         if (isShown && folder.isEmpty())
             next.add(index, *answer.value);
         else if (isShown && !answer.value->keys.empty() && folder >= next.query.from)

@@ -2,15 +2,18 @@
 #include "admin-gui/session/sample_cluster.h"
 
 #include "admin-gui/models/display_text.h"
-#include "shared/client/history.h"
 #include "admin-gui/models/member_model.h"
+#include "admin-gui/session/sample_data.h"
+#include "shared/client/history.h"
 
 #include <QCoreApplication>
+#include <QDateTime>
 #include <QFile>
 #include <QStandardPaths>
 #include <QTcpServer>
 
 #include <array>
+#include <cmath>
 
 namespace dynakv::admin {
 namespace {
@@ -19,20 +22,6 @@ constexpr int kFirstNodes = 3;
 /// Not the usual port: a program that expects a real node there must not write to a sample.
 constexpr quint16 kFirstPort = 16660;
 constexpr quint16 kLastPort = 17660;
-
-constexpr char kSamples[] = R"({"op":"put","key":"config/app.yaml","value":)"
-                            R"("# Edit me, and press Ctrl+S.\nname: shop\nworkers: 4\n)"
-                            R"(database:\n  host: db.example.org\n  tls: true\n"}
-{"op":"put","key":"config/limits","value":{"uploads_per_day":50,"max_file_mib":25}}
-{"op":"put","key":"config/limits","value":{"uploads_per_day":100,"max_file_mib":25}}
-{"op":"put","key":"counters/visits","value":1042}
-{"op":"put","key":"flags/dark-mode","value":true}
-{"op":"put","key":"flags/new-checkout","value":false}
-{"op":"put","key":"greeting","value":"Hello from DynaKV"}
-{"op":"put","key":"sessions/7f3a","ttl":3600,"value":{"user":"ada","cart":["book","tea"]}}
-{"op":"put","key":"users/ada","value":{"name":"Ada Lovelace","born":1815,"roles":["admin"]}}
-{"op":"put","key":"users/grace","value":{"name":"Grace Hopper","born":1906,"roles":[]}}
-)";
 
 bool isFree(quint16 port)
 {
@@ -57,6 +46,8 @@ SampleCluster::SampleCluster(QObject *parent)
     m_waitTimer.setSingleShot(true);
     m_waitTimer.setInterval(100);
     connect(&m_waitTimer, &QTimer::timeout, this, &SampleCluster::waitForNodes);
+    m_trafficTimer.setInterval(200);
+    connect(&m_trafficTimer, &QTimer::timeout, this, &SampleCluster::sendTraffic);
 }
 
 SampleCluster::~SampleCluster()
@@ -197,13 +188,16 @@ void SampleCluster::writeSamples()
 {
     const auto finish = [this, node = m_client->nodeInUse()] {
         m_hasSamples = true;
+        if (!m_shop)
+            m_shop = std::make_unique<client::RestClient>(std::vector{node});
+        m_trafficTimer.start();
         cancelStart();
         Q_EMIT ready(node);
     };
     if (m_hasSamples)
         return finish();
     m_client->batch(
-        kSamples, m_client.get(), [=, this, asked = m_client.get()](const auto &answer) {
+        sampleLines(), m_client.get(), [=, this, asked = m_client.get()](const auto &answer) {
             const auto isStored = [](const client::LineResult &line) { return line.status == 200; };
             if (asked == m_client.get()) {
                 if (answer.ok() && std::ranges::all_of(*answer.value, isStored))
@@ -212,6 +206,23 @@ void SampleCluster::writeSamples()
                     m_waitTimer.start();
             }
         });
+}
+
+/// Sends a few requests to each running node. Their number rises and falls, as real traffic does.
+void SampleCluster::sendTraffic()
+{
+    constexpr int kOpenMax = 30;
+    double phase = double(QDateTime::currentMSecsSinceEpoch()) / 3000;
+    for (const auto &[address, process] : m_nodes) {
+        const long count = std::lround(2.4 + 1.4 * std::sin(++phase));
+        for (long i = 0; i < count && isRunning(address) && m_openRequests < kOpenMax; ++i) {
+            client::Request request = randomSampleRequest();
+            request.nodes = {*base::parseEndpoint(address)};
+            request.isOneRound = true;
+            ++m_openRequests;
+            m_shop->ask(request, this, [this](const client::Response &) { --m_openRequests; });
+        }
+    }
 }
 
 bool SampleCluster::isRunning(const QByteArray &address) const

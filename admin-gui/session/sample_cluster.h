@@ -12,9 +12,9 @@
 
 namespace dynakv::admin {
 
-/// A cluster on this computer to try DynaKV: processes of `dynakvd` with a few sample keys, in a
-/// temporary directory. The processes and their data end with this object. The processes also end
-/// if this program crashes.
+/// A cluster on this computer to try DynaKV: processes of `dynakvd` with sample keys and light
+/// traffic, in a temporary directory. The processes and their data end with this object. The
+/// processes also end if this program crashes.
 class SampleCluster final : public QObject
 {
     Q_OBJECT
@@ -59,12 +59,16 @@ private:
     /// Turns history on for some samples, and then writes them. \a index: the next prefix.
     void keepHistory(std::size_t index = 0);
     void writeSamples();
+    void sendTraffic();
     void clear();
 
     std::unique_ptr<QTemporaryDir> m_directory;
     std::map<QByteArray, std::unique_ptr<QProcess>> m_nodes;
     std::unique_ptr<client::RestClient> m_client; ///< Exists only during start().
     QTimer m_waitTimer;
+    std::unique_ptr<client::RestClient> m_shop; ///< Sends the traffic.
+    QTimer m_trafficTimer;
+    int m_openRequests = 0;
     quint16 m_nextPort = 0;
     bool m_hasSamples = false;
 };

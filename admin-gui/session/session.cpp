@@ -225,8 +225,17 @@ void Session::setState(State state)
 void Session::fetchKeys(const client::ListQuery &query, QObject *context,
                         client::Callback<KeyPage> done)
 {
+    client::ListQuery partial = query;
+    partial.mayBePartial = true;
     if (m_client)
-        listReadableKeys(*m_client, *m_rights, query, context, std::move(done));
+        listReadableKeys(*m_client, *m_rights, partial, context, std::move(done));
+}
+
+void Session::fetchValues(const client::ListQuery &query, QObject *context,
+                          client::Callback<client::ValuePage> done)
+{
+    if (m_client)
+        m_client->values(query, context, std::move(done));
 }
 
 ValuePreview Session::previewOf(const base::api::KeyEntry &entry)

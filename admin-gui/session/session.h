@@ -78,6 +78,8 @@ public:
 
     void fetchKeys(const client::ListQuery &query, QObject *context,
                    client::Callback<base::api::KeyPage> done) override;
+    void fetchValues(const client::ListQuery &query, QObject *context,
+                     client::Callback<client::ValuePage> done) override;
     [[nodiscard]] ValuePreview previewOf(const base::api::KeyEntry &entry) override;
     [[nodiscard]] qint64 nowMs() const override { return KeySource::nowMs() + m_clockOffsetMs; }
 

@@ -79,15 +79,14 @@ QString ValueView::hint(qint64 storedBytes) const
     case Edit::Now:
         return {};
     case Edit::OnRequest:
-        return tr("This value is large (%1), so it is read only at first.")
-            .arg(displaySize(storedBytes));
+        return tr("This value is large (%1), so it opens read only.").arg(displaySize(storedBytes));
     case Edit::TooLarge:
         return tr("This value is too large to edit here (%1). It is read only, but you can replace "
-                  "it by a file.")
+                  "it with a file.")
             .arg(displaySize(storedBytes));
     case Edit::LongText:
         return tr("This value has a line of more than 64 KiB. It is read only, but you can replace "
-                  "it by a file.");
+                  "it with a file.");
     case Edit::Never:
         break;
     }

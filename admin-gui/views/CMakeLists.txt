@@ -1,10 +1,11 @@
 # The pages of the main window.
 dynakv_library(dynakv_admin_views
     SOURCES
-        browser_page.h browser_page.cpp
+        browser_page.h browser_page.cpp browser_menu.cpp
         changes_page.h changes_page.cpp
         connect_page.h connect_page.cpp
         folder_choice.h folder_choice.cpp
+        folder_panel.h folder_panel.cpp
         header_bar.h header_bar.cpp
         history_panel.h history_panel.cpp
         key_actions.h key_actions.cpp

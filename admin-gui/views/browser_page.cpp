@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/browser_page.h"
 
+#include "admin-gui/dialogs/bulk_job.h"
 #include "admin-gui/dialogs/new_key_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/session/deleted_keys.h"
 #include "admin-gui/session/readable_keys.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/values/difference_view.h"
+#include "admin-gui/views/folder_panel.h"
 #include "admin-gui/views/history_panel.h"
 #include "admin-gui/views/key_actions.h"
 #include "admin-gui/views/key_panel.h"
@@ -16,6 +19,7 @@
 
 #include <QMenu>
 #include <QSplitter>
+#include <QStackedWidget>
 
 namespace dynakv::admin {
 
@@ -27,6 +31,8 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     , m_document(session)
     , m_keys(new KeyPanel(session, this))
     , m_value(new ValuePanel(m_document, this))
+    , m_folder(new FolderPanel(session, this))
+    , m_middle(new QStackedWidget(this))
     , m_history(new HistoryPanel(session, this))
     , m_actions(new KeyActions(session, this))
     , m_menu(named(new QMenu(tr("&Selection"), this), "selectionMenu"))
@@ -35,13 +41,15 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setChildrenCollapsible(false);
     splitter->setHandleWidth(1);
     splitter->addWidget(m_keys);
-    splitter->addWidget(m_value);
+    m_middle->addWidget(m_value);
+    m_middle->addWidget(m_folder);
+    splitter->addWidget(m_middle);
     splitter->addWidget(m_history);
     splitter->setSizes({580, 700, 600});
     m_history->setMinimumWidth(300);
     m_history->hide();
     m_keys->setMinimumWidth(300);
-    m_value->setMinimumWidth(420);
+    m_middle->setMinimumWidth(420);
     auto *stale = named(new Banner(this), "staleNotice");
     stale->hide();
     fillBox(new QVBoxLayout(this), {}, 0, {BoxPart(splitter, 1), stale});
@@ -52,7 +60,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
         else if (stale->isHidden())
             stale->showMessage(
                 Tone::Warning,
-                tr("Stale: too few nodes answer, so keys and values may lack recent writes."),
+                tr("Too few nodes are reachable, so keys and values may be out of date."),
                 {tr("Reload"), [this] { refresh(); }});
     });
 
@@ -69,6 +77,11 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     connect(&m_document, &KeyDocument::undone, this, &BrowserPage::showUndoResult);
     // Queued, because a click makes the row the current one before it selects the row.
     connect(m_keys, &KeyPanel::keyChosen, this, &BrowserPage::openKey, Qt::QueuedConnection);
+    connect(m_keys, &KeyPanel::editRequested, this, &BrowserPage::edit, Qt::QueuedConnection);
+    connect(&m_document, &KeyDocument::loaded, this, [this] {
+        if (const auto part = std::exchange(m_partToEdit, {}))
+            edit(m_document.key(), *part);
+    });
     connect(m_keys, &KeyPanel::newKeyRequested, this, &BrowserPage::newKey);
     connect(m_actions, &KeyActions::statusMessage, this, &BrowserPage::statusMessage);
     connect(m_actions, &KeyActions::keysChanged, this, [this](const QByteArray &newKey) {
@@ -79,6 +92,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     });
     buildMenu();
     connectHistory();
+    connectFolders();
     connect(m_value, &ValuePanel::statusMessage, this, &BrowserPage::statusMessage);
     connect(&m_document, &KeyDocument::saved, m_keys,
             [this](const QByteArray &key) { m_keys->reveal(key); });
@@ -113,15 +127,69 @@ void BrowserPage::connectHistory()
         if (const auto all = m_keys->selection(); all.size() == 1 && all[0].isFolder())
             m_history->showFolder(all[0].name);
     });
+    connect(
+        m_history, &HistoryPanel::revertRequested, this,
+        [this](const QByteArray &prefix, qint64 unixMs) { newBulkJob()->revert(prefix, unixMs); });
+    connect(m_keys, &KeyPanel::nothingFound, this, [this](const QByteArray &typed) {
+        if (!m_session.isOpen())
+            return;
+        findDeletedKey(*m_session.client(), typed, this, [this, typed](const auto &entry) {
+            m_keys->showDeletedKey(typed, entry.key,
+                                   displayAge(entry.updatedAtMs, m_session.nowMs()));
+        });
+    });
+    connect(m_keys, &KeyPanel::historyRequested, this, [this](const QByteArray &key) {
+        showHistoryOf(key);
+        m_history->show();
+    });
     connect(&m_document, &KeyDocument::changed, m_history, &HistoryPanel::reload);
     connect(&m_document, &KeyDocument::undone, m_history, &HistoryPanel::reload);
     connect(&m_document, &KeyDocument::outdated, m_history, &HistoryPanel::reload);
 }
 
+/// A selected folder takes the place of the value, unless that has unsaved text.
+void BrowserPage::connectFolders()
+{
+    connect(m_keys, &KeyPanel::selectionChanged, this, [this] {
+        const QByteArray prefix = selectedPrefix();
+        if (prefix.isEmpty() || m_value->isModified())
+            return;
+        m_folder->showFolder(prefix);
+        m_middle->setCurrentWidget(m_folder);
+    });
+    connect(m_value, &ValuePanel::stateChanged, this, [this] {
+        if (m_value->isModified() || m_document.state() == KeyDocument::State::Loading)
+            m_middle->setCurrentWidget(m_value);
+    });
+    connect(m_folder, &FolderPanel::keyRequested, this, &BrowserPage::showKey);
+    connect(m_folder, &FolderPanel::revertRequested, this,
+            [this] { revertFolder(m_folder->prefix()); });
+    connect(m_folder, &FolderPanel::copyRequested, this,
+            [this] { copyFolder(m_folder->prefix()); });
+    connect(m_folder, &FolderPanel::historyRequested, this, [this] {
+        m_history->showFolder(m_folder->prefix());
+        m_history->show();
+    });
+}
+
+void BrowserPage::edit(const QByteArray &key, KeyView::Part part)
+{
+    if (key != m_document.key()) // The user has been asked about unsaved text instead.
+        return;
+    if (m_document.state() == KeyDocument::State::Loading)
+        m_partToEdit = part;
+    else if (part == KeyView::Part::Switch)
+        m_value->toggleFlag();
+    else if (part == KeyView::Part::Expiry)
+        m_value->askForExpiry();
+    else
+        m_value->focusValue();
+}
+
 void BrowserPage::showHistoryOf(const QByteArray &key)
 {
-    const bool isGrouped = !m_keys->delimiter().isEmpty() && key.contains(m_keys->delimiter());
-    const QByteArray delimiter = isGrouped ? m_keys->delimiter() : "/";
+    const QByteArray chosen = m_keys->delimiterAround(key);
+    const QByteArray delimiter = !chosen.isEmpty() && key.contains(chosen) ? chosen : "/";
     const qsizetype at = key.lastIndexOf(delimiter);
     m_history->showKey(key, at < 0 ? key : key.first(at + delimiter.size()));
 }
@@ -129,87 +197,6 @@ void BrowserPage::showHistoryOf(const QByteArray &key)
 void BrowserPage::toggleHistory()
 {
     m_history->setVisible(m_history->isHidden());
-}
-
-void BrowserPage::buildMenu()
-{
-    using Ranges = const KeyActions::Ranges &;
-    using Text = KeyActions::Text;
-    enum Need { Any = 0, Write = 1, One = 2, Key = 4, Folder = 8 };
-    const auto add = [this](const QString &text, int needs,
-                            const std::function<void(Ranges)> &run) {
-        const auto isPossible = [this, needs] {
-            Ranges all = m_keys->selection();
-            return isVisible() && !all.empty() && (needs < One || all.size() == 1) &&
-                   std::ranges::none_of(all, [&](const KeyRange &each) {
-                       return (needs & (each.isFolder() ? Key : Folder)) ||
-                              ((needs & Write) && !m_session.rights().mayWrite(each.name));
-                   });
-        };
-        QAction *action = m_menu->addAction(text, this, [=, this] {
-            if (isPossible())
-                run(m_keys->selection());
-            else
-                Q_EMIT statusMessage(m_session.mayWrite()
-                                         ? tr("This is not possible with the selected keys")
-                                         : tr("This connection is read only"));
-        });
-        connect(m_menu, &QMenu::aboutToShow, action, [=] { action->setEnabled(isPossible()); });
-        connect(m_menu, &QMenu::aboutToHide, action, [=] { action->setEnabled(true); });
-        return action;
-    };
-    QAction *copy = add(tr("&Copy name\tCtrl+C"), Any,
-                        [this](Ranges all) { m_actions->copyText(all, Text::Name); });
-    add(tr("Copy &value"), Key, [this](Ranges all) { m_actions->copyValue(all[0].name); });
-    add(tr("Copy as c&url command"), Any,
-        [this](Ranges all) { m_actions->copyText(all, Text::Curl, m_accessFile); });
-    add(tr("Copy as d&ynakv command"), Any,
-        [this](Ranges all) { m_actions->copyText(all, Text::Dynakv, m_accessFile); });
-    m_menu->addSeparator();
-    add(tr("&Where is this key?"), Key,
-        [this](Ranges all) { Q_EMIT locateRequested(all[0].name); });
-    add(tr("Show &history"), One, [this](Ranges all) {
-        if (all[0].isFolder())
-            m_history->showFolder(all[0].name);
-        else
-            showHistoryOf(all[0].name);
-        m_history->show();
-    });
-    add(tr("Show as &list"), Folder, [this](Ranges all) { m_keys->showAsList(all[0].name); });
-    add(tr("&New key here…"), Folder | Write, [this](Ranges all) { newKey(all[0].name); });
-    add(tr("&Rename…"), One | Write, [this](Ranges all) {
-        m_value->saver().finishEditing([this, range = all[0], wasModified = m_value->isModified()] {
-            if (wasModified) // Discarded text must leave the editor.
-                m_document.reload();
-            m_actions->duplicate(range, true, m_keys->delimiter());
-        });
-    })->setShortcut(Qt::Key_F2);
-    add(tr("Du&plicate…"), One | Write,
-        [this](Ranges all) { m_actions->duplicate(all[0], false, m_keys->delimiter()); });
-    add(tr("Change e&xpiry…"), Write, [this](Ranges all) { m_actions->changeExpiry(all); });
-    add(tr("&Export…"), Any, [this](Ranges all) {
-        askForFile(this, tr("Export"), QStringLiteral("keys.ndjson"),
-                   [this, all](const QString &path) { m_actions->exportTo(all, path); });
-    });
-    m_menu->addSeparator();
-    QAction *remove = add(tr("&Delete…\tDel"), Write, [this](Ranges all) {
-        const bool isOpenKey =
-            all.size() == 1 && !all[0].isFolder() && all[0].name == m_document.key();
-        if (isOpenKey)
-            m_value->saver().askToDelete();
-        else
-            m_actions->remove(all);
-    });
-    connect(m_keys, &KeyPanel::copyRequested, copy, &QAction::trigger);
-    connect(m_keys, &KeyPanel::deleteRequested, remove, &QAction::trigger);
-    connect(m_keys, &KeyPanel::menuRequested, this,
-            [this](const QPoint &at) { m_menu->popup(at); });
-}
-
-void BrowserPage::importKeys()
-{
-    askForFile(this, tr("Import"), {},
-               [this](const QString &path) { m_actions->importFrom(path); });
 }
 
 void BrowserPage::start(const QString &accessFile)
@@ -223,6 +210,7 @@ void BrowserPage::stop()
 {
     setLastChange({});
     m_document.close();
+    m_middle->setCurrentWidget(m_value);
     m_keys->stop();
 }
 
@@ -282,7 +270,7 @@ void BrowserPage::restore(const QByteArray &key, const client::Value &value)
                        comparedTextOf(value));
         const QString text =
             now.ok() ? tr("The red lines are stored now, and the green lines replace them.")
-                     : tr("The key is created again, without an expiry.");
+                     : tr("The key will be created again, without an expiry.");
         // The version makes sure that only the value of the question is replaced.
         const KeyDocument::Change change{
             .key = key, .before = value, .version = now.ok() ? now.value->version : QByteArray()};
@@ -307,6 +295,7 @@ void BrowserPage::refresh()
 {
     m_keys->reload();
     m_history->reload();
+    m_folder->showFolder(m_folder->prefix());
     m_document.check();
     if (m_document.state() == KeyDocument::State::Failed)
         m_document.reload();
@@ -314,6 +303,8 @@ void BrowserPage::refresh()
 
 void BrowserPage::openKey(const QByteArray &key)
 {
+    m_partToEdit.reset();
+    m_middle->setCurrentWidget(m_value);
     if (key == m_document.key() && m_document.state() != KeyDocument::State::Failed)
         return;
     if (m_value->isModified())
@@ -340,11 +331,11 @@ void BrowserPage::newKey(const QByteArray &prefix)
 void BrowserPage::create(const QByteArray &key, const client::Value &value, NewKeyDialog *dialog)
 {
     if (!m_session.client())
-        return dialog->showFailure(tr("There is no connection any more."));
+        return dialog->showFailure(tr("The connection was closed."));
     const auto done = [this, key, dialog](const client::Result<client::Receipt> &answer) {
         if (answer.hasStatus(kPreconditionFailed) && !answer.failure.outcomeUnknown)
             return dialog->showFailure(
-                tr("“%1” exists already. Choose another key, or edit that one.")
+                tr("“%1” already exists. Choose another name, or edit that key.")
                     .arg(displayKey(key)));
         if (!answer.ok()) {
             const QString why = displaySentence(answer.failure.message);
@@ -364,6 +355,7 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
 
 void BrowserPage::showNewKey(const QByteArray &key)
 {
+    m_partToEdit.reset();
     m_value->saver().finishEditing([this, key] {
         m_document.open(key);
         m_keys->reveal(key);

@@ -2,20 +2,25 @@
 #pragma once
 
 #include "admin-gui/session/key_document.h"
+#include "admin-gui/views/key_view.h"
 
 #include <QWidget>
 
 class QMenu;
+class QStackedWidget;
 
 namespace dynakv::admin {
 
+class BulkJob;
+class FolderPanel;
 class HistoryPanel;
 class KeyActions;
 class KeyPanel;
 class Session;
 class ValuePanel;
 
-/// Shows the list of keys, the open value and its history, and connects them.
+/// Shows the list of keys, the open value or the selected folder, and its history, and connects
+/// them.
 class BrowserPage final : public QWidget
 {
     Q_OBJECT
@@ -31,7 +36,12 @@ public:
     void stop();
     /// Opens the dialog for a new key that begins with \a prefix.
     void newKey(const QByteArray &prefix);
+    /// Sets the name by which the preview of a bulk change calls the cluster.
+    void setClusterName(const QString &name) { m_clusterName = name; }
     void importKeys();
+    void restoreBackup();
+    /// Compares the selected folder, or else all keys, with another cluster.
+    void copyToCluster();
     void refresh();
     /// Shows or hides the history beside the value.
     void toggleHistory();
@@ -54,6 +64,13 @@ Q_SIGNALS:
 private:
     void buildMenu();
     void connectHistory();
+    void connectFolders();
+    BulkJob *newBulkJob();
+    /// Returns the name of the only selected folder. Empty if there is none.
+    [[nodiscard]] QByteArray selectedPrefix() const;
+    void revertFolder(const QByteArray &prefix);
+    void copyFolder(const QByteArray &prefix);
+    void edit(const QByteArray &key, KeyView::Part part);
     void showHistoryOf(const QByteArray &key);
     void showNewKey(const QByteArray &key);
     void openKey(const QByteArray &key);
@@ -68,11 +85,15 @@ private:
     bool m_isUndoing = false;
     KeyPanel *m_keys;
     ValuePanel *m_value;
+    FolderPanel *m_folder;
+    QStackedWidget *m_middle; ///< Shows the value or the folder.
     HistoryPanel *m_history;
     KeyActions *m_actions;
     QMenu *m_menu;
     QString m_accessFile;
-    QByteArrayList m_readable; ///< The prefixes of the token.
+    QString m_clusterName;
+    std::optional<KeyView::Part> m_partToEdit; ///< What the user clicked while the key was loading.
+    QByteArrayList m_readable;                 ///< The prefixes of the token.
 };
 
 } // namespace dynakv::admin

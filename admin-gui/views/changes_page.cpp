@@ -28,7 +28,7 @@ static ChangesPage::State stateOf(const client::Value &value)
 ChangesPage::ChangesPage(Session &session, QWidget *parent)
     : QWidget(parent)
     , m_session(session)
-    , m_prefix(newField("changePrefix", tr("Follow keys that begin with… (Enter)"), this))
+    , m_prefix(newField("changePrefix", tr("Watch a prefix, such as config/ (Enter)"), this))
     , m_filter(newField("changeFilter", tr("Show only keys that contain…"), this))
     , m_pause(named(new QPushButton(tr("&Pause"), this), "changePause"))
     , m_list(newList("changeList", {tr("Key"), tr("Change"), tr("Time")}, this))
@@ -41,7 +41,8 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
 {
     setFocusProxy(m_list);
     m_pause->setCheckable(true);
-    m_list->setColumnWidth(1, 90);
+    m_list->setColumnWidth(1, 150);
+    m_list->setTextElideMode(Qt::ElideMiddle);
     fillBox(new QVBoxLayout(this), QMargins() + space::kMedium, space::kMedium,
             {fillBox(new QHBoxLayout, {}, space::kSmall, {m_prefix, m_filter, m_pause}),
              {fillBox(new QHBoxLayout, {}, space::kSmall, {{m_list, 1}, {m_difference, 1}}), 1},
@@ -158,6 +159,11 @@ void ChangesPage::add(const client::Event &event)
     const State after = value   ? stateOf(*value)
                         : isPut ? State{tr("(too large, or already replaced)")}
                                 : State();
+    qint64 writes = isPut ? 1 : 0;
+    const auto last = std::find_if(m_waiting.crbegin(), m_waiting.crend(),
+                                   [&key](const Change &each) { return each.key == *key; });
+    if (isPut && last != m_waiting.crend() && last->writes > 0)
+        writes += m_waiting.takeAt(m_waiting.crend() - last - 1).writes;
     m_waiting.append(
         {{displayKey(*key),
           isPut                    ? tr("Written")
@@ -166,7 +172,8 @@ void ChangesPage::add(const client::Event &event)
           displayTime(at && event.name != "expire" ? *at : m_session.status().timeMs)},
          *key,
          m_values.contains(*key) ? *m_values[*key] : State{tr("(no earlier value seen)")},
-         after});
+         after,
+         writes});
     m_values.insert(*key, new State(after), 2 * event.data.size() + 1024);
 }
 
@@ -180,19 +187,30 @@ bool ChangesPage::isRepeated(const QByteArray &name, const QByteArray &key,
     return isKnown;
 }
 
+void ChangesPage::addRow(Change change)
+{
+    QTreeWidgetItem *previous = nullptr;
+    for (int i = 0; change.writes > 0 && !previous && i < m_list->topLevelItemCount(); ++i)
+        if (m_list->topLevelItem(i)->text(0) == change.cells[0])
+            previous = m_list->topLevelItem(i);
+    const qint64 before = previous ? previous->data(0, Qt::UserRole).value<Change>().writes : 0;
+    change.writes += before;
+    if (change.writes > 1)
+        change.cells[1] = tr("Written %1 times").arg(displayCount(change.writes));
+    auto *added = new QTreeWidgetItem(change.cells);
+    added->setData(0, Qt::UserRole, QVariant::fromValue(change));
+    m_list->insertTopLevelItem(0, added);
+    QTreeWidgetItem *const dropped = before > 0 ? previous : m_list->topLevelItem(kChangeRowsMax);
+    if (dropped == m_list->currentItem()) // Otherwise Qt would scroll to its neighbour.
+        m_list->setCurrentItem(before > 0 ? added : nullptr);
+    delete dropped;
+}
+
 void ChangesPage::showRows()
 {
     m_pause->setText(m_pause->isChecked() ? tr("&Resume") : tr("&Pause"));
-    while (!m_pause->isChecked() && !m_waiting.isEmpty()) {
-        const Change change = m_waiting.takeFirst();
-        auto *added = new QTreeWidgetItem(change.cells);
-        added->setData(0, Qt::UserRole, QVariant::fromValue(change));
-        m_list->insertTopLevelItem(0, added);
-        QTreeWidgetItem *const oldest = m_list->topLevelItem(kChangeRowsMax);
-        if (oldest == m_list->currentItem()) // Otherwise Qt would scroll to its neighbour.
-            m_list->setCurrentItem(nullptr);
-        delete oldest;
-    }
+    while (!m_pause->isChecked() && !m_waiting.isEmpty())
+        addRow(m_waiting.takeFirst());
     if (!m_list->currentItem())
         m_list->setCurrentItem(m_list->topLevelItem(0));
     for (int i = 0; QTreeWidgetItem *row = m_list->topLevelItem(i); ++i)

@@ -21,6 +21,7 @@ class ValueEditor;
 class Session;
 
 /// Lists the changes under a prefix as they happen, the newest first, each with its difference.
+/// Repeated writes of a key share a row, which shows the last of them.
 /// Most keys have no history, so the page remembers the values that it has seen.
 class ChangesPage final : public QWidget
 {
@@ -40,6 +41,7 @@ public:
         QByteArray key = {};
         State before = {};
         State after = {};
+        qint64 writes = 0; ///< The writes in a row that this one stands for. 0: it is no write.
     };
 
 Q_SIGNALS:
@@ -57,6 +59,7 @@ private:
     void loadValues(client::ListQuery query, int pagesLeft);
     bool isRepeated(const QByteArray &name, const QByteArray &key, const QByteArray &version);
     void showRows();
+    void addRow(Change change);
     void showDifference();
     [[nodiscard]] Change currentChange() const;
 

@@ -20,18 +20,6 @@ namespace dynakv::admin {
 constexpr int kCardWidth = 460;
 constexpr int kMarkSize = 56;
 
-static QString connectionText(const Connection &connection)
-{
-    QString text = connection.name.isEmpty()
-                       ? connection.address
-                       : connection.name + QStringLiteral("  ·  ") + connection.address;
-    if (!connection.access.isEmpty())
-        text += QStringLiteral("  ·  ") + connection.access;
-    if (connection.isReadOnly)
-        text += QStringLiteral("  ·  ") + tr("read only");
-    return text.replace(QLatin1Char('&'), QLatin1String("&&"));
-}
-
 ConnectPage::ConnectPage(QWidget *parent)
     : QScrollArea(parent)
     , m_address(named(new QLineEdit(this), "connectAddress"))
@@ -50,14 +38,14 @@ ConnectPage::ConnectPage(QWidget *parent)
     auto *mark = new QLabel(this);
     mark->setPixmap(applicationIcon().pixmap(QSize(kMarkSize, kMarkSize), devicePixelRatioF()));
     mark->setFixedSize(kMarkSize, kMarkSize);
-    auto *help = newHelpLabel(tr("Enter the address of any node. The other nodes are found "
-                                 "automatically, and if this one fails, another takes its place."),
+    auto *help = newHelpLabel(tr("Enter the address of any node. DynaKV Admin finds the other "
+                                 "nodes, and switches to one of them if this one fails."),
                               this, "muted");
     m_address->setAccessibleName(tr("Node address"));
     m_address->setPlaceholderText(tr("host:port, for example 127.0.0.1:6660"));
     m_address->setText(QStringLiteral("127.0.0.1:6660"));
     m_accessFile->setAccessibleName(tr("File with the cluster secret or a token"));
-    m_accessFile->setPlaceholderText(tr("only if the cluster is protected"));
+    m_accessFile->setPlaceholderText(tr("only for a protected cluster"));
     m_browse->setAutoDefault(false);
     m_install->setText(SampleCluster::installCommand());
     m_install->setReadOnly(true);
@@ -157,7 +145,8 @@ bool ConnectPage::checkForDaemon()
     const bool isInstalled = !SampleCluster::findDaemon().isEmpty();
     m_sampleHelp->setText(
         isInstalled
-            ? tr("Three nodes with a few sample keys. They and their data end with this window.")
+            ? tr("Three nodes with sample keys and some traffic. They are removed when you close "
+                 "this window.")
             : tr("This needs the server dynakvd. Install it from the folder with the DynaKV "
                  "packages:"));
     m_install->setVisible(!isInstalled);
@@ -217,9 +206,10 @@ void ConnectPage::refreshList()
 void ConnectPage::addRow(const Connection &connection)
 {
     auto *row = new QWidget(this);
-    auto *open =
-        named(new QPushButton(clusterIcon(connection.colour), connectionText(connection), row),
-              "savedConnection", "row");
+    auto *open = named(
+        new QPushButton(clusterIcon(connection.colour),
+                        displayConnection(connection).replace(u'&', QLatin1String("&&")), row),
+        "savedConnection", "row");
     open->setToolTip(toolTipOf((connection.accessFile + u'\n' + connection.access).trimmed()));
     open->setAutoDefault(false);
     open->setMinimumWidth(0);

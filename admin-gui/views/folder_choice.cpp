@@ -36,8 +36,8 @@ FolderChoice::FolderChoice(QWidget *parent)
     (hasFolders ? m_folders : m_list)->setChecked(true);
 
     m_delimiters->setAccessibleName(tr("Group keys by"));
-    m_delimiters->setToolTip(tr("Keys that begin alike up to this text are in one folder. Choose "
-                                "it, or type another one."));
+    m_delimiters->setToolTip(
+        tr("The separator that splits key names into folders. Choose one, or type your own."));
     m_delimiters->setEditable(true);
     m_delimiters->setInsertPolicy(QComboBox::NoInsert);
     m_delimiters->addItems(

@@ -4,13 +4,11 @@
 #include "admin-gui/cluster/cluster_banner.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/member_model.h"
-#include "admin-gui/session/connections.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/cluster_colour.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/pill.h"
-#include "admin-gui/widgets/text_label.h"
 
 #include <QButtonGroup>
 #include <QMenu>
@@ -26,7 +24,7 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     : QFrame(parent)
     , m_session(session)
     , m_pages(new QButtonGroup(this))
-    , m_name(named(new TextLabel(this), "clusterTitle", "title"))
+    , m_cluster(named(new QToolButton(this), "clusterButton"))
     , m_access(named(new Pill(this), "accessPill"))
     , m_readOnly(named(new Pill(this), "readOnlyPill"))
     , m_health(named(new Pill(this), "healthPill"))
@@ -34,7 +32,12 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     , m_nodeMenu(new QMenu(this))
 {
     setObjectName(QStringLiteral("headerBar"));
-    m_name->setAlignment(Qt::AlignCenter);
+    m_cluster->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
+    m_cluster->setPopupMode(QToolButton::InstantPopup);
+    m_cluster->setMenu(new QMenu(this));
+    m_cluster->setToolTip(tr("Switch to another cluster"));
+    m_cluster->setMaximumWidth(220);
+    connect(m_cluster->menu(), &QMenu::aboutToShow, this, &HeaderBar::fillClusterMenu);
     m_readOnly->setContent(Tone::Warning, tr("Read only"), "lock");
     m_node->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
     m_node->setIcon(icon("connect", Tone::Muted));
@@ -44,13 +47,13 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     QPushButton *cluster =
         addPage(ClusterPage, "cluster", tr("Cluster"), tr("Members of the cluster (Ctrl+2)"));
     QPushButton *changes =
-        addPage(ChangesPage, "history", tr("Changes"), tr("What changes right now (Ctrl+3)"));
+        addPage(ChangesPage, "history", tr("Changes"), tr("Live changes (Ctrl+3)"));
     QToolButton *refreshTool = newTool("refreshButton", icon("refresh"), tr("Refresh (F5)"), this);
     refreshTool->setAccessibleName(tr("Refresh"));
-    fillBox(
-        new QHBoxLayout(this), {space::kMedium, space::kSmall, space::kMedium, space::kSmall},
-        space::kSmall,
-        {keys, cluster, changes, {m_name, 1}, m_access, m_readOnly, m_health, m_node, refreshTool});
+    fillBox(new QHBoxLayout(this), {space::kMedium, space::kSmall, space::kMedium, space::kSmall},
+            space::kSmall,
+            {m_cluster, keys, cluster, changes, m_access, m_readOnly, spring(1), m_health, m_node,
+             refreshTool});
 
     connect(refreshTool, &QToolButton::clicked, this, &HeaderBar::refreshRequested);
     connect(m_health, &Pill::clicked, cluster, &QPushButton::click);
@@ -86,7 +89,11 @@ void HeaderBar::setPage(Page page)
 void HeaderBar::setConnection(const Connection &connection)
 {
     m_colour = clusterColour(connection.colour);
-    m_name->setFullText(connection.name);
+    m_connection = connection;
+    QString name = connection.name.isEmpty() ? tr("Unnamed cluster") : connection.name;
+    m_cluster->setAccessibleName(tr("Cluster: %1").arg(name));
+    m_cluster->setText(name.replace(u'&', QLatin1String("&&")));
+    m_cluster->setIcon(clusterIcon(connection.colour));
     const bool isSecret = m_session.isSecret();
     m_access->setContent(Tone::Muted, isSecret ? tr("Secret") : tr("Token"),
                          isSecret ? "lock" : "key");
@@ -103,7 +110,7 @@ void HeaderBar::paintEvent(QPaintEvent *event)
         return;
     QPainter painter(this);
     painter.fillRect(0, 0, width(), kColourHeight, m_colour);
-    painter.setOpacity(0.14);
+    painter.setOpacity(0.08);
     painter.fillRect(rect(), m_colour);
 }
 
@@ -127,6 +134,23 @@ void HeaderBar::refresh()
     m_node->setText(node + QLatin1Char(' '));
     m_node->setToolTip(tr("The node in use. Click to choose another one."));
     m_node->setAccessibleName(tr("Node in use: %1").arg(node));
+}
+
+void HeaderBar::fillClusterMenu()
+{
+    QMenu *const menu = m_cluster->menu();
+    menu->clear();
+    std::vector<Connection> all = connections::all();
+    std::ranges::stable_sort(all, {}, &Connection::title); // The order must not change with use.
+    for (const Connection &each : all) {
+        QAction *action = menu->addAction(
+            clusterIcon(each.colour), displayConnection(each).replace(u'&', QLatin1String("&&")),
+            this, [this, each] { Q_EMIT connectionChosen(each); });
+        action->setEnabled(!each.isSame(m_connection));
+    }
+    menu->addSeparator();
+    menu->addAction(icon("connect", Tone::Muted), tr("Connect to another cluster…"), this,
+                    &HeaderBar::newConnectionRequested);
 }
 
 void HeaderBar::fillNodeMenu()

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <QColor>
+#include "admin-gui/session/connections.h"
+
 #include <QFrame>
 
 class QButtonGroup;
@@ -11,12 +13,11 @@ class QToolButton;
 
 namespace dynakv::admin {
 
-struct Connection;
 class Pill;
 class Session;
-class TextLabel;
 
-/// The bar at the top, with the pages, the state of the cluster and a menu to choose the node.
+/// The bar at the top, with the pages, the state of the cluster, and menus to choose the cluster
+/// and the node.
 class HeaderBar final : public QFrame
 {
     Q_OBJECT
@@ -32,6 +33,9 @@ public:
 Q_SIGNALS:
     void pageChosen(int page);
     void refreshRequested();
+    void connectionChosen(const dynakv::admin::Connection &connection);
+    /// The user wants a cluster that is not saved.
+    void newConnectionRequested();
 
 protected:
     void paintEvent(QPaintEvent *event) override;
@@ -40,11 +44,13 @@ private:
     QPushButton *addPage(Page page, const char *icon, const QString &text, const QString &help);
     void refresh();
     void fillNodeMenu();
+    void fillClusterMenu();
 
     Session &m_session;
     QButtonGroup *m_pages;
     QColor m_colour;
-    TextLabel *m_name;
+    QToolButton *m_cluster;
+    Connection m_connection;
     Pill *m_access;
     Pill *m_readOnly;
     Pill *m_health;

@@ -55,6 +55,8 @@ HistoryPanel::HistoryPanel(Session &session, QWidget *parent)
     , m_open(named(new QPushButton(tr("Open key"), this), "historyOpen"))
     , m_restore(named(new QPushButton(this), "historyRestore"))
     , m_undo(named(new QPushButton(tr("Undo this change…"), this), "historyUndo"))
+    , m_revert(named(new QPushButton(tr("Revert the folder to before this change…"), this),
+                     "historyRevert"))
 {
     setObjectName(QStringLiteral("historyPanel"));
     setAttribute(Qt::WA_StyledBackground);
@@ -71,8 +73,10 @@ HistoryPanel::HistoryPanel(Session &session, QWidget *parent)
              fillBox(new QHBoxLayout, {}, space::kSmall, {BoxPart(m_state, 1), m_turnOff}),
              m_turnOn, m_onlyDeleted});
     auto *footer = setRole(new QFrame(this), "panelFooter");
-    fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
-            space::kSmall, {spring(1), m_open, m_restore, m_undo});
+    fillBox(new QVBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
+            space::kSmall,
+            {fillBox(new QHBoxLayout, {}, space::kSmall, {spring(1), m_open, m_restore, m_undo}),
+             m_revert});
     fillBox(new QVBoxLayout(this), {}, 0,
             {header, BoxPart(m_list, 1), BoxPart(m_difference, 1), footer});
 
@@ -91,6 +95,10 @@ HistoryPanel::HistoryPanel(Session &session, QWidget *parent)
     connect(m_undo, &QPushButton::clicked, this, [this] {
         if (const auto *entry = currentEntry(); entry && m_previous)
             Q_EMIT restoreRequested(entry->key, *m_previous);
+    });
+    connect(m_revert, &QPushButton::clicked, this, [this] {
+        if (const auto *entry = currentEntry())
+            Q_EMIT revertRequested(m_query.name, entry->updatedAtMs - 1);
     });
     connect(m_turnOn, &QPushButton::clicked, this,
             [this] { askToTurnHistoryOn(this, m_session, m_folder, [this] { reload(); }); });
@@ -131,6 +139,7 @@ void HistoryPanel::setSubject(const client::HistoryQuery &query, const QByteArra
                                               : tr("History of %1").arg(displayKey(query.name)));
     m_onlyDeleted->setVisible(query.isPrefix);
     m_open->setVisible(query.isPrefix);
+    m_revert->setVisible(query.isPrefix && !query.name.isEmpty());
     m_list->setColumnHidden(EntryKeyColumn, !query.isPrefix);
     m_list->header()->setStretchLastSection(!query.isPrefix);
     showState(tr("Loading…"));
@@ -174,7 +183,7 @@ void HistoryPanel::loadPage(client::HistoryQuery query, Entries entries)
         if (!page->next.isEmpty())
             text += u' ' + tr("Only the first keys are shown. Choose a smaller folder.");
         if (response.isStale)
-            text += u' ' + tr("Too few nodes answer, so recent versions may be missing.");
+            text += u' ' + tr("Too few nodes are reachable, so recent versions may be missing.");
         showState(text, page->keep > 0);
         client::sortByTime(entries);
         m_entries = std::move(entries);
@@ -289,6 +298,7 @@ void HistoryPanel::updateUndo()
         entry && !entry->isDelete &&
         &*std::ranges::find(m_entries, entry->key, &client::HistoryEntry::key) == entry;
     m_undo->setVisible(isNewestWrite && m_previous);
+    m_revert->setEnabled(entry && m_session.rights().mayWrite(m_query.name));
     m_undo->setEnabled(entry && m_session.rights().mayWrite(entry->key));
 }
 

@@ -38,6 +38,8 @@ public:
 Q_SIGNALS:
     void keyRequested(const QByteArray &key);
     void restoreRequested(const QByteArray &key, const dynakv::client::Value &value);
+    /// The keys of \a prefix shall get the values that they had at the Unix time \a unixMs.
+    void revertRequested(const QByteArray &prefix, qint64 unixMs);
     void closeRequested();
 
 protected:
@@ -67,6 +69,7 @@ private:
     QPushButton *m_open;
     QPushButton *m_restore;
     QPushButton *m_undo;
+    QPushButton *m_revert;
     QTimer m_timer;
     client::HistoryQuery m_query = {.isPrefix = true};
     QByteArray m_folder;

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/key_actions.h"
 
-#include "admin-gui/dialogs/bulk_job.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
-#include "shared/bulk/file_source.h"
 #include "shared/client/api.h"
 #include "shared/client/node_job.h"
 #include "shared/text/strict_json.h"
@@ -29,7 +27,7 @@ using Next = KeyJob::Next;
 /// Attempts of a write whose outcome is unknown. A cluster notices a silent node in that time.
 constexpr int kAttemptsMax = 4;
 constexpr const char *kChanged = "Another client has changed it";
-constexpr const char *kTaken = "A key with the new name exists already";
+constexpr const char *kTaken = "A key with the new name already exists";
 
 /// Returns a callback that ends a step. \a conflict is the error if a condition does not hold.
 auto endStep(const Next &next, const QByteArray &conflict = kChanged)
@@ -209,12 +207,13 @@ void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray 
         });
     };
     const QString verb = isMove ? tr("Rename") : tr("Duplicate");
-    const Question question{Tone::Accent,
-                            verb + u' ' + displayRanges({range}),
-                            tr("Value and expiry stay the same. No existing key is replaced."),
-                            {{verb, Question::Kind::Main}},
-                            field,
-                            check};
+    const Question question{
+        Tone::Accent,
+        verb + u' ' + displayRanges({range}),
+        tr("The value and the expiry stay the same. No existing key is replaced."),
+        {{verb, Question::Kind::Main}},
+        field,
+        check};
     confirm(m_page, question, [=, this] {
         const auto step = [=, this, name = newName()](const Item &item, const Next &next) {
             const QByteArray target = name + item.entry.key.mid(range.name.size());
@@ -245,6 +244,7 @@ void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray 
         const QString summary = isMove ? tr("Renamed %1") : tr("Duplicated %1");
         change(verb, withKeyCount(summary), KeyJob::valuesOf(m_session, {range}), step,
                range.isFolder() ? QByteArray() : newName());
+        m_job->expect({range});
     });
 }
 
@@ -269,6 +269,7 @@ void KeyActions::changeExpiry(const Ranges &ranges)
         };
         change(tr("Change expiry"), withKeyCount(tr("Changed the expiry of %1")),
                KeyJob::valuesOf(m_session, ranges), step);
+        m_job->expect(ranges);
     });
 }
 
@@ -331,14 +332,19 @@ void KeyActions::remove(const Ranges &ranges)
     const auto summary = [deleted](qint64) {
         return tr("Deleted %1").arg(displayKeyCount(*deleted));
     };
-    const Question question{Tone::Bad,
-                            tr("Delete %1?").arg(displayRanges(ranges)),
-                            std::ranges::any_of(ranges, &KeyRange::isFolder)
-                                ? tr("Keys added to a folder since it was counted are deleted too. "
-                                     "This cannot be undone.")
-                                : tr("This happens in the whole cluster and cannot be undone."),
-                            {{tr("Delete"), Question::Kind::Destructive}}};
-    confirm(m_page, question, [=, this] { change(tr("Delete"), summary, source, step); });
+    const Question question{
+        Tone::Bad,
+        tr("Delete %1?").arg(displayRanges(ranges)),
+        std::ranges::any_of(ranges, &KeyRange::isFolder)
+            ? tr("Keys added to a folder since it was counted are deleted too. "
+                 "This cannot be undone.")
+            : tr("The keys will be deleted from the whole cluster. This cannot be undone."),
+        {{tr("Delete"), Question::Kind::Destructive}}};
+    confirm(m_page, question, [=, this] {
+        change(tr("Delete"), summary, source, step);
+        if (std::ranges::none_of(ranges, &KeyRange::isFolder)) // A folder is only one step.
+            m_job->expect(ranges);
+    });
 }
 
 void KeyActions::exportTo(const Ranges &ranges, const QString &path)
@@ -360,7 +366,7 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
         const auto written = added ? file->flush() : added;
         next(written ? QByteArray() : written.error().message);
     };
-    new KeyJob(
+    auto *const job = new KeyJob(
         m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges), step,
         [=, this](qint64 count, bool isComplete) {
             if (!isComplete || !isWritten(file->finish()))
@@ -371,41 +377,7 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
                          tr("The node in use is cut off from other members."));
         },
         tr("Nothing was exported"));
-}
-
-/// Compares the whole file first, so that a damaged one changes nothing. Asks only if it would
-/// replace values.
-void KeyActions::importFrom(const QString &path)
-{
-    planChanges(
-        m_page, m_session, tr("Check the file"), bulk::fileSource(path),
-        [this](const bulk::Plan &plan) {
-            const qint64 keys = std::ssize(plan.changes) + plan.same;
-            const auto write = [=, this](bool mayReplace) {
-                std::vector<bulk::Change> changes = plan.changes;
-                std::erase_if(changes,
-                              [=](const auto &each) { return each.before && !mayReplace; });
-                writeChanges(m_page, m_session, tr("Import"), std::move(changes),
-                             [=, this](const bulk::WriteCounts &counts) {
-                                 Q_EMIT statusMessage(
-                                     tr("Imported %1, skipped %2")
-                                         .arg(displayKeyCount(counts.written),
-                                              displayCount(keys - counts.written)));
-                                 Q_EMIT keysChanged({});
-                             });
-            };
-            const qint64 differing = plan.count(bulk::Change::Kind::Update);
-            if (differing == 0)
-                return write(false);
-            ask(m_page,
-                {Tone::Accent,
-                 tr("Import %1?").arg(displayKeyCount(keys)),
-                 displayCount(differing, tr("1 of them has another value now."),
-                              tr("%1 of them have other values now.")),
-                 {{tr("Keep existing"), Question::Kind::Main, [=] { write(false); }},
-                  {tr("Replace existing"), Question::Kind::Destructive, [=] { write(true); }},
-                  {tr("Cancel")}}});
-        });
+    job->expect(ranges);
 }
 
 } // namespace dynakv::admin

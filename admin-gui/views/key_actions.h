@@ -7,7 +7,7 @@
 
 namespace dynakv::admin {
 
-/// The commands for selected keys and folders. Only an import can replace a key, and it asks first.
+/// The commands for selected keys and folders. None of them replaces a key.
 class KeyActions final : public QObject
 {
     Q_OBJECT
@@ -24,7 +24,6 @@ public:
     void changeExpiry(const Ranges &ranges);
     void remove(const Ranges &ranges);
     void exportTo(const Ranges &ranges, const QString &path);
-    void importFrom(const QString &path);
 
 Q_SIGNALS:
     void statusMessage(const QString &text);

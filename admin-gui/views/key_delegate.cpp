@@ -6,6 +6,17 @@
 
 namespace dynakv::admin {
 
+static Tone toneOfType(const QByteArray &iconName)
+{
+    static const QHash<QByteArray, Tone> tones{
+        {"folder", Tone::Accent},      {"text", Tone::Accent},
+        {"format", Tone::Purple},      {"type-list", Tone::Purple},
+        {"type-string", Tone::Good},   {"type-true", Tone::Good},
+        {"type-number", Tone::Orange}, {"type-image", Tone::Warning},
+        {"type-binary", Tone::Warning}};
+    return tones.value(iconName, Tone::Muted);
+}
+
 void KeyDelegate::initStyleOption(QStyleOptionViewItem *option, const QModelIndex &index) const
 {
     QStyledItemDelegate::initStyleOption(option, index);
@@ -17,7 +28,7 @@ void KeyDelegate::initStyleOption(QStyleOptionViewItem *option, const QModelInde
         return;
     if (const QByteArray name = index.data(KeyRows::IconRole).toByteArray(); !name.isEmpty()) {
         option->features |= QStyleOptionViewItem::HasDecoration;
-        option->icon = icon(name.constData(), name == "type-true" ? Tone::Good : Tone::Muted);
+        option->icon = icon(name.constData(), toneOfType(name));
         option->decorationSize = QSize(16, 16);
     }
 }

@@ -5,11 +5,12 @@
 #include "admin-gui/views/folder_choice.h"
 #include "admin-gui/views/key_delegate.h"
 #include "admin-gui/views/key_tree.h"
-#include "admin-gui/views/key_view.h"
+#include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/empty_state.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/row_table.h"
+#include "shared/base/api/cluster_status.h"
 
 #include <QHeaderView>
 #include <QKeyEvent>
@@ -31,12 +32,15 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
     , m_source(source)
     , m_listRows(source)
     , m_folders(source)
-    , m_filter(newField("keyFilter", tr("Find keys; * is any text"), this))
+    , m_sorted(source)
+    , m_filter(newField("keyFilter", tr("Find keys (* matches any text)"), this))
     , m_choice(new FolderChoice(this))
     , m_add(named(new QPushButton(icon("add", Tone::OnAccent), tr("New"), this), "newKeyButton",
                   "primary"))
-    , m_searchAll(named(new QPushButton(tr("Also find keys th&at contain this text"), this),
-                        "searchAll", "row"))
+    , m_searchAll(named(new QPushButton(tr("Search &in names"), this), "searchAll", "link"))
+    , m_searchValues(named(new QPushButton(tr("Search in v&alues"), this), "searchValues", "link"))
+    , m_endSort(named(new QPushButton(tr("S&top sorting"), this), "endSort", "link"))
+    , m_outage(named(new Banner(this), "outageNotice"))
     , m_tree(named(new KeyTree(m_folders, kKeyRowHeight, this), "keyTree"))
     , m_empty(new EmptyState(this))
     , m_stack(new QStackedWidget(this))
@@ -48,6 +52,11 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
     table->setItemDelegate(new KeyDelegate(table));
     m_listView = addView(m_listRows, table, table->horizontalHeader());
     m_treeView = addView(m_folders, m_tree, m_tree->header());
+    auto *sorted = named(new RowTable(kKeyRowHeight, this), "sortedTable");
+    sorted->setItemDelegate(new KeyDelegate(sorted));
+    m_sortedHeader = sorted->horizontalHeader();
+    m_sortedHeader->setSortIndicatorShown(true);
+    m_sortedView = addView(m_sorted, sorted, m_sortedHeader);
     m_shown = m_choice->hasFolders() ? m_treeView : m_listView;
     buildFilter();
     buildLayout();
@@ -55,12 +64,16 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
     connect(m_treeView, &KeyView::folderReached, m_tree, &KeyTree::expand);
     connect(m_tree, &KeyTree::collapsed, m_treeView, &KeyView::stopReveal);
     connect(m_tree, &KeyTree::listRequested, this, &KeyPanel::showAsList);
-    connect(m_searchAll, &QPushButton::clicked, this, &KeyPanel::search);
+    connect(m_searchAll, &QPushButton::clicked, this, [this] { search(false); });
+    connect(m_searchValues, &QPushButton::clicked, this, [this] { search(true); });
+    connect(m_endSort, &QPushButton::clicked, this, &KeyPanel::endSort);
     connect(m_choice, &FolderChoice::changed, this, &KeyPanel::changeView);
     connect(m_add, &QPushButton::clicked, this, [this] { Q_EMIT newKeyRequested(prefix()); });
     connect(m_empty, &EmptyState::actionTriggered, this, [this] {
         if (!m_failure.isEmpty())
-            refresh();
+            reload();
+        else if (!m_deletedKey.isEmpty())
+            Q_EMIT historyRequested(m_deletedKey);
         else
             Q_EMIT newKeyRequested(prefix());
     });
@@ -92,26 +105,36 @@ void KeyPanel::buildLayout()
     m_add->setAccessibleName(tr("New key"));
     m_footer->setWordWrap(false);
     m_footer->setMinimumWidth(1);
-    for (QWidget *page : std::initializer_list<QWidget *>{m_listView->widget(), m_tree, m_empty})
+    for (QWidget *page : std::initializer_list<QWidget *>{m_listView->widget(), m_tree,
+                                                          m_sortedView->widget(), m_empty})
         m_stack->addWidget(page);
     auto *footer = setRole(new QFrame(this), "panelFooter");
     fillBox(new QHBoxLayout(footer), {space::kMedium, space::kTiny, space::kMedium, space::kTiny},
             -1, {BoxPart(m_footer, 1), m_choice->delimiterField()});
     // The footer keeps its height when the field is hidden.
     footer->setMinimumHeight(m_choice->delimiterField()->sizeHint().height() + 2 * space::kTiny);
+    m_outage->setClosable(false);
+    // The links are below the keys, so that no row moves when they appear.
     fillBox(new QVBoxLayout(this), {}, 0,
             {fillBox(new QHBoxLayout, QMargins() + space::kMedium, space::kSmall,
                      {BoxPart(m_filter, 1), m_choice->modeSwitch(), m_add}),
-             m_searchAll, BoxPart(m_stack, 1), footer});
-    setTabOrder(m_searchAll, m_listView->widget());
-    setTabOrder(m_listView->widget(), m_treeView->widget());
-    setTabOrder(m_treeView->widget(), m_choice->delimiterInput());
+             m_outage, BoxPart(m_stack, 1),
+             fillBox(new QHBoxLayout, {space::kTiny, 0, space::kTiny, 0}, space::kTiny,
+                     {m_searchAll, m_searchValues, m_endSort, spring(1)}),
+             footer});
+    QWidget *before = m_add;
+    for (QWidget *next : std::initializer_list<QWidget *>{
+             m_listView->widget(), m_tree, m_sortedView->widget(), m_searchAll, m_searchValues,
+             m_endSort, m_choice->delimiterInput()})
+        setTabOrder(std::exchange(before, next), next);
 }
 
 KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
 {
     auto *view = new KeyView(rows, widget, header);
     connect(view, &KeyView::keyChosen, this, &KeyPanel::keyChosen);
+    connect(view, &KeyView::editRequested, this, &KeyPanel::editRequested);
+    connect(view, &KeyView::sortRequested, this, &KeyPanel::sortBy);
     connect(view, &KeyView::deleteRequested, this, &KeyPanel::deleteRequested);
     connect(view, &KeyView::copyRequested, this, &KeyPanel::copyRequested);
     connect(widget->selectionModel(), &QItemSelectionModel::selectionChanged, this,
@@ -136,7 +159,7 @@ KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView
 void KeyPanel::handleProgress()
 {
     if (rows().hasAnswer() && std::exchange(m_maySearch, false) && rows().rowCount() == 0)
-        return search();
+        return search(false);
     if (rows().hasAnswer())
         m_failure.clear();
     // The first keys of a cluster may have come only now.
@@ -225,21 +248,79 @@ void KeyPanel::changeView()
 void KeyPanel::useView(KeyView *view)
 {
     m_failure.clear();
+    m_deletedKey.clear();
+    m_hasAskedHistory = false;
     std::exchange(m_shown, view)->rows().clear();
 }
 
-void KeyPanel::search()
+void KeyPanel::search(bool isInValues)
 {
     useView(m_listView);
-    m_listRows.search({}, m_typed);
+    m_maySearch = false;
+    m_listRows.search({}, m_typed, isInValues);
+}
+
+void KeyPanel::sortBy(int column)
+{
+    // Users look for the largest and the newest keys, and the names are in order already.
+    const Qt::SortOrder first = column == KeyRows::ValueColumn || column == KeyRows::ExpiresColumn
+                                    ? Qt::AscendingOrder
+                                    : Qt::DescendingOrder;
+    const bool isAgain = m_shown == m_sortedView && m_sorted.column() == column;
+    if (isAgain && m_sorted.order() != first)
+        return endSort();
+    const Qt::SortOrder order = !isAgain                      ? first
+                                : first == Qt::AscendingOrder ? Qt::DescendingOrder
+                                                              : Qt::AscendingOrder;
+    client::ListQuery query = m_sorted.query();
+    if (m_shown == m_listView) {
+        query = m_listRows.queryFor(m_listRows.prefix());
+    } else if (m_shown == m_treeView) {
+        const QModelIndex row = m_tree->currentIndex().siblingAtColumn(KeyRows::KeyColumn);
+        query = {
+            m_folders.folderAt(row).value_or(m_folders.folderAt(row.parent()).value_or(m_typed))};
+    }
+    const bool hadFocus = m_shown->widget()->hasFocus();
+    useView(m_sortedView);
+    m_maySearch = false;
+    m_sortedHeader->setSortIndicator(column, order);
+    m_sorted.load(query, static_cast<KeyRows::Column>(column), order);
+    if (hadFocus)
+        m_shown->widget()->setFocus();
+}
+
+void KeyPanel::endSort()
+{
+    const client::ListQuery &query = m_sorted.query();
+    if (query.search.isEmpty() && query.valueSearch.isEmpty())
+        changeView();
+    else
+        search(!query.valueSearch.isEmpty());
+    m_shown->widget()->setFocus();
 }
 
 void KeyPanel::reload()
 {
-    if (m_listRows.isSearch())
-        search();
+    if (m_shown == m_sortedView)
+        m_sorted.reload();
+    else if (m_listRows.isSearch())
+        search(m_listRows.isInValues());
     else
         refresh();
+}
+
+QByteArray KeyPanel::delimiterAround(const QByteArray &name) const
+{
+    return m_folders.delimiterIn(name.left(name.size() - 1));
+}
+
+void KeyPanel::showDeletedKey(const QByteArray &typed, const QByteArray &key, const QString &when)
+{
+    if (typed != m_typed)
+        return;
+    m_deletedKey = key;
+    m_deletedWhen = when;
+    updateState();
 }
 
 void KeyPanel::applyFilter()
@@ -247,7 +328,7 @@ void KeyPanel::applyFilter()
     m_filterTimer.stop();
     const auto prefix = keyFromDisplay(m_filter->text());
     if (!prefix)
-        return m_footer->setText(tr("A backslash is written \\\\, a byte \\xHH."));
+        return m_footer->setText(tr("Type \\\\ for a backslash, or \\xHH for a byte."));
     m_typed = *prefix;
     useView(m_choice->hasFolders() ? m_treeView : m_listView);
     m_folders.setDelimiter(m_choice->delimiter());
@@ -280,6 +361,7 @@ void KeyPanel::markOpen(const QByteArray &key)
 {
     m_listView->markOpen(key);
     m_treeView->markOpen(key);
+    m_sortedView->markOpen(key);
     m_tree->setOpenKey(key);
 }
 
@@ -294,26 +376,55 @@ std::vector<KeyRange> KeyPanel::selection() const
     return m_shown->selection();
 }
 
+void KeyPanel::updateEmptyState(bool hasFailed)
+{
+    const QString typed = displayKey(prefix());
+    if (hasFailed)
+        return m_empty->setContent("warning",
+                                   m_shown == m_sortedView ? tr("The keys could not be sorted")
+                                                           : tr("The keys could not be read"),
+                                   m_failure, tr("Try again"));
+    if (rows().partitionsUnread() > 0)
+        return m_empty->setContent("warning", tr("No keys on the nodes that are up"), {});
+    if (prefix().isEmpty())
+        return m_empty->setContent("empty", tr("No keys yet"),
+                                   tr("New keys appear here as soon as a client writes them."),
+                                   m_add->isEnabled() ? tr("Create a key") : QString());
+    if (m_listRows.isInValues())
+        return m_empty->setContent("search", tr("No such value"),
+                                   tr("No value contains “%1”.").arg(typed));
+    if (!m_deletedKey.isEmpty())
+        return m_empty->setContent("history", tr("This key was deleted"),
+                                   tr("“%1” was deleted %2. Its history can bring it back.")
+                                       .arg(displayKey(m_deletedKey), m_deletedWhen),
+                                   tr("Show its history"));
+    m_empty->setContent("search", tr("No such key"), tr("No key matches “%1”.").arg(typed),
+                        m_add->isEnabled() ? tr("Create this key") : QString());
+    if (m_listRows.isSearch() && !std::exchange(m_hasAskedHistory, true))
+        Q_EMIT nothingFound(prefix());
+}
+
 void KeyPanel::updateState()
 {
     const bool isEmpty = rows().rowCount() == 0;
     const bool hasAnswer =
         rows().hasAnswer() && (!m_listRows.isSearch() || m_listRows.isComplete());
     const bool hasFailed = isEmpty && !m_failure.isEmpty() && !hasAnswer;
-    if (hasFailed)
-        m_empty->setContent("warning", tr("The keys could not be read"), m_failure,
-                            tr("Try again"));
-    else if (hasAnswer && prefix().isEmpty())
-        m_empty->setContent("empty", tr("No keys yet"),
-                            tr("Keys that anyone writes to the cluster appear here by themselves."),
-                            m_add->isEnabled() ? tr("Create a key") : QString());
-    else if (hasAnswer)
-        m_empty->setContent("search", tr("No such key"),
-                            tr("No key matches “%1”.").arg(displayKey(prefix())),
-                            m_add->isEnabled() ? tr("Create this key") : QString());
-    m_stack->setCurrentWidget(isEmpty && (hasAnswer || hasFailed) ? static_cast<QWidget *>(m_empty)
-                                                                  : m_shown->widget());
-    m_searchAll->setVisible(!m_typed.isEmpty() && !m_listRows.isSearch());
+    const bool showsEmpty = isEmpty && (hasAnswer || hasFailed);
+    if (showsEmpty)
+        updateEmptyState(hasFailed);
+    m_stack->setCurrentWidget(showsEmpty ? static_cast<QWidget *>(m_empty) : m_shown->widget());
+    m_searchAll->setVisible(!m_typed.isEmpty() &&
+                            (!m_listRows.isSearch() || m_listRows.isInValues()));
+    m_searchValues->setVisible(!m_typed.isEmpty() && !m_listRows.isInValues());
+    m_endSort->setVisible(m_shown == m_sortedView);
+    if (const qint64 unread = rows().partitionsUnread(); unread > 0)
+        m_outage->showMessage(
+            Tone::Bad,
+            tr("About %1 of the keys are missing here, because all their nodes are down.")
+                .arg(displayShare(1000 * unread / base::api::kPartitions)));
+    else if (rows().hasAnswer())
+        m_outage->hide();
     const bool isOld = rows().hasAnswer() && rows().isOutdated();
     m_footer->setText(rows().isLoading() && !rows().hasAnswer() ? tr("Loading…")
                       : isOld ? tr("Cannot refresh. %1").arg(m_shown->summary())

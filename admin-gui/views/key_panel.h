@@ -3,6 +3,8 @@
 
 #include "admin-gui/models/folder_model.h"
 #include "admin-gui/models/key_model.h"
+#include "admin-gui/models/sorted_keys.h"
+#include "admin-gui/views/key_view.h"
 
 #include <QTimer>
 #include <QWidget>
@@ -16,10 +18,10 @@ class QStackedWidget;
 
 namespace dynakv::admin {
 
+class Banner;
 class EmptyState;
 class FolderChoice;
 class KeyTree;
-class KeyView;
 
 /// Shows the keys in folders or as a list, with a filter. Reloads the visible rows regularly.
 class KeyPanel final : public QWidget
@@ -38,7 +40,15 @@ public:
     void focusFilter();
     void clearFilter();
     [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
-    [[nodiscard]] const QByteArray &delimiter() const { return m_folders.delimiter(); }
+    /// Returns the delimiter of the folder that contains the key or folder \a name.
+    [[nodiscard]] QByteArray delimiterAround(const QByteArray &name) const;
+    /// Shows the current folder or search as a list that is sorted by \a column. A second call
+    /// reverses the order, and a third one ends the sorting.
+    void sortBy(int column);
+    /// Lists the keys whose names contain the text of the filter, or whose values do.
+    void search(bool isInValues);
+    /// Tells the user that \a key, which matches \a typed, was deleted at the time \a when.
+    void showDeletedKey(const QByteArray &typed, const QByteArray &key, const QString &when);
     /// Reloads the visible rows, or repeats the search.
     void reload();
     void showAsList(const QByteArray &prefix);
@@ -54,7 +64,11 @@ public:
 
 Q_SIGNALS:
     void keyChosen(const QByteArray &key);
+    void editRequested(const QByteArray &key, dynakv::admin::KeyView::Part part);
     void selectionChanged();
+    /// No key has \a typed in its name.
+    void nothingFound(const QByteArray &typed);
+    void historyRequested(const QByteArray &key);
     /// The user wants to create a key that begins with \a prefix.
     void newKeyRequested(const QByteArray &prefix);
     void deleteRequested();
@@ -71,7 +85,8 @@ private:
     KeyView *addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header);
     void changeView();
     void applyFilter();
-    void search();
+    void endSort();
+    void updateEmptyState(bool hasFailed);
     void useView(KeyView *view);
     void openTypedKey();
     void updateState();
@@ -80,14 +95,20 @@ private:
     KeySource &m_source;
     KeyModel m_listRows;
     FolderModel m_folders;
+    SortedKeys m_sorted;
     QLineEdit *m_filter;
     FolderChoice *m_choice;
     QPushButton *m_add;
     QPushButton *m_searchAll;
+    QPushButton *m_searchValues;
+    QPushButton *m_endSort;
+    Banner *m_outage;
     KeyTree *m_tree;
     KeyView *m_listView;
     KeyView *m_treeView;
-    KeyView *m_shown = nullptr; ///< The visible view. The other one has no rows.
+    KeyView *m_sortedView;
+    QHeaderView *m_sortedHeader;
+    KeyView *m_shown = nullptr; ///< The visible view. The others have no rows.
     EmptyState *m_empty;
     QStackedWidget *m_stack;
     QLabel *m_footer;
@@ -95,6 +116,9 @@ private:
     QTimer m_refreshTimer;
     QString m_failure;
     QByteArray m_typed;
+    QByteArray m_deletedKey; ///< A key of the history that matches the filter.
+    QString m_deletedWhen;
+    bool m_hasAskedHistory = false;
     int m_rowCount = 0;            ///< The number of rows after the last response.
     bool m_maySearch = false;      ///< Search for the typed text if no key begins with it.
     bool m_isEnterPending = false; ///< Enter was pressed in the filter before its keys arrived.

@@ -52,7 +52,7 @@ public:
         painter->save();
         painter->setPen(tokens().text);
         painter->drawText(inner, Qt::AlignLeft | Qt::AlignVCenter,
-                          option.fontMetrics.elidedText(name, Qt::ElideLeft, available));
+                          option.fontMetrics.elidedText(name, Qt::ElideMiddle, available));
         painter->setPen(tokens().muted);
         painter->drawText(inner, Qt::AlignRight | Qt::AlignVCenter, count);
         painter->restore();
@@ -87,7 +87,6 @@ KeyTree::KeyTree(FolderModel &folders, int rowHeight, QWidget *parent)
     setExpandsOnDoubleClick(false); // A single click opens a folder.
     setEditTriggers(NoEditTriggers);
     setIndentation(space::kLarge);
-    header()->setStretchLastSection(false);
     header()->setSectionsMovable(false);
     header()->setHighlightSections(false);
     connect(this, &QTreeView::expanded, &m_folders, &FolderModel::open);

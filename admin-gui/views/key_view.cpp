@@ -26,14 +26,13 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
     connect(&m_rows, &KeyRows::modelAboutToBeReset, this, [this] { m_isMovedByProgram = true; });
     m_widget->setAccessibleName(tr("Keys"));
     m_widget->setModel(&m_rows);
-    m_widget->setTextElideMode(Qt::ElideLeft); // Neighbouring keys differ at their ends.
+    m_widget->setTextElideMode(Qt::ElideMiddle);
     m_widget->setVerticalScrollMode(QAbstractItemView::ScrollPerItem);
     m_widget->setHorizontalScrollBarPolicy(Qt::ScrollBarAlwaysOff);
     m_widget->installEventFilter(this);
     m_widget->viewport()->installEventFilter(this);
     m_widget->setSelectionMode(QAbstractItemView::ExtendedSelection);
-    m_header->setSectionResizeMode(QHeaderView::Fixed);
-    m_header->setSectionResizeMode(KeyRows::KeyColumn, QHeaderView::Stretch);
+    setUpHeader();
     connect(m_widget->selectionModel(), &QItemSelectionModel::currentRowChanged, this, [this] {
         if (!m_isMovedByProgram && !m_isSelecting)
             openCurrent();
@@ -65,8 +64,28 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
             });
 }
 
+void KeyView::setUpHeader()
+{
+    m_header->setSectionResizeMode(QHeaderView::Interactive);
+    m_header->setStretchLastSection(true);
+    m_header->setMinimumSectionSize(48);
+    m_header->setSectionsClickable(true);
+    // A table would select the whole column.
+    disconnect(m_header, &QHeaderView::sectionPressed, m_widget, nullptr);
+    disconnect(m_header, &QHeaderView::sectionEntered, m_widget, nullptr);
+    m_header->viewport()->installEventFilter(this);
+    connect(m_header, &QHeaderView::sectionClicked, this, &KeyView::sortRequested);
+    connect(m_header, &QHeaderView::sectionResized, this, [this] {
+        m_hasOwnWidths |= m_isHeaderPressed;
+        if (m_hasOwnWidths)
+            m_widget->setHorizontalScrollBarPolicy(Qt::ScrollBarAsNeeded);
+    });
+}
+
 void KeyView::fitColumns(int width)
 {
+    if (m_hasOwnWidths || m_isHeaderPressed)
+        return m_header->setSectionHidden(KeyRows::ExpiresColumn, !m_rows.hasExpiringKeys());
     m_header->setSectionHidden(KeyRows::ValueColumn, width < 380);
     // The last number is the width that must be left for keys and values. The expiry takes its
     // space from them, so that no other column vanishes when a key expires.
@@ -77,12 +96,17 @@ void KeyView::fitColumns(int width)
     for (const auto &[column, widestText, keyWidthMin] : columns) {
         const int needed =
             m_widget->fontMetrics().horizontalAdvance(QLatin1String(widestText)) + space::kHuge;
-        const bool fits = width - needed >= keyWidthMin;
+        const bool isSorted =
+            m_header->isSortIndicatorShown() && m_header->sortIndicatorSection() == column;
+        const bool fits = isSorted || width - needed >= keyWidthMin;
         m_header->setSectionHidden(column, !fits);
         m_header->resizeSection(column, needed);
         width -= fits ? needed : 0;
     }
     m_header->resizeSection(KeyRows::ValueColumn, width * 2 / 5);
+    m_header->resizeSection(KeyRows::KeyColumn,
+                            width - m_header->sectionSize(KeyRows::ValueColumn) -
+                                m_widget->verticalScrollBar()->sizeHint().width());
 }
 
 void KeyView::refresh()
@@ -238,12 +262,35 @@ QString KeyView::summary() const
         return m_rows.summary();
     const std::vector<KeyRange> ranges = selection();
     return !ranges.empty()   ? tr("Selected: %1").arg(displayRanges(ranges))
-           : m_isAllSelected ? tr("Not all hits are loaded. Press End, then select all.")
+           : m_isAllSelected ? tr("Not all matches are loaded. Press End, then select all.")
                              : tr("Some keys are not loaded. Select fewer, or all.");
 }
 
-bool KeyView::eventFilter(QObject *, QEvent *event)
+void KeyView::handleClick(const QPoint &at)
 {
+    constexpr int iconEnd = 30; // With the padding of the cell.
+    const QModelIndex index = m_widget->indexAt(at);
+    const QByteArray key = index.data(KeyRows::KeyRole).toByteArray();
+    const QByteArray iconName = index.data(KeyRows::IconRole).toByteArray();
+    const int x = at.x() - m_widget->visualRect(index).left();
+    if (index.column() == KeyRows::ExpiresColumn && !index.data().toString().isEmpty())
+        Q_EMIT editRequested(key, Part::Expiry);
+    else if (index.column() == KeyRows::KeyColumn && x >= 0 && x < iconEnd &&
+             (iconName == "type-true" || iconName == "type-false"))
+        Q_EMIT editRequested(key, Part::Switch);
+}
+
+bool KeyView::eventFilter(QObject *watched, QEvent *event)
+{
+    if (watched == m_header->viewport()) {
+        if (event->type() == QEvent::MouseButtonPress ||
+            event->type() == QEvent::MouseButtonRelease)
+            m_isHeaderPressed = event->type() == QEvent::MouseButtonPress;
+        return false;
+    }
+    if (event->type() == QEvent::MouseButtonRelease && watched == m_widget->viewport() &&
+        !m_isSelecting && !hasSeveral())
+        handleClick(static_cast<QMouseEvent *>(event)->pos());
     // Qt would go to the first row, and so open it, when a dialog closes.
     if (event->type() == QEvent::FocusIn && !m_widget->currentIndex().isValid())
         return static_cast<QFocusEvent *>(event)->reason() == Qt::ActiveWindowFocusReason;
@@ -269,9 +316,10 @@ bool KeyView::eventFilter(QObject *, QEvent *event)
         selectAll();
     else if (press.matches(QKeySequence::Copy))
         Q_EMIT copyRequested();
-    else if ((press.key() == Qt::Key_Return || press.key() == Qt::Key_Enter) && isKey)
+    else if ((press.key() == Qt::Key_Return || press.key() == Qt::Key_Enter) && isKey) {
         openCurrent();
-    else
+        Q_EMIT editRequested(currentKey(), Part::Text);
+    } else
         return false;
     return true;
 }

@@ -14,13 +14,16 @@ class KeyView final : public QObject
 {
     Q_OBJECT
 public:
+    enum class Part : quint8 { Text, Switch, Expiry };
+
     /// Shows \a rows in \a widget, whose child this object becomes. Borrows \a rows.
     KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header);
 
     [[nodiscard]] KeyRows &rows() const { return m_rows; }
     [[nodiscard]] QAbstractItemView *widget() const { return m_widget; }
 
-    /// Hides columns where the list is narrow, so that the keys stay readable.
+    /// Hides columns where the list is narrow, so that the keys stay readable. Keeps the widths
+    /// once the user has changed one.
     void fitColumns(int width);
     /// Reloads the visible rows.
     void refresh();
@@ -39,6 +42,10 @@ public:
 
 Q_SIGNALS:
     void keyChosen(const QByteArray &key);
+    /// The user has pressed Enter on \a key, or clicked its switch or its expiry.
+    void editRequested(const QByteArray &key, dynakv::admin::KeyView::Part part);
+    /// The user has clicked the title of a column.
+    void sortRequested(int column);
     void deleteRequested();
     void copyRequested();
     /// The key of reveal() is inside this folder, which has to be opened.
@@ -48,6 +55,8 @@ protected:
     bool eventFilter(QObject *watched, QEvent *event) override;
 
 private:
+    void setUpHeader();
+    void handleClick(const QPoint &at);
     void updateCurrentRow();
     void scrollToRevealed();
     void goToEnd();
@@ -62,6 +71,8 @@ private:
     QByteArray m_revealPending;
     bool m_isSelecting = false; ///< The last input selects rows without opening a key.
     bool m_isAllSelected = false;
+    bool m_isHeaderPressed = false;
+    bool m_hasOwnWidths = false; ///< The user has resized a column.
     bool m_isGoingToEnd = false;
     bool m_isMovedByProgram = false; ///< The program changes the current row, not the user.
     bool m_isOpenPending = false;    ///< The user went to a row whose page is not loaded yet.

@@ -69,13 +69,15 @@ void MainWindow::buildMenus()
     })->setObjectName(QStringLiteral("editConnectionAction"));
     addAction(file, "lock", tr("&Tokens…"), {}, cluster,
               [this] { (new TokenDialog(m_session, m_connection.accessFile, this))->open(); });
-    addAction(file, "disconnect", tr("&Disconnect"), {}, cluster, [this] {
+    QAction *leave = addAction(file, "disconnect", tr("&Disconnect"), {}, cluster, [this] {
         m_browser->value().saver().finishEditing([this] {
             m_browser->stop();
             m_session.disconnectFromCluster();
             m_connectPage->showFailure({});
         });
-    })->setObjectName(QStringLiteral("disconnectAction"));
+    });
+    leave->setObjectName(QStringLiteral("disconnectAction"));
+    connect(m_header, &HeaderBar::newConnectionRequested, leave, &QAction::trigger);
     file->addSeparator();
     addAction(file, nullptr, tr("&Quit"), QKeySequence::Quit, {}, QApplication::closeAllWindows);
 
@@ -100,9 +102,13 @@ void MainWindow::buildMenus()
     key->addSeparator();
     addAction(key, "download", tr("Save value to a f&ile…"), {}, openKey,
               [&value] { value.saveToFile(); });
-    addAction(key, "upload", tr("&Replace value by a file…"), {}, ownKey,
+    addAction(key, "upload", tr("&Replace value with a file…"), {}, ownKey,
               [&value] { value.saver().replaceFromFile(); });
     addAction(key, nullptr, tr("Im&port keys…"), {}, rights, [this] { m_browser->importKeys(); });
+    addAction(key, nullptr, tr("Restore a &backup…"), {}, rights,
+              [this] { m_browser->restoreBackup(); });
+    addAction(key, "copy", tr("&Compare with or copy to another cluster…"), {}, cluster,
+              [this] { m_browser->copyToCluster(); });
     key->addSeparator();
     m_undo->setDefaultAction(addAction(
         key, "discard", m_browser->undoText(), QKeySequence(tr("Ctrl+Alt+Z")),
@@ -141,6 +147,11 @@ void MainWindow::buildMenus()
               [&value] { value.find(-1); });
     addAction(view, "folders", tr("F&olders or list"), QKeySequence(tr("Ctrl+Shift+L")), keysPage,
               [&keys] { keys.switchView(); });
+    QMenu *sort = view->addMenu(tr("&Sort by"));
+    for (int column = 0; column < KeyRows::ColumnCount; ++column)
+        addAction(sort, nullptr,
+                  keys.rows().headerData(column, Qt::Horizontal, Qt::DisplayRole).toString(), {},
+                  keysPage, [&keys, column] { keys.sortBy(column); });
     addAction(view, "history", tr("H&istory"), QKeySequence(tr("Ctrl+Shift+H")), keysPage,
               [this] { m_browser->toggleHistory(); });
     QAction *refresh =
@@ -175,7 +186,7 @@ void MainWindow::buildMenus()
         const QString text =
             tr("Saving, creating or deleting a key needs more than half of the nodes. It never "
                "replaces a change that you have not seen.\n\n"
-               "\"Save anyway\", \"Replace existing\" and deleting a folder need only one node. If "
+               "“Save anyway”, “Overwrite” and deleting a folder replace whatever is stored. If "
                "two people change one key that way, the earlier change is lost.\n\n"
                "Values and lists come from one node, and can be out of date.");
         showText(this, tr("How safe are my changes?"), text, Tone::Accent);

@@ -62,6 +62,8 @@ MainWindow::MainWindow(QWidget *parent)
     statusBar()->addPermanentWidget(m_undo);
     statusBar()->addPermanentWidget(m_statusNode);
     statusBar()->setSizeGripEnabled(false);
+    statusBar()->setFixedHeight(
+        std::max(34, m_undo->sizeHint().height())); // Also without that button.
     connectSession();
     connectSample();
     connectPages();
@@ -76,6 +78,13 @@ void MainWindow::connectPages()
     connect(m_connectPage, &ConnectPage::cancelRequested, &m_session,
             &Session::disconnectFromCluster);
     connect(m_header, &HeaderBar::pageChosen, this, &MainWindow::showPage);
+    connect(m_header, &HeaderBar::connectionChosen, this, [this](const Connection &connection) {
+        m_browser->value().saver().finishEditing([this, connection] {
+            setAccessFile(connection.accessFile);
+            if (const auto node = parseNodeAddress(connection.address))
+                connectTo(*node);
+        });
+    });
     connect(m_browser, &BrowserPage::statusMessage, this,
             [this](const QString &what) { statusBar()->showMessage(what, kStatusMessageMs); });
     connect(m_browser, &BrowserPage::undoChanged, this, &MainWindow::updateActions);
@@ -84,10 +93,12 @@ void MainWindow::connectPages()
         showPage(HeaderBar::ClusterPage);
         m_clusterPage->locate(key);
     });
-    connect(m_changes, &ChangesPage::keyRequested, this, [this](const QByteArray &key) {
+    const auto showKey = [this](const QByteArray &key) {
         showPage(HeaderBar::KeysPage);
         m_browser->showKey(key);
-    });
+    };
+    connect(m_changes, &ChangesPage::keyRequested, this, showKey);
+    connect(m_clusterPage, &ClusterPage::keyRequested, this, showKey);
     connect(m_changes, &ChangesPage::restoreRequested, m_browser, &BrowserPage::restore);
 }
 
@@ -228,6 +239,7 @@ void MainWindow::applyConnection(const Connection &connection)
         m_connection.name = tr("Sample cluster");
     m_connectPage->refreshList();
     m_header->setConnection(m_connection);
+    m_browser->setClusterName(m_connection.title());
     m_session.setReadOnly(m_connection.isReadOnly);
     updateActions();
     updateTitle();

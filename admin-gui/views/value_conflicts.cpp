@@ -59,7 +59,7 @@ Question ValueSaver::conflictQuestion(KeyDocument::Conflict conflict)
         const auto force = [this] { m_document.save(m_sent.value, true); };
         return {
             Tone::Warning,
-            tr("Not saved: too few nodes take writes"),
+            tr("Not saved: too few nodes accept writes"),
             tr("It is not known whether another client has changed “%1”. If you save it anyway, "
                "your value can replace theirs.")
                 .arg(key),
@@ -85,7 +85,8 @@ Question ValueSaver::conflictQuestion(KeyDocument::Conflict conflict)
 /// Shows a comparison if another client saved the same kind of value. Otherwise asks.
 void ValueSaver::showConflict(KeyDocument::Conflict conflict)
 {
-    if (conflict != KeyDocument::Conflict::Changed || !m_sent.file.isEmpty())
+    if (conflict != KeyDocument::Conflict::Changed || !m_sent.file.isEmpty() ||
+        !m_display.view().isEditable())
         return askAboutValue(conflictQuestion(conflict));
     m_document.fetchStored([this, conflict](const client::Result<client::Value> &found) {
         if (found.ok() && found.value->isRaw == m_document.value().isRaw &&
@@ -160,7 +161,8 @@ void ValueSaver::compare(const QString &title, const QString &text, const client
 
 void ValueSaver::review()
 {
-    if (isModified() && m_document.state() == KeyDocument::State::Ready)
+    if (isModified() && m_display.view().isEditable() &&
+        m_document.state() == KeyDocument::State::Ready)
         compare(
             tr("Your changes"),
             tr("“%1” as it was read, and as you edited it. For each difference, click the version "

@@ -41,7 +41,7 @@ base::Result<QByteArray> readValueFile(const QString &path, bool isJson)
     if (!file.isOpen() || file.error() != QFileDevice::NoError)
         return fileError(QObject::tr("%1 was not read: %2").arg(path, file.errorString()));
     if (bytes.size() > base::limits::kValueBytesMax)
-        return fileError(QObject::tr("%1 is larger than a value can be (%2).")
+        return fileError(QObject::tr("%1 is too large for a value (%2).")
                              .arg(path, displaySize(base::limits::kValueBytesMax)));
     if (const auto fault = isJson ? text::findJsonFault(bytes) : std::nullopt)
         return fileError(

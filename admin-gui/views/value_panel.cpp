@@ -10,6 +10,7 @@
 #include "admin-gui/views/value_files.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/empty_state.h"
+#include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/pill.h"
@@ -57,7 +58,7 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     m_save->setToolTip(tr("Save (Ctrl+S) stores the value on more than half of the nodes,\n"
                           "and asks first if they have a change that you have not seen.\n"
                           "The value shown comes from one node and can be out of date."));
-    m_discard->setToolTip(tr("Go back to what is stored"));
+    m_discard->setToolTip(tr("Go back to the stored value"));
     m_checkIcon->setObjectName(QStringLiteral("valueCheckIcon"));
     fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
             space::kSmall, {m_checkIcon, BoxPart(m_check, 1), m_discard, m_save});
@@ -95,11 +96,10 @@ QWidget *ValuePanel::newHeader()
     const auto add = [header](const char *name, const char *iconName, const QString &help) {
         return newTool(name, icon(iconName), help, header);
     };
-    auto *formatTool =
-        add("formatButton", "format", tr("Lay out the JSON in lines (Ctrl+Shift+F)"));
+    auto *formatTool = add("formatButton", "format", tr("Indent the JSON (Ctrl+Shift+F)"));
     formatTool->setText(tr("Format"));
     auto *minifyTool =
-        add("minifyButton", "compact", tr("Remove the space between the parts (Ctrl+Shift+M)"));
+        add("minifyButton", "compact", tr("Remove all optional white space (Ctrl+Shift+M)"));
     minifyTool->setText(tr("Minify"));
     auto *stringTool =
         add("stringButton", "edit", tr("Edit the string at the cursor as text (Ctrl+E)"));
@@ -110,8 +110,14 @@ QWidget *ValuePanel::newHeader()
     auto *locate = add("locateButton", "locate", tr("Where is this key?"));
     connect(locate, &QToolButton::clicked, this, &ValuePanel::locateRequested);
     m_toFile = add("toFileButton", "download", tr("Save the stored value to a file"));
-    auto *fromFile = add("fromFileButton", "upload", tr("Replace the value by a file"));
+    auto *fromFile = add("fromFileButton", "upload", tr("Replace the value with a file"));
     auto *remove = add("deleteButton", "delete", tr("Delete this key"));
+    m_expiry = add("expiryButton", "expiry", tr("Change the expiry"));
+    m_flag = add("flagButton", "type-true", tr("Switch the flag. Save stores it."));
+    for (QToolButton *tool : {m_expiry, m_flag})
+        setRole(tool, "chip")->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
+    connect(m_expiry, &QToolButton::clicked, this, &ValuePanel::askForExpiry);
+    connect(m_flag, &QToolButton::clicked, this, &ValuePanel::toggleFlag);
     m_textTools = {formatTool, minifyTool, stringTool};
     m_writeTools = {fromFile, remove};
     connect(formatTool, &QToolButton::clicked, this, &ValuePanel::format);
@@ -128,7 +134,8 @@ QWidget *ValuePanel::newHeader()
                      {m_key, m_modified, spring(1), m_find, history, locate, m_toFile, fromFile,
                       remove}),
              fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_kind, BoxPart(m_facts, 1), formatTool, minifyTool, stringTool})});
+                     {m_kind, m_flag, m_expiry, BoxPart(m_facts, 1), formatTool, minifyTool,
+                      stringTool, strut(32)})});
     return header;
 }
 
@@ -148,7 +155,7 @@ void ValuePanel::connectDocument()
     connect(&m_document, &KeyDocument::loadFailed, this, [this](const QString &why, bool isGone) {
         if (isGone)
             m_empty->setContent(
-                "empty", tr("This key does not exist any more"),
+                "empty", tr("This key no longer exists"),
                 tr("“%1” was deleted or has expired.").arg(displayKey(m_document.key())));
         else
             m_empty->setContent("warning", tr("The value could not be read"), why, tr("Try again"));
@@ -246,9 +253,13 @@ void ValuePanel::showFacts()
     else if (value.isRaw && value.contentType != "application/octet-stream")
         facts += displayKey(value.contentType);
     const qint64 now = QDateTime::currentMSecsSinceEpoch();
-    if (const qint64 expiry = m_document.expiresAtMs())
-        facts +=
-            expiry > now ? tr("expires in %1").arg(displayTimeLeft(expiry, now)) : tr("expired");
+    const qint64 expiry = m_document.expiresAtMs();
+    const std::optional<qint64> newTtl = m_document.newTtl();
+    m_expiry->setText(newTtl > 0     ? tr("Expires %1 after saving").arg(displayDuration(*newTtl))
+                      : newTtl       ? tr("No expiry after saving")
+                      : expiry == 0  ? tr("No expiry")
+                      : expiry > now ? tr("Expires in %1").arg(displayTimeLeft(expiry, now))
+                                     : tr("Expired"));
     if (value.updatedAtMs != 0)
         facts.prepend(tr("changed %1").arg(m_document.ageText()));
     m_facts->setFullText(facts.join(QStringLiteral("  ·  ")));
@@ -336,16 +347,70 @@ void ValuePanel::updateControls()
     m_find->setEnabled(m_display->findBar().hasTarget());
     m_modified->setVisible(isModified());
     m_discard->setEnabled(isReady && isModified());
-    m_save->setEnabled(canEdit && isModified() && !m_hasJsonFault);
+    m_expiry->setEnabled(isReady && mayWrite);
+    const std::optional<bool> isOn = flag();
+    m_flag->setVisible(isOn.has_value());
+    m_flag->setEnabled(canEdit);
+    m_flag->setText(isOn == true ? tr("On") : tr("Off"));
+    m_flag->setIcon(isOn == true ? icon("type-true", Tone::Good) : icon("type-false", Tone::Muted));
+    m_save->setEnabled(isReady && mayWrite && isModified() && !m_hasJsonFault);
     m_save->setText(m_document.state() == KeyDocument::State::Saving ? tr("Saving…") : tr("Save"));
     for (QWidget *tool : m_textTools) {
-        tool->setVisible(mayWrite && m_editor->isJson() && m_display->view().isEditable());
+        tool->setVisible(mayWrite && !isOn && m_editor->isJson() && m_display->view().isEditable());
         tool->setEnabled(canEdit && !m_hasJsonFault);
     }
     m_toFile->setEnabled(isReady);
     for (QWidget *tool : m_writeTools)
         tool->setEnabled(isReady && mayWrite);
     Q_EMIT stateChanged();
+}
+
+std::optional<bool> ValuePanel::flag() const
+{
+    constexpr int lengthMax = 16; // With white space.
+    if (!m_display->view().isEditable() || !m_editor->isJson() ||
+        m_editor->document()->characterCount() > lengthMax)
+        return std::nullopt;
+    const QByteArray json = m_editor->utf8().trimmed();
+    return json == "true" || json == "false" ? std::optional(json == "true") : std::nullopt;
+}
+
+void ValuePanel::toggleFlag()
+{
+    if (const std::optional<bool> isOn = flag(); isOn && !m_editor->isReadOnly()) {
+        m_editor->replaceText(*isOn ? QStringLiteral("false") : QStringLiteral("true"));
+        if (m_editor->utf8() == m_document.value().bytes.trimmed() && !m_document.newTtl() &&
+            !m_document.isBusy())
+            m_editor->document()->setModified(false);
+        checkText();
+    }
+}
+
+void ValuePanel::askForExpiry()
+{
+    if (!m_expiry->isEnabled())
+        return;
+    auto *field = new ExpiryField(nullptr);
+    field->clear();
+    const auto apply = [this, field] {
+        m_document.setNewTtl(field->seconds());
+        m_editor->document()->setModified(true);
+        showFacts();
+        updateControls();
+    };
+    m_saver->askAboutValue(
+        {Tone::Accent,
+         tr("Change the expiry"),
+         tr("Type a time such as 90s, 15m, 12h or 7d, or “never”. It counts from when you save."),
+         {{tr("OK"), Question::Kind::Main, apply}, {tr("Cancel")}},
+         field});
+}
+
+void ValuePanel::focusValue()
+{
+    for (QWidget *view : m_display->findChildren<QAbstractScrollArea *>())
+        if (view->isVisible())
+            view->setFocus();
 }
 
 void ValuePanel::format()
@@ -409,7 +474,8 @@ void ValuePanel::editString()
     }
     const ValueView view = viewOf({cursor.selectedText().toUtf8()}, true, {ValueKind::Text});
     if (!view.isString || !view.isEditable())
-        return Q_EMIT statusMessage(view.isString ? view.fault : tr("Click into a string first"));
+        return Q_EMIT statusMessage(view.isString ? view.fault
+                                                  : tr("Put the cursor in a string first"));
     auto *text = named(new ValueEditor, "stringEditor");
     text->setAccessibleName(tr("String"));
     text->setSyntax(syntaxOf({}, {}, view.text));

@@ -37,6 +37,11 @@ public:
     /// Opens the JSON string at the cursor as text, or else the first string with line breaks.
     void editString();
     void saveToFile();
+    /// Changes `true` in the editor to `false`, or the reverse. Does nothing for other values.
+    void toggleFlag();
+    /// Asks for the expiry that the next save gives the key.
+    void askForExpiry();
+    void focusValue();
     [[nodiscard]] ValueEditor *editor() const { return m_editor; }
     /// Finds the next match in the value, or the previous one if \a step is -1.
     void find(int step);
@@ -64,6 +69,8 @@ private:
     void refreshDetails();
     void clearValue();
     void showFacts();
+    /// Returns the value in the editor if it is a flag.
+    [[nodiscard]] std::optional<bool> flag() const;
     void updateExpiry();
     void showNotice();
     void showOutdated(const std::optional<client::Value> &stored);
@@ -78,6 +85,8 @@ private:
     QWidget *m_page;
     TextLabel *m_key;
     ValueKindButton *m_kind;
+    QToolButton *m_expiry = nullptr;
+    QToolButton *m_flag = nullptr;
     QToolButton *m_find = nullptr;
     QToolButton *m_toFile = nullptr;
     Pill *m_modified;

@@ -28,6 +28,10 @@ ValueSaver::ValueSaver(KeyDocument &document, ValueDisplay &display, Banner &not
     });
     connect(&document, &KeyDocument::outdated, this,
             [this] { m_dialog = isAsking() ? Dialog::OpenAndOutdated : Dialog::Closed; });
+    connect(m_editor.document(), &QTextDocument::modificationChanged, this, [this](bool isChanged) {
+        if (!isChanged && !m_document.isBusy())
+            m_document.setNewTtl({});
+    });
     connect(&document, &KeyDocument::removeRefused, this, &ValueSaver::askToDeleteAnyway);
     connect(&document, &KeyDocument::saved, this, &ValueSaver::finishSave);
     connect(&document, &KeyDocument::saveDelayed, this, [this](const QString &why) {
@@ -39,7 +43,7 @@ ValueSaver::ValueSaver(KeyDocument &document, ValueDisplay &display, Banner &not
 
 bool ValueSaver::isModified() const
 {
-    return m_document.isOpen() && m_display.view().isEditable() &&
+    return m_document.isOpen() && (m_display.view().isEditable() || m_document.newTtl()) &&
            m_editor.document()->isModified();
 }
 
@@ -100,7 +104,8 @@ void ValueSaver::askAboutValue(Question question)
 client::Value ValueSaver::editedValue() const
 {
     client::Value value = m_document.value();
-    value.bytes = m_display.view().toStored(m_editor.utf8());
+    if (m_display.view().isEditable()) // Otherwise only the expiry can be new.
+        value.bytes = m_display.view().toStored(m_editor.utf8());
     return value;
 }
 
@@ -113,7 +118,7 @@ void ValueSaver::save()
     }
     if (!isModified() || m_document.state() != KeyDocument::State::Ready)
         return cancelAfterSave();
-    const auto fault = m_editor.fault();
+    const auto fault = m_display.view().isEditable() ? m_editor.fault() : std::nullopt;
     if (!fault)
         return send(editedValue(), {});
     Q_EMIT faultFound();
@@ -196,6 +201,7 @@ void ValueSaver::retrySave()
 void ValueSaver::dropEdits()
 {
     cancelAfterSave();
+    m_document.setNewTtl({});
     m_editor.document()->setModified(false);
 }
 
@@ -214,13 +220,12 @@ void ValueSaver::finishEditing(std::function<void()> proceed)
         m_proceed = proceed;
         save();
     };
-    askAboutKey(
-        {Tone::Warning,
-         tr("Save the changes?"),
-         tr("The text of “%1” has changes that are not saved.").arg(displayKey(m_document.key())),
-         {{tr("Save"), Question::Kind::Main, saveFirst},
-          {tr("Discard changes"), Question::Kind::Destructive, discardFirst},
-          {tr("Cancel"), Question::Kind::Plain, [this] { cancelAfterSave(); }}}});
+    askAboutKey({Tone::Warning,
+                 tr("Save the changes?"),
+                 tr("“%1” has unsaved changes.").arg(displayKey(m_document.key())),
+                 {{tr("Save"), Question::Kind::Main, saveFirst},
+                  {tr("Discard changes"), Question::Kind::Destructive, discardFirst},
+                  {tr("Cancel"), Question::Kind::Plain, [this] { cancelAfterSave(); }}}});
 }
 
 void ValueSaver::askToDiscard()
@@ -228,12 +233,13 @@ void ValueSaver::askToDiscard()
     if (!isModified() || m_document.state() != KeyDocument::State::Ready)
         return;
     const auto discard = [this] {
+        dropEdits();
         Q_EMIT discarded();
         m_document.check();
     };
     askAboutKey({Tone::Warning,
                  tr("Discard your changes?"),
-                 tr("“%1” goes back to what is stored.").arg(displayKey(m_document.key())),
+                 tr("“%1” will show its stored value again.").arg(displayKey(m_document.key())),
                  {{tr("Discard changes"), Question::Kind::Destructive, discard},
                   {tr("Keep editing"), Question::Kind::Plain, [this] { m_document.check(); }}}});
 }
@@ -243,11 +249,12 @@ void ValueSaver::askToDelete()
     if (!m_document.isOpen() || m_document.isBusy() || !m_document.mayWrite())
         return;
     const QString unsaved =
-        isModified() ? QLatin1Char(' ') + tr("Your unsaved text goes with it.") : QString();
+        isModified() ? QLatin1Char(' ') + tr("Your unsaved changes will be lost.") : QString();
     askAboutValue(
         {Tone::Bad,
          tr("Delete this key?"),
-         tr("“%1” is deleted in the whole cluster.").arg(displayKey(m_document.key())) + unsaved,
+         tr("“%1” will be deleted from the whole cluster.").arg(displayKey(m_document.key())) +
+             unsaved,
          {{tr("Delete key"), Question::Kind::Destructive, [this] { m_document.remove(); }},
           {tr("Cancel")}}});
 }
@@ -269,7 +276,7 @@ void ValueSaver::replaceFromFile()
 {
     if (m_document.state() != KeyDocument::State::Ready || !m_document.mayWrite())
         return;
-    askForFile(m_panel, tr("Replace the value by a file"), {}, [this](const QString &path) {
+    askForFile(m_panel, tr("Replace the value with a file"), {}, [this](const QString &path) {
         client::Value value = m_document.value();
         const auto bytes = readValueFile(path, !value.isRaw);
         if (!bytes)
@@ -284,9 +291,10 @@ void ValueSaver::askToReplace(const client::Value &value, const QString &path)
     askAboutValue(
         {Tone::Warning,
          tr("Replace the value?"),
-         tr("“%1” gets the content of %3 (%2).")
+         tr("“%1” will get the content of %3 (%2).")
                  .arg(displayKey(m_document.key()), displaySize(value.bytes.size()), path) +
-             (isModified() ? QLatin1Char(' ') + tr("Your unsaved text goes with it.") : QString()),
+             (isModified() ? QLatin1Char(' ') + tr("Your unsaved changes will be lost.")
+                           : QString()),
          {{tr("Replace"), Question::Kind::Destructive, [=, this] { send(value, path); }},
           {tr("Cancel")}}});
 }

@@ -27,7 +27,7 @@ public:
     /// Borrows its arguments. \a panel owns the saver and its dialogs. \a notice shows failures.
     ValueSaver(KeyDocument &document, ValueDisplay &display, Banner &notice, QWidget *panel);
 
-    /// Returns whether the editor has unsaved text.
+    /// Returns whether there is unsaved text or an unsaved expiry.
     [[nodiscard]] bool isModified() const;
     /// Runs \a proceed once there is no unsaved text. If there is some, asks the user to save or
     /// discard it. If the user cancels, \a proceed does not run.

@@ -49,6 +49,11 @@ void Banner::showMessage(Tone tone, const QString &text, const BannerAction &act
     update();
 }
 
+void Banner::setClosable(bool isClosable)
+{
+    findChild<QToolButton *>()->setVisible(isClosable);
+}
+
 QString Banner::text() const
 {
     return m_text->text();

@@ -30,6 +30,8 @@ public:
     /// Shows a message with the tool tip \a detail. Hides it after \a seconds, unless that is 0.
     void showMessage(Tone tone, const QString &text, const BannerAction &action = {},
                      int seconds = 0, const QString &detail = {});
+    /// Sets whether the user can hide the message, which is the default.
+    void setClosable(bool isClosable);
     [[nodiscard]] QString text() const;
     [[nodiscard]] Tone tone() const { return m_tone; }
 

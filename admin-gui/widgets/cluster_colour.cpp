@@ -13,11 +13,11 @@ constexpr int kDotPixels = 64;
 std::array<ClusterColour, 6> clusterColours()
 {
     return {{{QString(), tr("None"), QColor()},
-             {QStringLiteral("red"), tr("Red"), QColor(0xd6, 0x3b, 0x3b)},
-             {QStringLiteral("orange"), tr("Orange"), QColor(0xd9, 0x7a, 0x06)},
-             {QStringLiteral("green"), tr("Green"), QColor(0x2b, 0x9a, 0x55)},
+             {QStringLiteral("purple"), tr("Purple"), QColor(0x8b, 0x4f, 0xdb)},
+             {QStringLiteral("pink"), tr("Pink"), QColor(0xd4, 0x4c, 0xc0)},
              {QStringLiteral("blue"), tr("Blue"), QColor(0x2f, 0x7b, 0xe0)},
-             {QStringLiteral("purple"), tr("Purple"), QColor(0x93, 0x5a, 0xdb)}}};
+             {QStringLiteral("teal"), tr("Teal"), QColor(0x12, 0x9c, 0xa8)},
+             {QStringLiteral("grey"), tr("Grey"), QColor(0x77, 0x80, 0x8f)}}};
 }
 
 QColor clusterColour(const QString &id)
@@ -32,7 +32,7 @@ QIcon clusterIcon(const QString &id)
 {
     const QColor colour = clusterColour(id);
     if (!colour.isValid())
-        return icon("history", Tone::Muted);
+        return icon("cluster", Tone::Muted);
     QPixmap dot(kDotPixels, kDotPixels);
     dot.fill(Qt::transparent);
     QPainter painter(&dot);

@@ -10,6 +10,7 @@
 namespace dynakv::admin {
 
 /// A colour that helps users to tell their clusters apart. It is always shown with a name.
+/// Red, amber and green are not offered, because they show the health of a cluster.
 struct ClusterColour
 {
     QString id = {};   ///< Name in the settings; empty for no colour.
@@ -20,7 +21,7 @@ struct ClusterColour
 std::array<ClusterColour, 6> clusterColours();
 /// Returns an invalid colour for an empty or unknown \a id.
 QColor clusterColour(const QString &id);
-/// Returns a dot in this colour, or a clock if \a id has no colour.
+/// Returns a dot in this colour, or the icon of a cluster if \a id has no colour.
 QIcon clusterIcon(const QString &id);
 
 } // namespace dynakv::admin

@@ -51,7 +51,7 @@ void EmptyState::resizeEvent(QResizeEvent *)
     const int width = std::clamp(this->width() - 2 * space::kHuge, 80, kTextWidthMax);
     for (QLabel *label : {m_title, m_help}) {
         label->setMinimumHeight(0); // heightForWidth() is never below the minimum.
-        label->setFixedSize(width, label->heightForWidth(width));
+        label->setFixedSize(width, std::max(label->heightForWidth(width), 0));
     }
 }
 

@@ -8,8 +8,7 @@
 
 namespace dynakv::admin {
 
-/// Returns -1 if \a text is not a valid time to live.
-static qint64 secondsIn(const QString &text)
+qint64 secondsIn(const QString &text)
 {
     const auto parts = QRegularExpression(QStringLiteral(R"(^ *(\d{1,9}) *(\w*) *$)")).match(text);
     const qint64 count = parts.captured(1).toLongLong();

@@ -5,6 +5,9 @@
 
 namespace dynakv::admin {
 
+/// Reads a duration as ExpiryField does. Returns 0 for `never`, and -1 for an invalid \a text.
+qint64 secondsIn(const QString &text);
+
 /// Lets the user type a time to live, such as `90`, `2h`, `7 days` or `never`.
 class ExpiryField final : public QLineEdit
 {

@@ -5,6 +5,7 @@
 #include <QIcon>
 #include <QLabel>
 #include <QLineEdit>
+#include <QPushButton>
 #include <QToolButton>
 #include <QTreeWidget>
 
@@ -28,6 +29,11 @@ BoxPart::BoxPart(QLayout *layout, int stretch)
 BoxPart gap(int pixels)
 {
     return BoxPart([=](QBoxLayout &box) { box.addSpacing(pixels); });
+}
+
+BoxPart strut(int pixels)
+{
+    return BoxPart([=](QBoxLayout &box) { box.addStrut(pixels); });
 }
 
 BoxPart spring(int stretch)
@@ -71,6 +77,14 @@ QToolButton *newTool(const char *objectName, const QIcon &icon, const QString &h
     tool->setAccessibleName(help);
     tool->setAutoRaise(true);
     return tool;
+}
+
+QPushButton *newSmallButton(const char *objectName, const QString &text, bool isFinal,
+                            QWidget *parent)
+{
+    auto *button = new QPushButton(text, parent);
+    button->setProperty("small", true);
+    return named(button, objectName, isFinal ? "destructive" : nullptr);
 }
 
 QLineEdit *newField(const char *objectName, const QString &help, QWidget *parent)

@@ -14,6 +14,7 @@
 class QIcon;
 class QLabel;
 class QLineEdit;
+class QPushButton;
 class QToolButton;
 class QTreeWidget;
 
@@ -31,6 +32,8 @@ struct BoxPart
 };
 /// Returns empty space of a fixed size.
 BoxPart gap(int pixels);
+/// Returns a part that makes a row at least so high, also while its tallest widgets are hidden.
+BoxPart strut(int pixels);
 /// Returns empty space that grows.
 BoxPart spring(int stretch = 0);
 
@@ -64,6 +67,10 @@ Widget *named(Widget *widget, const char *objectName, const char *role = nullptr
 QLabel *newHelpLabel(const QString &text, QWidget *parent, const char *role = nullptr);
 /// Returns the label of an input field. Its shortcut moves the focus to the field.
 QLabel *newFieldLabel(const QString &text, QWidget *field);
+/// Returns a low button, for a card. With \a isFinal, it looks like an action that cannot be
+/// undone.
+QPushButton *newSmallButton(const char *objectName, const QString &text, bool isFinal,
+                            QWidget *parent);
 /// Returns a text field. \a help is its placeholder and accessible name.
 QLineEdit *newField(const char *objectName, const QString &help, QWidget *parent);
 /// Returns a flat list whose first column takes the free space.

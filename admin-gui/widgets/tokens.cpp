@@ -10,10 +10,11 @@ constexpr struct
     QColor Tokens::*colour;
     QColor Tokens::*tint;
 } kToneColours[] = {
-    {&Tokens::text, &Tokens::raised},      {&Tokens::muted, &Tokens::raised},
-    {&Tokens::accent, &Tokens::selection}, {&Tokens::onAccent, &Tokens::raised},
-    {&Tokens::good, &Tokens::goodTint},    {&Tokens::warning, &Tokens::warningTint},
-    {&Tokens::bad, &Tokens::badTint},
+    {&Tokens::text, &Tokens::raised},       {&Tokens::muted, &Tokens::raised},
+    {&Tokens::accent, &Tokens::selection},  {&Tokens::onAccent, &Tokens::raised},
+    {&Tokens::good, &Tokens::goodTint},     {&Tokens::warning, &Tokens::warningTint},
+    {&Tokens::bad, &Tokens::badTint},       {&Tokens::jsonWord, &Tokens::raised},
+    {&Tokens::jsonNumber, &Tokens::raised},
 };
 
 constexpr struct

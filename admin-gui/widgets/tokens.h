@@ -6,7 +6,7 @@
 namespace dynakv::admin {
 
 /// The meaning of a colour. Every state also has an icon and a word, so that colour is not needed.
-enum class Tone : quint8 { Text, Muted, Accent, OnAccent, Good, Warning, Bad };
+enum class Tone : quint8 { Text, Muted, Accent, OnAccent, Good, Warning, Bad, Purple, Orange };
 
 /// The colours of the light or the dark theme.
 struct Tokens

@@ -3,6 +3,7 @@ dynakv_library(dynakv_bulk
     SOURCES
         change.h change.cpp
         change_writer.h change_writer.cpp
+        cluster_source.h cluster_source.cpp
         file_source.h file_source.cpp
         folder_source.h folder_source.cpp
         planner.h planner.cpp

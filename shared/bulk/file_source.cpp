@@ -2,15 +2,14 @@
 #include "shared/bulk/file_source.h"
 
 #include "shared/base/api/hidden_keys.h"
-#include "shared/transfer/import_source.h"
 
 namespace dynakv::bulk {
 
-Source fileSource(const QString &path, const QByteArray &prefix)
+Source fileSource(const QString &path, const QByteArray &prefix, transfer::ImportFormat format)
 {
     using File = base::Result<std::unique_ptr<transfer::ImportSource>>;
     const auto file =
-        std::make_shared<File>(transfer::ImportSource::open(base::realFileSystem(), path));
+        std::make_shared<File>(transfer::ImportSource::open(base::realFileSystem(), path, format));
     return [file, prefix](const client::Callback<Page> &done) {
         Page page;
         for (std::size_t i = 0; i < Page::kKeysMax && !page.isFull() && !page.isLast; ++i) {

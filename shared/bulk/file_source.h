@@ -2,11 +2,13 @@
 #pragma once
 
 #include "shared/bulk/planner.h"
+#include "shared/transfer/import_source.h"
 
 namespace dynakv::bulk {
 
 /// Returns the records of the export, backup or other file at \a path whose keys begin with
 /// \a prefix, without history entries. See transfer::ImportSource.
-Source fileSource(const QString &path, const QByteArray &prefix = {});
+Source fileSource(const QString &path, const QByteArray &prefix = {},
+                  transfer::ImportFormat format = transfer::ImportFormat::Records);
 
 } // namespace dynakv::bulk

@@ -28,12 +28,15 @@ public:
         m_planner.spare({});
     }
 
-    void start(const client::Callback<Plan> &done)
+    void start(const client::Callback<Plan> &done, std::function<void(qint64)> progressed)
     {
-        m_planner.planAll(0, [this, done](const client::Result<Plan> &plan) {
-            deleteLater();
-            done(plan.ok() ? client::Result<Plan>{corrected(*plan.value)} : plan);
-        });
+        m_planner.planAll(
+            0,
+            [this, done](const client::Result<Plan> &plan) {
+                deleteLater();
+                done(plan.ok() ? client::Result<Plan>{corrected(*plan.value)} : plan);
+            },
+            std::move(progressed));
     }
 
 private:
@@ -130,9 +133,10 @@ Plan Revert::corrected(const Plan &plan) const
 } // namespace
 
 void planRevert(client::RestClient &client, const QByteArray &prefix, qint64 unixMs,
-                QObject *context, client::Callback<Plan> done)
+                QObject *context, client::Callback<Plan> done,
+                std::function<void(qint64)> progressed)
 {
-    (new Revert(client, prefix, unixMs, context))->start(done);
+    (new Revert(client, prefix, unixMs, context))->start(done, std::move(progressed));
 }
 
 } // namespace dynakv::bulk

@@ -9,8 +9,10 @@ namespace dynakv::bulk {
 ///
 /// A key is deleted only if its history says that it had no value then. A key is left alone if it
 /// has changed since and its history does not reach back so far, or if it has expired. Keys keep
-/// their expiry. \a done does not run if \a context is deleted first.
-void planRevert(client::RestClient &client, const QByteArray &prefix, qint64 unixMs,
-                QObject *context, client::Callback<Plan> done);
+/// their expiry. \a done does not run if \a context is deleted first. \a progressed gets the number
+/// of keys so far.
+void planRevert(
+    client::RestClient &client, const QByteArray &prefix, qint64 unixMs, QObject *context,
+    client::Callback<Plan> done, std::function<void(qint64)> progressed = [](qint64) {});
 
 } // namespace dynakv::bulk

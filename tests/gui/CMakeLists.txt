@@ -9,7 +9,7 @@ dynakv_optimize_less(-Og dynakv_window_driver)
 
 dynakv_tests(admin_tests
     TESTS
-        cluster/tst_cluster_state cluster/tst_member_model
+        cluster/tst_cluster_state cluster/tst_member_model cluster/tst_node_layout
         keys/tst_folder_model keys/tst_key_model
         values/tst_comparison_model values/tst_json_text values/tst_syntax values/tst_value_kind
         values/tst_value_lines values/tst_value_search values/tst_value_view
@@ -20,11 +20,12 @@ dynakv_tests(window_tests
     TESTS
         cluster/tst_admin_operations cluster/tst_cluster_links cluster/tst_cluster_page
         cluster/tst_sample_cluster
-        keys/tst_admin_jobs keys/tst_admin_memory keys/tst_key_panel keys/tst_key_tree
+        keys/tst_admin_jobs keys/tst_admin_memory keys/tst_bulk_preview keys/tst_finding keys/tst_key_panel
+        keys/tst_key_tree
         values/tst_compare values/tst_safe_editing values/tst_undo values/tst_unsaved_text
         values/tst_value_display values/tst_value_editor values/tst_value_viewer values/tst_values_at_a_glance
         window/tst_accessibility window/tst_admin_daemons window/tst_admin_faults window/tst_connections
-        window/tst_main_window
+        window/tst_main_window window/tst_theme
     LINK dynakv_window_driver
     LABELS gui
     TIMEOUT 240)
@@ -32,7 +33,7 @@ dynakv_tests(window_tests
 set_tests_properties(tst_admin_daemons tst_admin_faults tst_admin_jobs tst_admin_memory PROPERTIES COST 1500)
 dynakv_slow_tests(SANITIZED tst_admin_memory tst_folder_model tst_key_model)
 
-foreach(program IN ITEMS admin_screenshots cluster_screenshots)
+foreach(program IN ITEMS admin_screenshots cluster_screenshots sample_screenshots)
     qt_add_executable(${program} screenshots/${program}.cpp)
     target_link_libraries(${program} PRIVATE dynakv_options dynakv_window_driver)
     set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -49,27 +49,30 @@ void AdminOperationsTest::exportIsImportedUnlessDamaged()
         command("Import");
         chooseFile(file.fileName());
     };
-    const auto hasSaid = [&](const char *text) {
+    const auto hasSaid = [&](const QByteArray &text) {
         return messages.contains(QVariantList{QString::fromUtf8(text)});
     };
     waitForJob();
     for (const char *key : {"/key/a?w=all", "/key/b?w=all"})
         QCOMPARE(rest().del(key).status, 200);
-    importFile(); // No key exists, so there is no question.
-    VERIFY_SOON(hasSaid("Imported 2 keys, skipped 0"));
+    importFile();
+    QCOMPARE(previewRows().join(','), "+a New,+b New");
+    m_driver->press("previewApply");
+    const QByteArray node = m_cluster->node(0).address().toString();
+    VERIFY_SOON(hasSaid("Changed 2 keys in " + node));
     write("a", "2");
     QCOMPARE(rest().del("/key/b?w=all").status, 200);
-    for (const int choice : {0, 1}) {
+    for (const bool replaces : {false, true}) {
         importFile();
-        QVERIFY(!m_driver->questionTitle().isEmpty());
-        QVERIFY(m_driver->questionText().startsWith(u"1 of them"));
-        confirm("Import 2 keys?", choice);
+        QCOMPARE(previewRows().join(','), replaces ? "+a Changed" : "+a Changed,+b New");
+        if (!replaces)
+            m_driver->find<QAbstractButton>("previewChanged").click();
+        m_driver->press("previewApply");
         waitForJob();
-        VERIFY_SOON(hasSaid("Imported 1 key, skipped 1"));
-        COMPARE_SOON(rest().value("a?r=all"), choice == 0 ? "2" : "1");
+        VERIFY_SOON(hasSaid("Changed 1 key in " + node));
+        COMPARE_SOON(rest().value("a?r=all"), replaces ? "1" : "2");
         QCOMPARE(rest().get("/key/b?raw&r=all").body, "\xff");
         QVERIFY(expires("b"));
-        COMPARE_SOON(m_cluster->rest(0).get("/key/b?raw").status, 200);
     }
     write("a", "3");
     QVERIFY(file.resize(file.size() - 10));
@@ -103,6 +106,8 @@ void AdminOperationsTest::importTakesTtlAndLastOfTwoValues()
     connectWindow();
     command("Import");
     chooseFile(path);
+    QCOMPARE(previewRows().join(','), "+a New,+b New");
+    m_driver->press("previewApply");
     QVERIFY(m_cluster->waitForValue("b", "3"));
     QCOMPARE(rest().value("a?r=all"), "2");
     QVERIFY(expires("b"));

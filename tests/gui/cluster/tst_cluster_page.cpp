@@ -143,7 +143,7 @@ void ClusterPageTest::loadOfEachNodeIsShownWithGaps()
     QCOMPARE(card(2).face().requestsPerSecond, 0);
     QVERIFY(!m_driver->find<Chart>("nodeLatency").runs().isEmpty());
     m_cluster->node(1).killHard();
-    COMPARE_SOON(label("nodeRate"), "Requests a second: –");
+    COMPARE_SOON(label("nodeRate"), "Requests per second: –");
     const qsizetype runs = rate.runs().size();
     QVERIFY(m_cluster->node(1).restart());
     VERIFY_SOON(rate.runs().size() > runs);

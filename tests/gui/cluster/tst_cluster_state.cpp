@@ -88,7 +88,7 @@ void ClusterStateTest::eachCauseHasOneLine()
              "f:1, g:1, h:1 and 3 more are down. Start them again.\n"
              "The connection is broken: a:1 ↔ b:1. Check the network.\n"
              "The connection is slow: c:1 ↔ d:1. Check the network.\n"
-             "a:1 has a slow disk. 1 more node has this too.");
+             "a:1 has a slow disk. This also affects 1 other node.");
     QCOMPARE(linksOf(status, true).size(), 10U);
     QCOMPARE(linksOf(status, false), (std::vector<NodeLink>{{"a", "b", NodeLink::State::Broken},
                                                             {"c", "d", NodeLink::State::Slow}}));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/cluster/node_card.h"
+#include "admin-gui/cluster/node_picture.h"
 #include "admin-gui/session/connections.h"
 #include "tests/gui/support/window_driver.h"
 #include "tests/support/daemon_process.h"
@@ -7,6 +7,7 @@
 #include <QFileInfo>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QTreeWidget>
 
 using namespace dynakv;
 using namespace dynakv::admin;
@@ -36,6 +37,17 @@ void SampleClusterTest::dataSurvivesAKilledNode()
     driver->window().session().setPollIntervalMs(100);
     COMPARE_SOON(headline(), "All is well. 3 nodes are up");
     QVERIFY(connections::all().empty());
+    // The cluster is alive without any help.
+    VERIFY_SOON(driver->window().session().status().placement.keys > 3000);
+    QCOMPARE(driver->find<QLabel>("totalKeys").text(),
+             QLocale().toString(driver->window().session().status().placement.keys));
+    VERIFY_SOON(driver->find<QLabel>("totalRate").text().toInt() > 0);
+    VERIFY_SOON(driver->find<QLabel>("totalLatency").text().endsWith(u" ms"));
+    const auto &busiest = driver->find<QTreeWidget>("busiestKeys");
+    VERIFY_SOON(
+        !busiest.findItems(QStringLiteral("flags/new-checkout"), Qt::MatchExactly).isEmpty());
+    COMPARE_SOON(driver->find<QTreeWidget>("busiestClients").topLevelItem(0)->text(0),
+                 u"127.0.0.1");
 
     const base::Endpoint first = driver->window().session().nodeInUse();
     auto *power = driver->card(first)->findChild<QPushButton *>(QStringLiteral("cardPower"));
@@ -48,8 +60,17 @@ void SampleClusterTest::dataSurvivesAKilledNode()
     QCOMPARE(power->text(), u"Start");
     QTest::keyClick(power, Qt::Key_Space);
     COMPARE_SOON(headline(), "All is well. 3 nodes are up");
+    VERIFY_SOON(driver->card(first)->face().keys > 3000);
+    QCOMPARE(driver->card(first)->face().partitions, 256);
+
+    // The move is so short that it can begin and end between two statuses.
+    const QList<NodeMove> &moves = driver->find<NodePicture>("nodePicture").moves();
+    driver->window().session().setPollIntervalMs(1000);
+    VERIFY_SOON(moves.isEmpty());
     driver->press("addNode");
+    VERIFY_SOON(!moves.isEmpty());
     COMPARE_SOON(headline(), "All is well. 4 nodes are up");
+    VERIFY_SOON(moves.isEmpty());
 
     const auto members = driver->window().session().status().members;
     driver.reset();

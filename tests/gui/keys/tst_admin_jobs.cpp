@@ -79,6 +79,12 @@ void AdminJobsTest::searchFindsKeysOnLaterPages()
                       << QString::fromUtf8(m_cluster->node(2).address().toString()),
                   m_cluster->directory());
     QCOMPARE(listed.out, "user/Ada/mail\n");
+    write("note", R"("Call Ada")");
+    QCOMPARE(runClient(QStringLiteral("list --search-values ADA --node").split(u' ')
+                           << QString::fromUtf8(m_cluster->node(2).address().toString()),
+                       m_cluster->directory())
+                 .out,
+             "note\n");
 }
 
 void AdminJobsTest::largeFolderIsCountedAndDeleted()
@@ -108,7 +114,7 @@ void AdminJobsTest::selectAllIncludesKeysWithoutRows()
         QTest::keyClick(&m_driver->keys(), Qt::Key_A, Qt::ControlModifier);
     };
     selectAll("og/", "log/10001"); // A search that has paused.
-    VERIFY_SOON(label("keyFooter").startsWith("Not all hits"));
+    VERIFY_SOON(label("keyFooter").startsWith("Not all matches"));
     selectAll("log/", "log/10002");
     QVERIFY(m_driver->scrollUntil(700));
     COMPARE_SOON(label("keyFooter"), "Selected: 700 keys under log/");
@@ -184,7 +190,7 @@ void AdminJobsTest::renameKeepsExpiryAndReplacesNothing()
     waitForJob();
     m_driver->shortcut(Qt::Key_F2, Qt::NoModifier);
     enter("newName", QStringLiteral("new/b"));
-    VERIFY_SOON(m_driver->questionText().contains(u"exists already"));
+    VERIFY_SOON(m_driver->questionText().contains(u"already exists"));
     confirm("Rename", 1);
     command("Duplicate");
     enter("newName", QStringLiteral("copy"));

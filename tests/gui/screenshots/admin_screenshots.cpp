@@ -60,11 +60,11 @@ public:
         admin::connections::remember({.address = QStringLiteral("10.0.0.1:6660")});
         admin::connections::remember({.address = QStringLiteral("127.0.0.1:6660"),
                                       .name = QStringLiteral("Test"),
-                                      .colour = QStringLiteral("green")});
+                                      .colour = QStringLiteral("teal")});
         admin::connections::remember(
             {.address = QString::fromUtf8(m_cluster.node(0).address().toString()),
              .name = QStringLiteral("Production"),
-             .colour = QStringLiteral("red")});
+             .colour = QStringLiteral("purple")});
         m_driver.find<admin::ConnectPage>("connectPage").refreshList();
         save("connect");
         if (!m_driver.connectTo(m_cluster.node(0).address()))

@@ -7,7 +7,7 @@ if [ $# -ne 2 ]; then
     echo "usage: $0 BUILD_DIRECTORY PICTURES" >&2
     exit 64
 fi
-cmake --build "$1" --target dynakvd admin_screenshots cluster_screenshots
+cmake --build "$1" --target dynakvd admin_screenshots cluster_screenshots sample_screenshots
 mkdir -p "$2"
 echo '{"screens":[{"name":"desktop","width":3840,"height":2160}]}' >"$2/screen.json"
 export QT_QPA_PLATFORM="offscreen:configfile=$2/screen.json"
@@ -16,10 +16,12 @@ for scale in 1 2; do
     for theme in light dark; do
         "$1/tests/gui/admin_screenshots" "$2" $theme
     done
+    "$1/tests/gui/sample_screenshots" "$2" pages
     for nodes in 3 6 30; do
         "$1/tests/gui/cluster_screenshots" "$2" $nodes
     done
 done
-for pair in yaml:value history:history conflict:conflict changes:changes 6-nodes-node-down:cluster; do
+for pair in yaml:value history:history conflict:conflict changes:changes sample-preview:preview \
+    6-nodes-node-down:cluster; do
     cp "$2/light-1x-${pair%:*}.png" "$(dirname "$0")/../../../docs/pictures/admin-${pair#*:}.png"
 done

@@ -117,6 +117,23 @@ void DaemonsWindowTest::waitForJob()
     VERIFY_SOON(!m_driver->window().findChild<QDialog *>());
 }
 
+QByteArrayList DaemonsWindowTest::previewRows()
+{
+    QByteArrayList rows;
+    const auto isOpen = [this] {
+        return m_driver->window().findChild<QWidget *>(QStringLiteral("previewDialog"));
+    };
+    if (!QTest::qWaitFor([&] { return isOpen() && isOpen()->isVisible(); }, 30'000))
+        return {"no preview: " + m_driver->questionText().toUtf8()};
+    const QAbstractItemModel &model = *m_driver->find<QTableView>("previewTable").model();
+    for (int row = 0; row < model.rowCount(); ++row) {
+        const bool isTicked = model.index(row, 0).data(Qt::CheckStateRole) == Qt::Checked;
+        rows += (isTicked ? "+" : "") + model.index(row, 0).data().toByteArray() + ' ' +
+                model.index(row, 1).data().toByteArray();
+    }
+    return rows;
+}
+
 QByteArray DaemonsWindowTest::label(const char *name)
 {
     return m_driver->find<QLabel>(name).text().toUtf8();

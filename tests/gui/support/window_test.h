@@ -56,6 +56,9 @@ protected:
     void chooseFile(const QString &path);
     void confirm(const char *title, int choice = 0);
     void waitForJob();
+    /// Waits for the preview of a bulk change. Returns its rows as `KEY CHANGE`, with a `+` before
+    /// those that are ticked.
+    QByteArrayList previewRows();
     QByteArray label(const char *name);
     bool expires(const QByteArray &key);
 

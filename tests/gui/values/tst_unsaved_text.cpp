@@ -147,8 +147,7 @@ void UnsavedTextTest::expiredKeyIsSavedWithOriginalTimeToLive()
     connectToCluster();
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("\"mine\""));
-    const auto &facts = m_driver->find<TextLabel>("valueFacts");
-    QTRY_VERIFY(facts.fullText().contains(QLatin1String("expired")));
+    QTRY_COMPARE(m_driver->find<QAbstractButton>("expiryButton").text(), u"Expired");
     m_cluster->remove("a"); // The fake cluster does not expire keys.
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("The key has expired"));
@@ -302,7 +301,7 @@ void UnsavedTextTest::failedReplacementCanBeRepeated()
     QTRY_VERIFY(m_driver->isConnected());
     m_driver->find<Banner>("valueNotice").findChild<QPushButton *>()->click();
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Replace the value?"));
-    QVERIFY(m_driver->questionText().contains(QLatin1String("unsaved text")));
+    QVERIFY(m_driver->questionText().contains(QLatin1String("unsaved changes")));
     QVERIFY(m_driver->answer(0));
     QVERIFY(m_driver->waitForValue("[\"file\"]"));
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("[\"file\"]"));

@@ -179,7 +179,7 @@ void ValueEditorTest::newKeyDoesNotOverwriteExistingKey()
     QTest::keyClicks(&value, QStringLiteral("\"new\""));
     m_driver->press("newKeyCreate");
     QTRY_VERIFY(
-        m_driver->find<QLabel>("newKeyMessage").text().contains(QLatin1String("exists already")));
+        m_driver->find<QLabel>("newKeyMessage").text().contains(QLatin1String("already exists")));
     QCOMPARE(m_cluster->find("user:1")->bytes, QByteArray("\"old\""));
     QCOMPARE(value.utf8(), QByteArray("\"new\""));
     m_driver->press("newKeyCancel");
@@ -197,7 +197,7 @@ void ValueEditorTest::closingNewKeyDialogTooEarlyWarns()
     m_cluster->node(0).setHolding(true);
     m_driver->press("newKeyCreate");
     m_driver->press("newKeyCancel");
-    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Close without an answer?"));
+    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Close without waiting?"));
     QVERIFY(m_driver->answer(0));
     QTRY_VERIFY(!QApplication::activeModalWidget());
 }
@@ -222,8 +222,9 @@ void ValueEditorTest::expiryIsVisibleInSmallWindow()
     connectToCluster();
     m_driver->window().resize(910, 440);
     QVERIFY(m_driver->open("k"));
-    const QString shown = m_driver->find<TextLabel>("valueFacts").text();
-    QVERIFY2(shown.startsWith(QStringLiteral("1 B  ·  expires in 23 h")), qPrintable(shown));
+    const auto &button = m_driver->find<QAbstractButton>("expiryButton");
+    QVERIFY2(button.text().startsWith(u"Expires in 23 h"), qPrintable(button.text()));
+    QTRY_VERIFY(button.width() >= button.sizeHint().width());
 }
 
 void ValueEditorTest::displayedTimeToLiveCountsDown()
@@ -231,11 +232,11 @@ void ValueEditorTest::displayedTimeToLiveCountsDown()
     m_cluster->put("k", {"1", false, {}, {}, 7200});
     connectToCluster();
     QVERIFY(m_driver->open("k"));
-    const auto facts = [this] { return m_driver->find<TextLabel>("valueFacts").fullText(); };
+    const auto facts = [this] { return m_driver->find<QAbstractButton>("expiryButton").text(); };
     const QString before = facts();
-    QVERIFY2(before.contains(QLatin1String("expires in")), qPrintable(before));
+    QVERIFY2(before.contains(QLatin1String("Expires in")), qPrintable(before));
     QTRY_VERIFY(facts() != before);
-    QVERIFY2(facts().contains(QLatin1String("expires in 1 h 59 min")), qPrintable(facts()));
+    QVERIFY2(facts().contains(QLatin1String("Expires in 1 h 59 min")), qPrintable(facts()));
 }
 
 void ValueEditorTest::expiredValueIsClosed()

@@ -153,7 +153,7 @@ void AdminDaemonsTest::editKeepsExpiry()
     QVERIFY(before.isValid());
     connectWindow();
     QVERIFY(m_driver->open("a"));
-    QVERIFY(m_driver->find<TextLabel>("valueFacts").fullText().contains(QLatin1String("expires")));
+    QVERIFY(m_driver->find<QAbstractButton>("expiryButton").text().startsWith(u"Expires in"));
     m_driver->window().resize(1280, 800);
     QTRY_VERIFY(!m_driver->keys().isColumnHidden(KeyModel::ExpiresColumn));
     const QString listed =

@@ -261,9 +261,8 @@ void AdminFaultsTest::factsShowTimesInsteadOfVersion()
     QVERIFY(rest().putValue("a?ttl=9000&w=all", "1"));
     open("a");
     const QString facts = m_driver->find<TextLabel>("valueFacts").fullText();
-    QVERIFY2(facts.startsWith(u"changed") && facts.contains(u"expires in") &&
-                 !facts.contains(u"version"),
-             qPrintable(facts));
+    QVERIFY2(facts.startsWith(u"changed") && !facts.contains(u"version"), qPrintable(facts));
+    QVERIFY(m_driver->find<QAbstractButton>("expiryButton").text().startsWith(u"Expires in"));
 }
 
 void AdminFaultsTest::copyInFolderTakesWholeKey()

@@ -61,7 +61,7 @@ void ConnectionsTest::markAsProduction()
     QTest::keyClicks(&m_driver->find<QLineEdit>("connectionName"), QStringLiteral("Production"));
     auto &colour = m_driver->find<QComboBox>("connectionColour");
     QTest::keyClick(&colour, Qt::Key_Down);
-    QCOMPARE(colour.currentText(), QStringLiteral("Red"));
+    QCOMPARE(colour.currentText(), QStringLiteral("Purple"));
     QTest::keyClick(&m_driver->find<QCheckBox>("connectionReadOnly"), Qt::Key_Space);
     m_driver->press("connectionSave");
     QTRY_VERIFY(!QApplication::activeModalWidget());
@@ -74,7 +74,7 @@ void ConnectionsTest::readOnlyConnectionDisablesChanges()
     markAsProduction();
     QVERIFY(isReadOnly());
     QVERIFY(m_driver->window().windowTitle().startsWith(QLatin1String("Production")));
-    QCOMPARE(m_driver->find<TextLabel>("clusterTitle").fullText(), QStringLiteral("Production"));
+    QCOMPARE(m_driver->find<QToolButton>("clusterButton").text(), QStringLiteral("Production"));
     QVERIFY(m_driver->editor().isReadOnly());
     QVERIFY(!m_driver->find<QToolButton>("deleteButton").isEnabled());
     // The actions that change data are disabled. Without them, the client still refuses to write.

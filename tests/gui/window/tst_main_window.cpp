@@ -212,7 +212,8 @@ void MainWindowTest::keyMenuNeedsOpenKey()
                 texts += action->text().remove(u'&');
         return texts.join(u' ').toUtf8();
     };
-    QCOMPARE(enabled(), "New key… Import keys…");
+    QCOMPARE(enabled(),
+             "New key… Import keys… Restore a backup… Compare with or copy to another cluster…");
     QVERIFY(m_driver->open("a"));
     QVERIFY(enabled().contains("Format") && enabled().contains("Delete key"));
     QVERIFY(!enabled().contains("Discard"));

@@ -412,7 +412,7 @@ void SessionTest::clusterIsRecognisedThroughAnyNode()
                                 .accessFile = QStringLiteral("f"),
                                 .clusterId = "c1",
                                 .name = QStringLiteral("Production"),
-                                .colour = QStringLiteral("red"),
+                                .colour = QStringLiteral("purple"),
                                 .isReadOnly = true};
     connections::remember(production);
     QCOMPARE(

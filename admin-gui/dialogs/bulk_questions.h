@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "admin-gui/session/connections.h"
+
+#include <functional>
+
+class QWidget;
+
+/// The questions before the preview of a bulk change. Each calls \a chosen unless the user cancels.
+namespace dynakv::admin {
+
+/// Asks which keys of a backup to restore. The user can edit \a prefix.
+void askWhatToRestore(QWidget *parent, const QByteArray &prefix,
+                      std::function<void(const QByteArray &prefix)> chosen);
+
+/// Asks for the time to which the folder \a prefix goes back. \a nowMs is the cluster's Unix time.
+void askWhenToRevert(QWidget *parent, const QByteArray &prefix, qint64 nowMs,
+                     std::function<void(qint64 unixMs)> chosen);
+
+/// Asks for a saved cluster other than \a ownCluster, or for an address. The user can edit \a
+/// prefix.
+void askWhereToCopy(QWidget *parent, const QByteArray &prefix, const QByteArray &ownCluster,
+                    std::function<void(const QByteArray &prefix, const Connection &)> chosen);
+
+} // namespace dynakv::admin

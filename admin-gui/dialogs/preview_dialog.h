@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "admin-gui/models/plan_model.h"
+
+#include <QDialog>
+
+class QCheckBox;
+class QPushButton;
+
+namespace dynakv::admin {
+
+class RowTable;
+class ValueEditor;
+
+/// Shows what a bulk change would do, and lets the user choose the keys. It writes nothing itself.
+class PreviewDialog final : public QDialog
+{
+    Q_OBJECT
+public:
+    struct Content
+    {
+        QString title = {}; ///< The action and its target, such as `Import into Production`.
+        QString text = {};
+        bool choosesDeletes = false; ///< Otherwise the user has to tick the keys to delete.
+        bool isReadOnly = false;     ///< The user can only look.
+    };
+
+    PreviewDialog(const Content &content, bulk::Plan plan, QWidget *parent);
+
+    [[nodiscard]] std::vector<bulk::Change> chosen() const { return m_model->chosen(); }
+
+private:
+    QLayout *newKindBoxes();
+    void setUpTable();
+    void showCounts();
+    void showRow(const QModelIndex &row);
+
+    bool m_isReadOnly;
+    PlanModel *m_model;
+    RowTable *m_table;
+    ValueEditor *m_difference;
+    QPushButton *m_apply;
+    std::vector<std::pair<PlanModel::Kind, QCheckBox *>> m_kinds;
+};
+
+} // namespace dynakv::admin

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/session/deleted_keys.h"
+
+#include "shared/client/result_reader.h"
+
+namespace dynakv::admin {
+namespace {
+
+struct DeletedKeySearch
+{
+    client::RestClient *client = nullptr;
+    QByteArray text = {};
+    QObject *context = nullptr;
+    std::function<void(const client::HistoryEntry &)> found = {};
+    client::HistoryQuery query = {};
+    int pagesLeft = 20;
+    QByteArray lastKey = {};
+
+    void readPage() const
+    {
+        client->send(client::historyRequest(query), client::readHistoryPage, context,
+                     [next = *this](const client::Result<client::HistoryPage> &page) mutable {
+                         next.take(page.value.value_or(client::HistoryPage()));
+                     });
+    }
+
+    void take(const client::HistoryPage &page)
+    {
+        for (const client::HistoryEntry &entry : page.entries) {
+            const bool isNewest = std::exchange(lastKey, entry.key) != entry.key;
+            if (isNewest && entry.isDelete && entry.key.toLower().contains(text.toLower()))
+                return found(entry);
+        }
+        if (--pagesLeft == 0 || (page.next.isEmpty() && query.name.isEmpty()))
+            return;
+        query.after = page.next;
+        if (page.next.isEmpty())
+            query.name.clear();
+        readPage();
+    }
+};
+
+} // namespace
+
+void findDeletedKey(client::RestClient &client, const QByteArray &text, QObject *context,
+                    const std::function<void(const client::HistoryEntry &)> &found)
+{
+    DeletedKeySearch{&client, text, context, found, {.name = text, .isPrefix = true}}.readPage();
+}
+
+} // namespace dynakv::admin
