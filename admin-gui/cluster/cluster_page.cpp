@@ -227,12 +227,9 @@ NodeFace ClusterPage::faceOf(const MemberStatus &member, const QByteArrayList &r
         face.requestsPerSecond = member.requestsPerSecond;
         face.keys = member.keys;
         face.partitions = member.partitions;
-        // The chart begins at its full length, so that an idle card need not be painted again.
-        face.recentRates.fill(0, NodeFace::kRatesMax);
         const QList<ClusterHistory::Sample> samples = m_history.samplesOf(member.id);
-        std::transform(
-            samples.crbegin(), samples.crbegin() + std::min(samples.size(), NodeFace::kRatesMax),
-            face.recentRates.rbegin(), [](const auto &each) { return each.requestsPerSecond; });
+        for (const auto &sample : samples.last(std::min(samples.size(), NodeFace::kRatesMax)))
+            face.recentRates += sample.requestsPerSecond;
     }
     face.icon = mark.icon;
     face.tone = mark.tone;

@@ -153,17 +153,20 @@ void NodeCard::paintLoad(QPainter &painter, const QRect &row) const
 void NodeCard::paintRates(QPainter &painter, const QRectF &box) const
 {
     const QList<qint64> &rates = m_face.recentRates;
+    painter.setPen(tokens().border);
+    painter.drawLine(box.bottomLeft(), box.bottomRight());
     if (rates.size() < 2)
         return;
     const double top = double(std::max<qint64>(std::ranges::max(rates), 5));
-    const double step = box.width() / double(rates.size() - 1);
+    const double step = box.width() / double(NodeFace::kRatesMax - 1);
+    const double left = box.right() - step * double(rates.size() - 1);
     QPolygonF line;
     for (const qint64 rate : rates)
-        line += QPointF(box.left() + step * double(line.size()),
+        line += QPointF(left + step * double(line.size()),
                         box.bottom() - box.height() * double(rate) / top);
     painter.setPen(Qt::NoPen);
     painter.setBrush(tokens().selection);
-    painter.drawPolygon(QPolygonF(line) << box.bottomRight() << box.bottomLeft());
+    painter.drawPolygon(QPolygonF(line) << box.bottomRight() << QPointF(left, box.bottom()));
     painter.setPen(QPen(tokens().accent, 1.25));
     painter.drawPolyline(line);
 }
