@@ -16,7 +16,6 @@ Needs Linux, two cores, etcd-server, nghttp2-client, nginx, redis-server, redis-
 
 import argparse
 import contextlib
-import datetime
 import json
 import re
 import signal
@@ -28,9 +27,9 @@ from pathlib import Path
 
 from counters import CLIENT_CORE, SERVER_CORE, on_core, start, take_port
 from partitions import VALUE, Cluster, result_of, spread, wait_until, wrk
+from publishing import DOCS, replace_block
 from redis_protocol import HOST, SET, Connection, benchmark, start_redis
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
 BODY = json.dumps({"value": VALUE})
 IN_FLIGHT = 64
 
@@ -189,11 +188,7 @@ def memory(stack, options):
 
 
 def publish(lines, pairs):
-    commit = subprocess.check_output(["git", "-C", DOCS, "rev-parse", "--short", "HEAD"], text=True).strip()
-    text = f"Measured on {datetime.date.today()}, commit {commit}, {pairs} pairs.\n\n" + "\n".join(lines)
-    page = DOCS / "benchmarks.md"
-    page.write_text(re.sub(r"(?s)(<!-- peers.py -->\n).*(\n<!-- end -->)", lambda found: found[1] + text + found[2],
-                           page.read_text()))
+    replace_block("peers.py", lines, f"{pairs} pairs")
     (DOCS / "pictures/speed.svg").write_bytes(subprocess.check_output([DOCS / "pictures/speed.py"]))
 
 
