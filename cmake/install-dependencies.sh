@@ -36,6 +36,7 @@ Groups:
   clients         Node.js and Go, to test the clients
   commands        Redis, to compare the replies to its commands
   redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
+  failover        etcd, Redis and their clients, to compare what a failed node costs
   instructions    valgrind, to count the instructions of a request
   examples        Prometheus, two exporters, systemd and Python's packaging, to check deploy/ and the clients
 TEXT
@@ -73,6 +74,7 @@ packages_of() {
         echo "openssl redis-server redis-tools python3-redis python3-django python3-django-redis"
         echo "php-cli php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
         ;;
+    failover) echo "iproute2 etcd-server etcd-client golang-go golang-etcd-server-dev redis-server python3-redis" ;;
     instructions) echo "valgrind python3" ;;
     examples)
         echo "prometheus prometheus-node-exporter prometheus-redis-exporter systemd"
@@ -129,7 +131,7 @@ update_lists() {
 quieten_services() { # PACKAGE...
     local name
     for name in "$@"; do
-        case "$name" in nginx | haproxy | prometheus* | redis-server) ;; *) continue ;; esac
+        case "$name" in nginx | haproxy | prometheus* | redis-server) ;; etcd-server) name=etcd ;; *) continue ;; esac
         if [[ -d /run/systemd/system ]]; then
             as_root systemctl --quiet disable --now "$name.service"
         elif [[ -x "/etc/init.d/$name" ]]; then

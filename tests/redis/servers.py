@@ -48,14 +48,15 @@ class SentinelHost(RedisHost):
     """Runs Redis and a Sentinel. Sentinel suspects a silent master after two seconds, as DynaKV does."""
 
     refusals = (b"READONLY", b"LOADING", b"MASTERDOWN")
+    redis_settings = ("appendonly yes", "appendfsync always", "repl-diskless-sync-delay 0")
+    sentinel_settings = ("sentinel down-after-milliseconds main 2000", "sentinel failover-timeout main 10000")
 
     def __init__(self, number, directory, master=None):
         role = [f"replicaof {master.address} {PORT}"] if master else []
-        super().__init__(number, directory, "appendonly yes", "appendfsync always", "repl-diskless-sync-delay 0", *role)
+        super().__init__(number, directory, *self.redis_settings, *role)
         self.sentinel = None
         self.configure("sentinel.conf", f"port {SENTINEL_PORT}",
-                       f"sentinel monitor main {(master or self).address} {PORT} 2",
-                       "sentinel down-after-milliseconds main 2000", "sentinel failover-timeout main 10000")
+                       f"sentinel monitor main {(master or self).address} {PORT} 2", *self.sentinel_settings)
 
     def start(self):
         super().start()
