@@ -64,22 +64,20 @@ void NodeCard::resizeEvent(QResizeEvent *)
     placeButtons();
 }
 
-/// A card without figures has its buttons in their place.
 void NodeCard::placeButtons()
 {
     m_power->setVisible(m_face.process != NodeFace::Process::Foreign);
     m_forget->setVisible(m_face.mayForget && (!isSmall() || m_power->isHidden()));
     const int margin = isSmall() ? space::kTiny : space::kSmall;
-    int right = width() - margin;
     for (QPushButton *button : {m_power, m_forget}) {
         if (button->isHidden())
             continue;
         const QSize size = button->sizeHint();
-        const bool isInLastRow = isSmall() || !m_face.requestsPerSecond;
+        // Start must appear where Stop was.
+        const bool isInLastRow = isSmall() || button == m_forget;
         const int top =
             isInLastRow ? height() - margin - size.height() : height() * 3 / 8 - size.height() / 2;
-        button->setGeometry({{right - size.width(), top}, size});
-        right -= size.width() + space::kTiny;
+        button->setGeometry({{width() - margin - size.width(), top}, size});
     }
 }
 
@@ -122,7 +120,7 @@ void NodeCard::paintEvent(QPaintEvent *)
     row.translate(0, row.height());
     const bool hasFigures = m_face.requestsPerSecond.has_value();
     if (!isSmall() || !hasFigures || (!isCalm && m_face.copy.isEmpty())) {
-        const bool hasButton = hasFigures && !m_power->isHidden();
+        const bool hasButton = !isSmall() && !m_power->isHidden();
         const QString memory =
             tr("%1 · Memory %2").arg(m_face.state, displayShare(m_face.memoryPermille));
         write(row.adjusted(0, 0, hasButton ? -m_power->width() : 0, 0), colours.of(m_face.tone),

@@ -7,6 +7,8 @@
 #include "shared/bulk/cluster_source.h"
 #include "shared/bulk/file_source.h"
 #include "shared/bulk/revert_plan.h"
+#include "shared/client/history.h"
+#include "shared/client/result_reader.h"
 
 #include <QFileInfo>
 #include <QProgressBar>
@@ -26,6 +28,10 @@ BulkJob::BulkJob(QWidget *page, Session &session, QString clusterName)
     , m_target(&session)
     , m_targetName(std::move(clusterName))
 {
+    connect(&session, &Session::stateChanged, this, [this](Session::State state) {
+        if (state == Session::State::Idle) // The job must not outlive the client.
+            end();
+    });
 }
 
 BulkJob::~BulkJob()
@@ -36,7 +42,7 @@ BulkJob::~BulkJob()
 void BulkJob::importFile(const QString &path)
 {
     m_preview = {tr("Import into %1").arg(m_targetName),
-                 tr("These keys of %1 differ from the cluster.").arg(QFileInfo(path).fileName())};
+                 tr("These keys in %1 differ from the cluster.").arg(QFileInfo(path).fileName())};
     compareFile(path, transfer::ImportFormat::Records, {});
 }
 
@@ -57,11 +63,22 @@ void BulkJob::revert(const QByteArray &prefix, qint64 unixMs)
                      .arg(displayTime(unixMs)),
                  true};
     openProgress(tr("Reading the history…"));
-    estimateKeys(prefix, [=, this] {
+    const auto plan = [=, this] {
         bulk::planRevert(
-            *m_session.client(), prefix, unixMs, this, [this](const auto &plan) { showPlan(plan); },
+            *m_session.client(), prefix, unixMs, this,
+            [this](const auto &found) { showPlan(found); },
             [this](qint64 keys) { showCompared(keys); });
-    });
+    };
+    const auto check = [=, this](const client::Result<client::HistoryPage> &page) {
+        if (page.ok() && page.value->keep == 0 && page.value->entries.empty() &&
+            page.value->next.isEmpty())
+            return fail(tr("History is off for %1, so its earlier values are not known. Restore a "
+                           "backup instead. To be able to revert it later, turn History on.")
+                            .arg(displayKey(prefix)));
+        estimateKeys(prefix, plan);
+    };
+    m_session.client()->send(client::historyRequest({.name = prefix, .isPrefix = true}),
+                             client::readHistoryPage, this, check);
 }
 
 void BulkJob::copy(const QByteArray &prefix, const Connection &target)
@@ -226,10 +243,15 @@ void BulkJob::write(std::vector<bulk::Change> changes)
     connect(writer, &ChangeWriter::progressed, this, [this, writer] { showWritten(*writer); });
     // A stop waits for the open requests, so that the user learns how many keys have changed.
     disconnect(m_progress, &QProgressDialog::canceled, this, &BulkJob::end);
-    connect(m_progress, &QProgressDialog::canceled, writer, [this, writer] {
+    const auto stop = [this, writer] {
         writer->stop("you stopped it");
         showWritten(*writer);
-    });
+        if (m_progress) { // Qt has hidden the dialog.
+            m_progress->setLabelText(tr("Stopping. Waiting for the last writes…"));
+            m_progress->QDialog::open();
+        }
+    };
+    connect(m_progress, &QProgressDialog::canceled, writer, stop, Qt::QueuedConnection);
     writer->addAll(std::move(changes));
 }
 

@@ -70,7 +70,9 @@ void askWhenToRevert(QWidget *parent, const QByteArray &prefix, qint64 nowMs,
     confirm(parent,
             {Tone::Accent,
              tr("Revert %1").arg(displayKey(prefix)),
-             help + u' ' + tr("You see the changes before anything is written."),
+             help + u' ' +
+                 tr("You see the changes before anything is written. To go back to before a "
+                    "certain change, select it in the history of the folder."),
              {{tr("Preview"), Question::Kind::Main}},
              field,
              check},

@@ -78,7 +78,7 @@ PreviewDialog::PreviewDialog(const Content &content, bulk::Plan plan, QWidget *p
         named(new QPushButton(m_isReadOnly ? tr("Close") : tr("Cancel"), this), "previewCancel");
     cancel->setDefault(true); // An accidental Enter must do no harm.
     const QString help = m_isReadOnly ? tr("This connection is read only, so you can only compare.")
-                                      : tr("Red lines are stored now. Green lines replace them.");
+                                      : tr("Red is the current value, and green is the new one.");
     fillBox(new QVBoxLayout(this), kDialogMargins, space::kSmall,
             {named(newHelpLabel(content.title, this), "previewTitle", "title"),
              newHelpLabel(content.text, this),
@@ -117,7 +117,7 @@ QLayout *PreviewDialog::newKindBoxes()
     auto *const row = fillBox(new QHBoxLayout, {}, space::kLarge, {});
     for (const auto &[kind, name, text] : {std::tuple(Kind::Create, "previewNew", tr("%1 &new")),
                                            {Kind::Update, "previewChanged", tr("%1 c&hanged")},
-                                           {Kind::Delete, "previewDeleted", tr("%1 &deleted")}}) {
+                                           {Kind::Delete, "previewDeleted", tr("%1 to &delete")}}) {
         auto *box = named(new QCheckBox(text.arg(displayCount(plan.count(kind))), this), name);
         box->setEnabled(plan.count(kind) > 0);
         connect(box, &QCheckBox::clicked, this, [this, each = kind] {

@@ -102,6 +102,11 @@ bool addLinks(Verdict &verdict, const ClusterStatus &status, NodeLink::State sta
     return true;
 }
 
+bool isWaitingForData(const MemberStatus &member)
+{
+    return member.state == "alive" && member.partitions == 0 && !member.isGivingAway;
+}
+
 void addMoves(Verdict &verdict, const ClusterStatus &status)
 {
     QStringList receivers;
@@ -162,6 +167,8 @@ Verdict verdictOf(const ClusterStatus &status)
         explained << "copies_missing";
     if (isMoving || !isAnyDown)
         addMoves(verdict, status);
+    else if (status.placement.step > 0 && std::ranges::any_of(status.members, isWaitingForData))
+        verdict.causes += tr("New nodes get their data when all nodes are up.");
     addProblems(verdict, status, explained);
     return verdict;
 }

@@ -79,7 +79,7 @@ QVariant PlanModel::data(const QModelIndex &index, int role) const
         return !change                        ? tr("Left alone")
                : change->kind == Kind::Create ? tr("New")
                : change->kind == Kind::Update ? tr("Changed")
-                                              : tr("Deleted");
+                                              : tr("To delete");
     if (index.column() != KeyColumn)
         return {};
     const QByteArray &key = change ? change->key : leftAloneAt(index.row()).first;

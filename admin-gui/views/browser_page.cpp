@@ -153,7 +153,7 @@ void BrowserPage::connectFolders()
     connect(m_keys, &KeyPanel::selectionChanged, this, [this] {
         const QByteArray prefix = selectedPrefix();
         if (prefix.isEmpty() || m_value->isModified())
-            return;
+            return m_middle->setCurrentWidget(m_value);
         m_folder->showFolder(prefix);
         m_middle->setCurrentWidget(m_folder);
     });
@@ -161,6 +161,7 @@ void BrowserPage::connectFolders()
         if (m_value->isModified() || m_document.state() == KeyDocument::State::Loading)
             m_middle->setCurrentWidget(m_value);
     });
+    connect(m_middle, &QStackedWidget::currentChanged, m_value, &ValuePanel::stateChanged);
     connect(m_folder, &FolderPanel::keyRequested, this, &BrowserPage::showKey);
     connect(m_folder, &FolderPanel::revertRequested, this,
             [this] { revertFolder(m_folder->prefix()); });
@@ -268,9 +269,9 @@ void BrowserPage::restore(const QByteArray &key, const client::Value &value)
         difference->setMinimumSize(520, 240);
         showDifference(*difference, now.ok() ? comparedTextOf(*now.value) : QString(),
                        comparedTextOf(value));
-        const QString text =
-            now.ok() ? tr("The red lines are stored now, and the green lines replace them.")
-                     : tr("The key will be created again, without an expiry.");
+        const QString text = now.ok()
+                                 ? tr("Red is the current value, and green is the restored one.")
+                                 : tr("The key will be created again, without an expiry.");
         // The version makes sure that only the value of the question is replaced.
         const KeyDocument::Change change{
             .key = key, .before = value, .version = now.ok() ? now.value->version : QByteArray()};

@@ -385,7 +385,10 @@ void KeyPanel::updateEmptyState(bool hasFailed)
                                                            : tr("The keys could not be read"),
                                    m_failure, tr("Try again"));
     if (rows().partitionsUnread() > 0)
-        return m_empty->setContent("warning", tr("No keys on the nodes that are up"), {});
+        return m_empty->setContent("warning",
+                                   prefix().isEmpty() ? tr("No keys on the nodes that are up")
+                                                      : tr("No matches on the nodes that are up"),
+                                   {});
     if (prefix().isEmpty())
         return m_empty->setContent("empty", tr("No keys yet"),
                                    tr("New keys appear here as soon as a client writes them."),
@@ -422,7 +425,8 @@ void KeyPanel::updateState()
         m_outage->showMessage(
             Tone::Bad,
             tr("About %1 of the keys are missing here, because all their nodes are down.")
-                .arg(displayShare(1000 * unread / base::api::kPartitions)));
+                .arg(displayShare((1000 * unread + base::api::kPartitions - 1) /
+                                  base::api::kPartitions)));
     else if (rows().hasAnswer())
         m_outage->hide();
     const bool isOld = rows().hasAnswer() && rows().isOutdated();

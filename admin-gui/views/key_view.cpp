@@ -103,10 +103,10 @@ void KeyView::fitColumns(int width)
         m_header->resizeSection(column, needed);
         width -= fits ? needed : 0;
     }
-    m_header->resizeSection(KeyRows::ValueColumn, width * 2 / 5);
+    const int valueWidth = m_header->isSectionHidden(KeyRows::ValueColumn) ? 0 : width * 2 / 5;
     m_header->resizeSection(KeyRows::KeyColumn,
-                            width - m_header->sectionSize(KeyRows::ValueColumn) -
-                                m_widget->verticalScrollBar()->sizeHint().width());
+                            width - valueWidth - m_widget->verticalScrollBar()->sizeHint().width());
+    m_header->resizeSection(KeyRows::ValueColumn, width * 2 / 5);
 }
 
 void KeyView::refresh()

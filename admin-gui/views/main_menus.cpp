@@ -54,7 +54,9 @@ void MainWindow::buildMenus()
     const Needs cluster = [this] { return m_session.isOpen(); };
     const Needs rights = [=, this] { return cluster() && m_session.mayWrite(); };
     const Needs keysPage = [=, this] { return cluster() && m_pages->currentWidget() == m_browser; };
-    const Needs openKey = [=, &value] { return keysPage() && value.document().isOpen(); };
+    const Needs openKey = [=, &value] {
+        return keysPage() && !value.isHidden() && value.document().isOpen();
+    };
     const Needs ownKey = [=, &value] { return openKey() && value.document().mayWrite(); };
     const Needs edits = [=, &value] { return ownKey() && value.isModified(); };
     const Needs json = [=, editor = value.editor()] {

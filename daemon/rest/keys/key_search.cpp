@@ -1,11 +1,27 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/key_search.h"
 
+#include "shared/text/json_text.h"
+#include "shared/text/strict_json.h"
+
 #include <QString>
 
 #include <algorithm>
 
 namespace dynakv::rest {
+
+/// Returns \a json with the text of each string in place of its escapes, such as ü for `\u00fc`.
+static QByteArray withoutEscapes(const QByteArray &json)
+{
+    QByteArray plain;
+    qsizetype end = 0;
+    for (qsizetype at = 0; (at = json.indexOf('"', end)) >= 0;) {
+        plain += json.sliced(end, at + 1 - end);
+        end = std::min(text::afterString(json, at), json.size());
+        plain += text::fromJsonString(json.sliced(at, end - at)).value_or("") + '"';
+    }
+    return plain + json.sliced(end);
+}
 
 SearchPattern::SearchPattern(const QByteArray &pattern)
     : m_isUnicode(pattern.isValidUtf8() &&
@@ -50,7 +66,11 @@ bool KeySearch::matches(const QByteArray &key, const ReadLive &readLive)
         return m_inName.isIn(key);
     const auto record = readLive(key);
     m_valueBytes += record ? record->value.size() : 0;
-    return record && m_inName.isIn(key) && m_inValue.isIn(record->value);
+    if (!record || !m_inName.isIn(key))
+        return false;
+    const bool hasEscapes = record->contentType.isEmpty() && record->value.contains('\\');
+    return m_inValue.isIn(record->value) ||
+           (hasEscapes && m_inValue.isIn(withoutEscapes(record->value)));
 }
 
 bool KeySearch::add(const table::Listing &listing, const ReadLive &readLive)

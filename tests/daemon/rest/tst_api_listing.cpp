@@ -131,6 +131,10 @@ void TestApiListing::searchInValuesReadsLimitedBytes()
     QCOMPARE(keys.size(), 1);
     QCOMPARE(keys[0][QLatin1String("key")].toString(), u"c");
     QVERIFY(!last.contains(QLatin1String("next")));
+    store("e", R"({"city":"M\u00fcnchen","path":"x\/y"})");
+    for (const QByteArray text : {"M%C3%9CNCHEN", "x/y", "u00fc", "%22path%22:%22x/"})
+        QVERIFY2(get("/v1/keys?from=e&value_search=" + text).body.contains(R"("key":"e")"),
+                 text.constData());
     QCOMPARE(get("/v1/keys?value_search=a&delimiter=/").status, 400);
     QCOMPARE(get("/v1/keys?value_search=a&majority").status, 400);
 }

@@ -23,6 +23,7 @@ private Q_SLOTS:
     void readOnlyTargetIsOnlyCompared();
     void folderIsRestoredFromBackup();
     void folderIsRevertedToBeforeAChange();
+    void revertWithoutHistorySaysSo();
     void headerSwitchesBetweenSavedClusters();
 
 private:
@@ -61,7 +62,7 @@ void BulkPreviewTest::stagingIsComparedWithProductionAndCopied()
     confirm("another cluster");
     QCOMPARE(previewRows().join(','),
              "+config/changed Changed,+config/kept Changed,+config/new New,"
-             "config/only Deleted,+config/raced Changed");
+             "config/only To delete,+config/raced Changed");
     QVERIFY(label("previewTitle").endsWith("into Production"));
     QCOMPARE(label("previewRest"), "1 unchanged");
     QCOMPARE(m_driver->find<ValueEditor>("previewDifference").utf8(), "- 1\n+ 2");
@@ -90,7 +91,7 @@ void BulkPreviewTest::readOnlyTargetIsOnlyCompared()
     connectWindow();
     command("Key: Compare");
     confirm("another cluster");
-    QCOMPARE(previewRows().join(','), "a Deleted,+b New");
+    QCOMPARE(previewRows().join(','), "a To delete,+b New");
     QVERIFY(!m_driver->find<QWidget>("previewApply").isEnabled());
     m_driver->press("previewCancel");
 
@@ -116,7 +117,7 @@ void BulkPreviewTest::folderIsRestoredFromBackup()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QCOMPARE(m_driver->find<QLineEdit>("bulkPrefix").text(), u"config/");
     confirm("Restore a backup");
-    QCOMPARE(previewRows().join(','), "+config/a Changed,+config/b New,config/c Deleted");
+    QCOMPARE(previewRows().join(','), "+config/a Changed,+config/b New,config/c To delete");
     m_driver->find<QAbstractButton>("previewDeleted").click();
     m_driver->press("previewApply");
     VERIFY_SOON(m_driver->window().statusBar()->currentMessage().startsWith(u"Changed 3 keys"));
@@ -133,7 +134,7 @@ void BulkPreviewTest::folderIsRevertedToBeforeAChange()
     selectFolder("config/");
     m_driver->press("folderRevert");
     confirm("Revert config/"); // Ten minutes ago, the folder was empty.
-    QCOMPARE(previewRows().join(','), "+config/a Deleted,+config/b Deleted");
+    QCOMPARE(previewRows().join(','), "+config/a To delete,+config/b To delete");
     m_driver->press("previewCancel");
     waitForJob();
 
@@ -145,11 +146,20 @@ void BulkPreviewTest::folderIsRevertedToBeforeAChange()
     COMPARE_SOON(list.topLevelItemCount(), 5);
     list.setCurrentItem(list.topLevelItem(2));
     m_driver->press("historyRevert");
-    QCOMPARE(previewRows().join(','), "+config/a Changed,+config/b New,+config/c Deleted");
+    QCOMPARE(previewRows().join(','), "+config/a Changed,+config/b New,+config/c To delete");
     m_driver->press("previewApply");
     for (const auto &[key, value] :
          {std::pair("config/a", "1"), {"config/b", "1"}, {"config/c", ""}})
         QVERIFY(m_cluster->waitForValue(key, value));
+}
+
+void BulkPreviewTest::revertWithoutHistorySaysSo()
+{
+    write("config/a", "1");
+    selectFolder("config/");
+    m_driver->press("folderRevert");
+    confirm("Revert config/");
+    VERIFY_SOON(m_driver->questionText().startsWith(u"History is off for config/"));
 }
 
 void BulkPreviewTest::headerSwitchesBetweenSavedClusters()

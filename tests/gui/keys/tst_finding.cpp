@@ -8,6 +8,8 @@
 #include <QAbstractItemModelTester>
 #include <QHeaderView>
 #include <QJsonArray>
+#include <QMenu>
+#include <QMenuBar>
 #include <QTreeWidget>
 
 using namespace dynakv::admin;
@@ -21,6 +23,8 @@ private Q_SLOTS:
     void valuesAreSearched();
     void folderIsSummedUpAndSortedByEachColumn();
     void columnKeepsTheWidthThatTheUserChose();
+    void keyColumnStaysInNarrowWindow();
+    void keyMenuIgnoresValueBehindFolder();
     void redisKeysAreGroupedAtColons();
     void emptySearchNamesDeletedKey();
     void partialOutageListsReachableKeys();
@@ -111,6 +115,39 @@ void FindingTest::columnKeepsTheWidthThatTheUserChose()
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
     QVERIFY(m_driver->waitForKeys(2));
     QCOMPARE(header.sectionSize(KeyRows::KeyColumn), before - 40);
+}
+
+void FindingTest::keyColumnStaysInNarrowWindow()
+{
+    write("a", "1");
+    connectWindow();
+    m_driver->window().resize(1024, 640);
+    QVERIFY(m_driver->waitForKeys(1));
+    QTableView &table = m_driver->keys();
+    VERIFY_SOON(!table.isColumnHidden(KeyRows::ValueColumn) &&
+                table.isColumnHidden(KeyRows::UpdatedColumn));
+    for (int keys = 2; keys < 9; ++keys) {
+        write(QByteArray::number(keys), "1");
+        m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
+        QVERIFY(m_driver->waitForKeys(keys));
+        QVERIFY(table.columnWidth(KeyRows::KeyColumn) > table.width() / 2);
+    }
+}
+
+void FindingTest::keyMenuIgnoresValueBehindFolder()
+{
+    write("a", "1");
+    write("p/b", "1");
+    m_driver->press("foldersButton");
+    connectWindow();
+    const QList<QAction *> actions = m_driver->window().menuBar()->actions()[1]->menu()->actions();
+    QCOMPARE(actions.last()->text(), u"D&elete key…");
+    QVERIFY(m_driver->clickInFolders("a"));
+    VERIFY_SOON(actions.last()->isEnabled());
+    QVERIFY(m_driver->clickInFolders("p/"));
+    VERIFY_SOON(!actions.last()->isEnabled());
+    QVERIFY(m_driver->clickInFolders("a"));
+    VERIFY_SOON(actions.last()->isEnabled() && m_driver->editor().isVisible());
 }
 
 void FindingTest::redisKeysAreGroupedAtColons()

@@ -5,10 +5,11 @@
 #include "tests/support/cluster_fixture.h"
 
 #include <QApplication>
-#include <QElapsedTimer>
 #include <QFileInfo>
+#include <QHeaderView>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QTreeView>
 
 #include <cstdio>
 
@@ -46,6 +47,10 @@ public:
         m_driver.press("page0");
         m_driver.clickInFolders("products/");
         savePage("folder");
+        QHeaderView &header = *m_driver.find<QTreeView>("keyTree").header();
+        Q_EMIT header.sectionClicked(admin::KeyRows::SizeColumn);
+        savePage("sorted");
+        m_driver.press("endSort");
         m_driver.clickInFolders("products/");
         m_driver.clickInFolders("flags/");
         m_driver.press("folderHistory");
