@@ -19,6 +19,7 @@ Groups:
   run             also needed by run.sh
   test            also needed by the tests
   display         a virtual display and a window manager, for the tests of the window on X
+  pictures        a font and two image tools, for the pictures and the animation of the documents
   lint            clang, clang-tidy, clang-format and shellcheck, for the second compiler and the style checks
   package         needed by cpack
   package-checks  checks the packages without installing them
@@ -52,8 +53,9 @@ packages_of() {
         echo "qt6-svg-plugins|libqt6svg6 qt6-image-formats-plugins"
         echo "libabsl-dev liblua5.4-dev libssl-dev libxxhash-dev libyaml-dev rapidjson-dev zlib1g-dev"
         ;;
-    run) echo "curl fonts-inter" ;;
+    run) echo "curl fonts-inter redis-tools" ;;
     test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;
+    pictures) echo "fonts-inter gifsicle imagemagick" ;;
     display) echo "xvfb openbox" ;;
     lint) echo "clang libclang-rt-dev clang-tidy clang-format lld shellcheck git patch" ;;
     package) echo "dpkg-dev file git" ;;
@@ -78,7 +80,7 @@ packages_of() {
     instructions) echo "valgrind python3" ;;
     examples)
         echo "prometheus prometheus-node-exporter prometheus-redis-exporter systemd"
-        echo "openssl python3-setuptools python3-wheel"
+        echo "openssl python3-setuptools python3-wheel redis-tools"
         ;;
     *)
         echo "install-dependencies: unknown group '$1'" >&2

@@ -17,7 +17,7 @@
 
 /// Saves pictures of the main states of the window:
 ///   admin_screenshots DIRECTORY light|dark
-/// screenshots.sh makes all of them.
+/// screenshots.sh and pictures.sh use it.
 namespace {
 
 using namespace dynakv;

@@ -16,7 +16,7 @@
 /// Saves pictures of the sample cluster in a window of 1024 x 640:
 ///   sample_screenshots DIRECTORY pages    each page, light and dark
 ///   sample_screenshots DIRECTORY film     the frames of the animation, four a second
-/// screenshots.sh and animation.sh use it.
+/// screenshots.sh and pictures.sh use it.
 namespace {
 
 using namespace dynakv;

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Saves pictures of the main states of DynaKV Admin, light and dark, at 1x and 2x. Takes a quarter of an hour.
 #   tests/gui/screenshots/screenshots.sh BUILD_DIRECTORY PICTURES
-# It also renews the pictures of the documents, in docs/pictures.
+# pictures.sh makes those of the documents.
 set -eu
 if [ $# -ne 2 ]; then
     echo "usage: $0 BUILD_DIRECTORY PICTURES" >&2
@@ -20,8 +20,4 @@ for scale in 1 2; do
     for nodes in 3 6 30; do
         "$1/tests/gui/cluster_screenshots" "$2" $nodes
     done
-done
-for pair in yaml:value history:history conflict:conflict changes:changes sample-preview:preview \
-    6-nodes-node-down:cluster; do
-    cp "$2/light-1x-${pair%:*}.png" "$(dirname "$0")/../../../docs/pictures/admin-${pair#*:}.png"
 done
