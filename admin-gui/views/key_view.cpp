@@ -19,6 +19,7 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
     , m_rows(rows)
     , m_widget(widget)
     , m_header(header)
+    , m_headerViewport(header->viewport())
 {
     // When the row of the open key is removed, Qt makes another row the current one. That key must
     // not open. Connect before setModel(), so that the flag is set before the selection changes.
@@ -282,7 +283,7 @@ void KeyView::handleClick(const QPoint &at)
 
 bool KeyView::eventFilter(QObject *watched, QEvent *event)
 {
-    if (watched == m_header->viewport()) {
+    if (watched == m_headerViewport) {
         if (event->type() == QEvent::MouseButtonPress ||
             event->type() == QEvent::MouseButtonRelease)
             m_isHeaderPressed = event->type() == QEvent::MouseButtonPress;

@@ -67,6 +67,7 @@ private:
     KeyRows &m_rows;
     QAbstractItemView *m_widget;
     QHeaderView *m_header;
+    const QObject *m_headerViewport; ///< Events still arrive while the header is being destroyed.
     QByteArray m_open;
     QByteArray m_revealPending;
     bool m_isSelecting = false; ///< The last input selects rows without opening a key.
