@@ -96,6 +96,14 @@ base::Result<quint16> Server::Thread::open(Server &server, const QHostAddress &a
 
 void Server::Thread::beginStop()
 {
+    std::promise<void> hasStoppedListening;
+    mailbox.post([this, &hasStoppedListening] {
+        if (parts)
+            parts->worker->stopListening();
+        hasStoppedListening.set_value();
+    });
+    hasStoppedListening.get_future().wait();
+    // The last clients are in the mailboxes now, so each worker adopts them before it drains.
     std::promise<void> begun;
     mailbox.post([this, &begun] {
         if (parts) {

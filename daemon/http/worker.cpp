@@ -263,11 +263,18 @@ void Worker::makeSpace(qint64 nowMs)
         connection->close();
 }
 
+void Worker::stopListening()
+{
+    for (QTcpServer *const listener : std::exchange(m_listeners, {})) {
+        // The system would reset the connections that wait, and they may have sent a write.
+        listener->waitForNewConnection(0);
+        listener->close();
+    }
+}
+
 void Worker::drain()
 {
     m_isDraining = true;
-    for (QTcpServer *const listener : std::exchange(m_listeners, {}))
-        listener->close();
     for (Client *connection : connections())
         connection->drain();
 }

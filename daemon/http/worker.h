@@ -91,7 +91,9 @@ public:
     /// Accepts again after the connection limit was reached. Only for the listening worker.
     void resume();
 
-    /// Stops listening. Each connection closes as Connection::drain() says.
+    /// Accepts the clients that have connected already, and refuses later ones.
+    void stopListening();
+    /// Lets each connection close as Connection::drain() says. Call it after stopListening().
     void drain();
     [[nodiscard]] bool isDraining() const { return m_isDraining; }
     void abortAll();

@@ -28,6 +28,7 @@ private Q_SLOTS:
     void closesBusyClientsAfterGraceTime();
     void finishesAnswersBeforeStop();
     void answersRequestThatMeetsTheStop();
+    void answersClientThatWasNotAcceptedYet();
     void stopsInTimeWithRequestsInFlight();
     void unfinishedOperationIsAudited();
     void reportsPortInUse();
@@ -167,6 +168,45 @@ void TestServerStop::finishesAnswersBeforeStop()
     RawClient late(fixture.server.port());
     QCOMPARE(late.socket().state(), QAbstractSocket::UnconnectedState);
     fixture.server.stop();
+}
+
+void TestServerStop::answersClientThatWasNotAcceptedYet()
+{
+    table::Table table;
+    test::FakeCoordinator coordinator(table);
+    test::FakeFileKeeper file;
+    std::promise<void> isBusy;
+    std::promise<void> mayGoOn;
+    rest::RestServerConfig config; // Without TLS, because a handshake would wait for the thread.
+    config.listen = {"127.0.0.1", 0};
+    config.threads = 1;
+    config.server.lastRequestMs = config.server.stopGraceMs = 3'600'000;
+    config.api.process.stats = [&] {
+        isBusy.set_value();
+        mayGoOn.get_future().wait();
+        return rest::ProcessStats{};
+    };
+    rest::RestServer server(config, table, coordinator, file);
+    QVERIFY(server.start());
+    const auto send = [port = server.port()](QTcpSocket &socket, const QByteArray &request) {
+        socket.connectToHost(QHostAddress::LocalHost, port);
+        socket.write(request);
+        return socket.waitForConnected() && socket.waitForBytesWritten();
+    };
+    QTcpSocket first;
+    QVERIFY(send(first, getRequest("/metrics")));
+    isBusy.get_future().wait();
+    QTcpSocket waiting;
+    const bool isSent = send(waiting, putRequest("/key/k", "{\"value\":1}"));
+    const auto stopped = std::async(std::launch::async, [&server] { server.stop(); });
+    QThread::msleep(50); // Lets the stop come first. The other order must work too.
+    mayGoOn.set_value();
+    waiting.waitForReadyRead();
+    const QByteArray response = waiting.readAll();
+    first.abort();
+    waiting.abort();
+    QVERIFY(isSent);
+    QVERIFY2(response.startsWith("HTTP/1.1 200"), response.constData());
 }
 
 void TestServerStop::stopsInTimeWithRequestsInFlight()
