@@ -4,7 +4,7 @@
 // their values. Each line must get exactly one line of the answer, in the same order.
 #include "daemon/rest/keys/batch.h"
 #include "daemon/rest/keys/batch_line.h"
-#include "daemon/rest/keys/key_response.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 #include "tests/fuzz/require.h"
@@ -30,9 +30,9 @@ void checkLine(const BatchLine &line)
         return;
     }
     require(!line.key.isEmpty() && line.key.size() <= base::limits::kKeyBytesMax);
-    QByteArray named;
-    rest::appendKey(named, line.key);
-    require(text::parseJsonObject('{' + named + '}').ok());
+    const QByteArray named =
+        base::api::toJsonObject([&line](auto &json) { json.bytes("key", line.key); });
+    require(text::parseJsonObject(named).ok());
     const bool isPut = line.op == BatchLine::Op::Put;
     const bool isMerge = line.op == BatchLine::Op::Merge;
     require(isPut || isMerge || line.value.isEmpty());
