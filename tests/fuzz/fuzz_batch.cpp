@@ -106,7 +106,7 @@ void checkBatch(const QByteArray &body)
     std::vector<core::WriteOutcome> outcomes;
     for (const core::WriteRequest &write : writes) {
         // All writes of one key must take the same path, so that they keep their order.
-        require(write.is<core::OrderedWrite>() == isUpdated[write.key]);
+        require(write.isJudged() == isUpdated[write.key]);
         outcomes.push_back(outcomeOf(write, outcomes.size()));
     }
     const QByteArray answer = batch.answer(outcomes, core::Readiness::Ready);
