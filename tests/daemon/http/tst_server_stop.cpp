@@ -142,9 +142,12 @@ void TestServerStop::answersRequestThatMeetsTheStop()
     const auto stopped = std::async(std::launch::async, [&fixture] { fixture.server.stop(); });
     while (RawClient(port).socket().state() == QAbstractSocket::ConnectedState)
         QThread::yieldCurrentThread();
-    const auto answer = client.ask(putRequest("/key/k", "{\"value\":1}"));
-    QCOMPARE(answer.status, 200);
-    QCOMPARE(answer.header("connection"), "close");
+    // The listener closes just before the connections drain, so a request may come in between.
+    test::RawResponse answer;
+    do {
+        answer = client.ask(putRequest("/key/k", "{\"value\":1}"));
+        QCOMPARE(answer.status, 200);
+    } while (answer.header("connection") != "close");
 }
 
 void TestServerStop::finishesAnswersBeforeStop()
