@@ -10,6 +10,12 @@ void SimCluster::checkRepair(Machine &machine)
 {
     if (machine.toRepair.empty() || machine.node->readiness() != core::Readiness::Ready)
         return;
+    qint64 expiredMs = wallMs(machine.index);
+    // A retired member drops the expired values that any peer has purged, by that peer's clock.
+    if (machine.disk.retirement.member == machine.disk.node) {
+        for (const Machine &each : m_nodes)
+            expiredMs = std::max(expiredMs, each.disk.expiredMs);
+    }
     for (const auto &[other, records] : std::exchange(machine.toRepair, {})) {
         const auto &[index, boot] = other;
         const auto alive = aliveSeenBy(machine.index);
@@ -26,7 +32,7 @@ void SimCluster::checkRepair(Machine &machine)
             const auto held = machine.records->find(key);
             const core::PurgeBound bound{
                 std::max(m_nodes[at(index)].disk.watermark, machine.disk.watermark),
-                std::max(wallMs(index), wallMs(machine.index))};
+                std::max(wallMs(index), expiredMs)};
             if (core::isPurgeable(record, bound) && (!held || core::isPurgeable(*held, bound)))
                 continue; // Purged by one of them, and deleted or expired here.
             if (const Machine &giver = m_nodes[at(index)];

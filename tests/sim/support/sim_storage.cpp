@@ -223,6 +223,14 @@ void SimCluster::drop(Machine &machine, quint8 partition)
 
 void SimCluster::apply(Machine &machine, const core::Record &record)
 {
+    // A retired member drops an expired value that a peer has purged, by means of a tombstone. That
+    // is no delete: it takes the value back from a peer whose clock is behind, see decision 0012.
+    const auto replaced = machine.disk.wasRetired && record.kind == core::RecordKind::Tombstone
+                              ? machine.records->find(record.key)
+                              : std::nullopt;
+    const bool dropsExpiredValue =
+        replaced && replaced->expiresAtMs != 0 &&
+        record.version == core::Version{replaced->version.clock, replaced->version.writer + 1};
     if (!machine.records->apply(record))
         return;
     if (static const QByteArray traced = qgetenv("DYNAKV_SIM_KEY"); record.key == traced)
@@ -254,7 +262,8 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
         m_violation = "a purged record came back: " + record.key + " at node " +
                       QByteArray::number(machine.index) + ", at " + QByteArray::number(m_nowMs) +
                       " ms, as " + record.version.toString();
-    newestStamps = std::max(newestStamps, stamp);
+    if (!dropsExpiredValue)
+        newestStamps = std::max(newestStamps, stamp);
 }
 
 void SimCluster::save(Machine &machine, core::SaveState save)
