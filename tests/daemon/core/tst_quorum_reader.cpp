@@ -382,6 +382,27 @@ private Q_SLOTS:
         QCOMPARE(bench.outcome()->acked, 3);
     }
 
+    /// A member also refuses when it is overloaded. It may then still accept a smaller ballot.
+    void ballotNeedsPromisesOfMajority()
+    {
+        for (const bool doesSecondPromise : {true, false}) {
+            Bench bench;
+            const Turn turn{{5000}, bench.out};
+            const Version ballot{20, 1};
+            std::optional<Found> found;
+            const PromiseJob job{{.key = "k", .ballot = ballot, .timeoutMs = 1000},
+                                 [&found](const Found &given, const Turn &) { found = given; }};
+            bench.reader.ask(job, {2, 3}, false, turn);
+            bench.reader.sendPrepares(turn);
+            const quint64 id = bench.sent<PrepareRequest>().at(0).second.prepares.at(0).id;
+            bench.reader.answered(2, Promise{id, true}, turn);
+            bench.reader.answered(3, Promise{id, doesSecondPromise}, turn);
+            bench.reader.deliver(turn);
+            QVERIFY(found);
+            QCOMPARE(found->promised == ballot, doesSecondPromise);
+        }
+    }
+
     void fetchedBytesAreLimited()
     {
         Bench bench;
