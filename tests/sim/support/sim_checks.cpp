@@ -35,8 +35,12 @@ void SimCluster::checkRepair(Machine &machine)
                 std::max(wallMs(index), expiredMs)};
             if (core::isPurgeable(record, bound) && (!held || core::isPurgeable(*held, bound)))
                 continue; // Purged by one of them, and deleted or expired here.
-            if (const Machine &giver = m_nodes[at(index)];
-                giver.disk.retirement.member == giver.disk.node &&
+            const Machine &giver = m_nodes[at(index)];
+            if (const auto later = giver.records->find(key);
+                !held && later && core::stampOf(record) < core::stampOf(*later) &&
+                core::isPurgeable(*later, bound))
+                continue; // Replaced there since the start, by a record that is purged here.
+            if (giver.disk.retirement.member == giver.disk.node &&
                 giver.records->stampOf(key) != core::stampOf(record) &&
                 (!held || giver.records->stampOf(key) < core::stampOf(record)))
                 continue; // A retired member has given up a record that only it had.

@@ -228,8 +228,11 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
     const auto replaced = machine.disk.wasRetired && record.kind == core::RecordKind::Tombstone
                               ? machine.records->find(record.key)
                               : std::nullopt;
+    const auto hasExpiredAt = [&](const Machine &each) {
+        return replaced->expiresAtMs <= std::max(timeAt(each).wallMs, each.disk.expiredMs);
+    };
     const bool dropsExpiredValue =
-        replaced && replaced->expiresAtMs != 0 &&
+        replaced && replaced->expiresAtMs != 0 && std::ranges::any_of(m_nodes, hasExpiredAt) &&
         record.version == core::Version{replaced->version.clock, replaced->version.writer + 1};
     if (!machine.records->apply(record))
         return;
