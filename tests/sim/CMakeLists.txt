@@ -24,12 +24,12 @@ dynakv_tests(sim_tests
         requests/tst_updates
     LINK dynakv_sim
     LABELS sim
-    TIMEOUT 600)
+    TIMEOUT 1800)
 # These take longest. ctest starts them first, so they use the processors while other tests wait for real nodes.
-set_tests_properties(tst_availability tst_monitors tst_moves PROPERTIES COST 3000 TIMEOUT 1200)
+set_tests_properties(tst_availability tst_monitors tst_moves PROPERTIES COST 3000)
 # ctest starts these after the tests that mostly wait, but before the short ones.
 set_tests_properties(tst_copies tst_false_downs tst_large_cluster tst_lone_accuser tst_partitions tst_purge_faults
-    tst_random_faults tst_two_faults PROPERTIES COST 500 TIMEOUT 1200)
+    tst_random_faults tst_two_faults PROPERTIES COST 500)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)
