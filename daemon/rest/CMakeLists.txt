@@ -20,6 +20,7 @@ dynakv_library(dynakv_rest
         keys/keys_handler.cpp
         keys/list_page.h keys/list_page.cpp
         keys/prefix_deletions.h keys/prefix_deletions.cpp
+        keys/restored_handler.cpp
         keys/usage_handler.cpp
         metrics/http_metrics.h metrics/http_metrics.cpp
         metrics/metrics_handler.cpp

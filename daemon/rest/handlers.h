@@ -28,6 +28,10 @@ Handler getUsage;   ///< The size of the folders of a prefix, page by page.
 Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
 Handler getWatch;   ///< The changes of this node as server-sent events.
 
+// The end of a restore, which the caches of the clients wait for.
+Handler getRestored;  ///< Whether a restore that covers a prefix has ended in this cluster.
+Handler postRestored; ///< Notes that a restore of all keys of a prefix has ended.
+
 // The history of keys.
 Handler getHistory;    ///< The versions of a key, or of all keys of a prefix, page by page.
 Handler deleteHistory; ///< Erases one page of them, except those of the current values.

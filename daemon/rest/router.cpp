@@ -25,7 +25,7 @@ constexpr ParameterNames kListNames{"prefix",  "delimiter",    "from",   "after"
 constexpr ParameterNames kHistoryNames{"key", "prefix", "values", "limit", "after", "node"};
 constexpr ParameterNames kEraseNames{"key", "prefix", "after", "timeout", "node"};
 constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",
-                                         "durability", "timeout", "node"};
+                                         "durability", "timeout", "node",    "without_majority"};
 
 constexpr std::array kRoutes{
     Route{Method::Get, "/key/{key}", getKey, Permission::ReadKey, kReadNames},
@@ -60,6 +60,8 @@ constexpr std::array kRoutes{
           getWatch,
           Permission::ReadPrefix,
           {"prefix", "values", "after", "since", "heartbeat", "node"}},
+    Route{Method::Get, "/v1/restored", getRestored, Permission::ReadPrefix, {"prefix"}},
+    Route{Method::Post, "/v1/restored", postRestored, Permission::WritePrefix, {"prefix"}},
     Route{Method::Get, "/v1/history", getHistory, Permission::AnyToken, kHistoryNames},
     Route{Method::Delete, "/v1/history", deleteHistory, Permission::Everything, kEraseNames},
     Route{Method::Get, "/v1/admin/history", getHistoryRules, Permission::Backup, {"node"}},

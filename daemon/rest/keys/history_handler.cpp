@@ -93,7 +93,8 @@ void writeHistoryPage(JsonWriter &json, const HistoryRange &range, const core::L
     for (const core::ListedKey &row : page.listing.keys) {
         const bool hasValue = value != page.values.end() && value->key == row.key;
         const core::Record *const record = hasValue ? &*value++ : nullptr;
-        const auto entry = range.entryOf(row.key);
+        const auto entry =
+            base::api::isRestoreMark(row.key) ? std::nullopt : range.entryOf(row.key);
         if (!entry || hasValues != hasValue) // An entry without its value was just removed.
             continue;
         if (!previous.startsWith(core::versionPartOf(row.key)))

@@ -399,6 +399,9 @@ HandlerResult deleteKeys(const HttpRequest &request, const Query &query, const A
     const auto isDryRun = query.flag("dry_run");
     if (!isDryRun)
         return problemResponse(400, "bad_parameter", isDryRun.error().message);
+    const auto acceptsStale = query.flag("without_majority");
+    if (!acceptsStale)
+        return problemResponse(400, "bad_parameter", acceptsStale.error().message);
     core::WriteRequest options;
     options.kind = core::RecordKind::Tombstone;
     if (auto refused = readWriteOptions(request, query, context, options))
@@ -410,13 +413,15 @@ HandlerResult deleteKeys(const HttpRequest &request, const Query &query, const A
     // Refuse before other members delete their keys, so that the client can try another node.
     if (const auto *fault = diskFaultFor(options, *view); fault && !*isDryRun)
         return unavailableResponse("not_ready", fault->text + "; nothing was changed");
-    const PrefixDeletions::Order order{
-        .prefix = *prefix, .options = options, .token = request.rights->id};
+    const PrefixDeletions::Order order{.prefix = *prefix,
+                                       .options = options,
+                                       .token = request.rights->id,
+                                       .acceptsStale = *acceptsStale};
     const auto then = [&context, order, isDryRun = *isDryRun](const table::Listing &listing,
                                                               bool isStale) -> HandlerResult {
         if (isDryRun)
             return countResponse(listing, isStale);
-        if (isStale)
+        if (isStale && !order.acceptsStale)
             return unavailableResponse("too_few_replicas",
                                        kKeysUnknown + QByteArray("; nothing was changed"));
         return firstStep(listing, order, context);

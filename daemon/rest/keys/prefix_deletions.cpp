@@ -114,7 +114,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         const core::ListingOutcome found = list(query, order.options.timeoutMs);
         if (!found.page)
             return failure(found.detail);
-        if (found.isStale)
+        if (found.isStale && !order.acceptsStale)
             return failure(kKeysUnknown);
         const table::Listing &page = found.page->listing;
         hasMore = page.hasMore;

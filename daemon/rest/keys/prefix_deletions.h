@@ -44,10 +44,11 @@ public:
         QByteArray prefix = {};
         QByteArray after = {}; ///< The last key that has been deleted.
         core::WriteRequest options =
-            {};              ///< Each deletion, without its key. A core::PrefixDeletion.
-        qint64 deleted = 0;  ///< Deleted by the request itself.
-        qint64 expected = 0; ///< All keys to delete.
-        quint64 token = 0;   ///< Token of the client; 0: none that can be revoked.
+            {};                    ///< Each deletion, without its key. A core::PrefixDeletion.
+        qint64 deleted = 0;        ///< Deleted by the request itself.
+        qint64 expected = 0;       ///< All keys to delete.
+        quint64 token = 0;         ///< Token of the client; 0: none that can be revoked.
+        bool acceptsStale = false; ///< Without a majority, the keys that can be listed are enough.
     };
 
     /// \a table and \a coordinator must outlive the object.

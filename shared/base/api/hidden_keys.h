@@ -16,4 +16,11 @@ inline bool isHidden(QByteArrayView key)
     return !key.isEmpty() && key.front() == kHiddenPrefix.front() && key.startsWith(kHiddenPrefix);
 }
 
+/// Returns whether \a key is the record that notes the end of a restore. It has the form of a
+/// history entry that belongs to a hidden key.
+inline bool isRestoreMark(QByteArrayView key)
+{
+    return isHidden(key) && isHidden(key.sliced(kHiddenPrefix.size()));
+}
+
 } // namespace dynakv::base::api

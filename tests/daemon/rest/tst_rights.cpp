@@ -52,6 +52,8 @@ const std::map<QByteArray, Row> kTable{
     {"GET /v1/stats", {"m", "/v1/stats"}},
     {"GET /v1/top", {"m", "/v1/top"}},
     {"GET /v1/usage", {"rw", "/v1/usage?prefix=a/", {"/v1/usage", "/v1/usage?prefix=a"}}},
+    {"GET /v1/restored", {"rw", "/v1/restored?prefix=a/", {"/v1/restored"}}},
+    {"POST /v1/restored", {"w", "/v1/restored?prefix=a/", {"/v1/restored"}}},
     {"GET /metrics", {"m", "/metrics"}},
     {"GET /v1/key-replicas/{key}", {"rw", "/v1/key-replicas/a/1", {"/v1/key-replicas/b"}}},
     {"GET /v1/key-replicas", {"rw", "/v1/key-replicas?k64=YS8x", {"/v1/key-replicas?k64=Yg"}}},
