@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Saves a compressed backup in DIRECTORY, checks it, and keeps the last seven. Then it writes the time to
-# METRICS-FILE, for the textfile collector of node_exporter. A failed or incomplete backup changes nothing.
-# DYNAKV_ACCESS_FILE or DYNAKV_NODE names the cluster. See "Daily backups" in docs/operations.md.
+# METRICS-FILE, for the textfile collector of node_exporter. A failed backup changes nothing.
+# DYNAKV_ACCESS_FILE or DYNAKV_NODE names the cluster. See "Daily backups" in docs/backups.md.
 set -euo pipefail
 readonly keep=7
 
@@ -24,10 +24,6 @@ trap 'rm -f "$partial"' EXIT
 
 dynakv backup - | gzip >"$partial"
 report=$(dynakvd verify "$partial") || fail "the backup did not pass its check. $report"
-# Without a majority, both commands succeed and only warn that the file may lack writes.
-if grep '^warning.*no majority' <<<"$report" >&2; then
-    fail "the backup is incomplete, so it was not kept"
-fi
 
 # The new backup must be on the disk before an old one is deleted.
 newest=$directory/dynakv-$(date -u +%Y%m%dT%H%M%SZ).backup.gz

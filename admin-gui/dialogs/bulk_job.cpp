@@ -7,6 +7,7 @@
 #include "shared/bulk/cluster_source.h"
 #include "shared/bulk/file_source.h"
 #include "shared/bulk/revert_plan.h"
+#include "shared/client/api.h"
 #include "shared/client/history.h"
 #include "shared/client/result_reader.h"
 
@@ -52,6 +53,7 @@ void BulkJob::restore(const QString &path, const QByteArray &prefix)
                  tr("Keys that are not in %1 are deleted only if you tick them. To restore the "
                     "history and the settings too, use “dynakv restore”.")
                      .arg(QFileInfo(path).fileName())};
+    m_isRestore = true;
     compareFile(path, transfer::ImportFormat::Export, {prefix, true});
 }
 
@@ -97,6 +99,7 @@ void BulkJob::copy(const QByteArray &prefix, const Connection &target)
         m_target, &Session::clusterUpdated, this, [=, this] { compareClusters(prefix, target); },
         Qt::SingleShotConnection);
     m_target->connectTo(*node, access->credentials);
+    m_target->setMajorityWaived(m_session.client()->policy().isWaived);
     m_target->setFallback(target.members, target.clusterId);
 }
 
@@ -159,6 +162,8 @@ void BulkJob::countFile(const bulk::Source &source, qint64 count, const std::fun
         if (!page.ok())
             return fail(displaySentence(page.failure.message));
         m_total = count + std::ssize(page.value->changes);
+        if (m_isRestore)
+            m_restoredPrefix = page.value->restoredPrefix;
         if (page.value->isLast)
             return then();
         QTimer::singleShot(0, this, [=, this] { countFile(source, m_total, then); });
@@ -179,8 +184,10 @@ void BulkJob::compareFile(const QString &path, transfer::ImportFormat format,
                           const bulk::Planner::Options &options)
 {
     openProgress(tr("Checking the file…"));
-    countFile(bulk::fileSource(path, options.prefix, format), 0,
-              [=, this] { compare(bulk::fileSource(path, options.prefix, format), options); });
+    const auto open = [=, policy = m_session.client()->policy()] {
+        return bulk::fileSource(path, options.prefix, format, policy);
+    };
+    countFile(open(), 0, [=, this] { compare(open(), options); });
 }
 
 void BulkJob::compare(bulk::Source source, const bulk::Planner::Options &options)
@@ -204,6 +211,7 @@ void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
     if (!plan.ok())
         return fail(displaySentence(plan.failure.message));
     if (plan.value->changes.empty() && plan.value->leftAlone.empty()) {
+        noteEndOfRestore();
         end();
         return showText(m_page, tr("No differences"),
                         tr("%1: there is nothing to change. %2 compared.")
@@ -212,11 +220,17 @@ void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
                         Tone::Good);
     }
     delete m_progress;
+    static constexpr auto kCreate = bulk::Change::Kind::Create;
     m_preview.isReadOnly = !m_target->mayWrite();
     auto *const dialog = new PreviewDialog(m_preview, *plan.value, m_page);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     connect(dialog, &QDialog::rejected, this, &BulkJob::end);
-    connect(dialog, &QDialog::accepted, this, [this, dialog] { write(dialog->chosen()); });
+    connect(dialog, &QDialog::accepted, this, [this, dialog, missing = plan.value->count(kCreate)] {
+        std::vector<bulk::Change> chosen = dialog->chosen();
+        if (std::ranges::count(chosen, kCreate, &bulk::Change::kind) < missing)
+            m_restoredPrefix.reset();
+        write(std::move(chosen));
+    });
     dialog->open();
 }
 
@@ -255,11 +269,26 @@ void BulkJob::write(std::vector<bulk::Change> changes)
     writer->addAll(std::move(changes));
 }
 
+/// Tells the caches of the clients that all keys of the prefix are back.
+void BulkJob::noteEndOfRestore()
+{
+    if (!m_restoredPrefix)
+        return;
+    m_session.client()->ask(
+        client::restoredRequest(*m_restoredPrefix), m_page, [page = m_page](const auto &response) {
+            if (const QByteArray warning = client::restoredWarning(response); !warning.isEmpty())
+                showText(page, tr("Caches may keep their old values"), displaySentence(warning),
+                         Tone::Warning);
+        });
+}
+
 void BulkJob::showWritten(bulk::ChangeWriter &writer)
 {
     showProgress(tr("Changed %1 of %2"), writer.done(), m_total);
     if (!writer.isIdle() || !m_progress)
         return;
+    if (writer.stopReason().isEmpty() && writer.counts().failed == 0)
+        noteEndOfRestore();
     end();
     const qint64 changed = writer.counts().written + writer.counts().deleted;
     if (!writer.stopReason().isEmpty())

@@ -52,6 +52,7 @@ private:
     void showCompared(qint64 keys);
     void showPlan(const client::Result<bulk::Plan> &plan);
     void write(std::vector<bulk::Change> changes);
+    void noteEndOfRestore();
     void showWritten(bulk::ChangeWriter &writer);
 
     QWidget *m_page;
@@ -60,6 +61,9 @@ private:
     QString m_targetName;
     PreviewDialog::Content m_preview;
     QPointer<QProgressDialog> m_progress;
+    bool m_isRestore = false;
+    /// The prefix whose keys are all back at the end. Nothing if the user leaves a missing key out.
+    std::optional<QByteArray> m_restoredPrefix;
     qint64 m_total = 0;   ///< The keys to compare, and later those to write.
     QStringList m_faults; ///< The first keys that were not written, each with the reason.
 };

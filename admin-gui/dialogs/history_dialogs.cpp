@@ -36,7 +36,8 @@ void warnOfExpiringKeys(Session &session, QLineEdit *field, QLabel *label)
 {
     const QString typed = field->text();
     const client::ListQuery query{.prefix = keyFromDisplay(typed).value_or(""),
-                                  .limit = base::limits::kPageKeysMax};
+                                  .limit = base::limits::kPageKeysMax,
+                                  .isShown = true};
     session.client()->keys(query, label, [=](const client::Result<base::api::KeyPage> &page) {
         if (!page.ok() || field->text() != typed)
             return;

@@ -69,15 +69,18 @@ void KeyJob::proceed(const QByteArray &error)
     m_done(m_count, mayGoOn);
 }
 
-KeyJob::Source KeyJob::valuesOf(Session &session, std::vector<KeyRange> ranges)
+KeyJob::Source KeyJob::valuesOf(Session &session, std::vector<KeyRange> ranges,
+                                std::shared_ptr<transfer::Coverage> coverage)
 {
-    return [&session, all = std::move(ranges), at = std::size_t(0),
+    return [&session, all = std::move(ranges), coverage = std::move(coverage), at = std::size_t(0),
             after = QByteArray()](Items &items, const Next &next) mutable {
         if (at == all.size())
             return false;
         const auto done = [&, next](const client::Result<client::ValuePage> &page) {
             if (!page.ok())
                 return next(page.failure.message);
+            if (coverage)
+                coverage->add(page.value->coverage);
             for (const client::ListedValue &each : page.value->keys)
                 if (all[at].isFolder() || each.entry.key == all[at].name)
                     items.push_back(each);
@@ -86,8 +89,11 @@ KeyJob::Source KeyJob::valuesOf(Session &session, std::vector<KeyRange> ranges)
                 ++at;
             next({});
         };
-        session.client()->values({all[at].name, {}, after, all[at].isFolder() ? 500 : 1}, &session,
-                                 done);
+        const client::ListQuery query{all[at].name, {}, after, all[at].isFolder() ? 500 : 1};
+        if (coverage)
+            session.client()->valuesOfMajority(query, &session, done);
+        else
+            session.client()->values(query, &session, done);
         return true;
     };
 }

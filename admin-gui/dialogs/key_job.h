@@ -6,6 +6,7 @@
 #include <QProgressDialog>
 
 #include <deque>
+#include <memory>
 
 namespace dynakv::admin {
 
@@ -33,7 +34,9 @@ public:
     void expect(const std::vector<KeyRange> &ranges);
 
     /// Returns a source that reads the current values of \a ranges.
-    static Source valuesOf(Session &session, std::vector<KeyRange> ranges);
+    /// With a \a coverage, it reads them from a majority, and notes there where that was missing.
+    static Source valuesOf(Session &session, std::vector<KeyRange> ranges,
+                           std::shared_ptr<transfer::Coverage> coverage = {});
 
 private:
     void proceed(const QByteArray &error);

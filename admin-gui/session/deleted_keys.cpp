@@ -45,7 +45,9 @@ struct DeletedKeySearch
 void findDeletedKey(client::RestClient &client, const QByteArray &text, QObject *context,
                     const std::function<void(const client::HistoryEntry &)> &found)
 {
-    DeletedKeySearch{&client, text, context, found, {.name = text, .isPrefix = true}}.readPage();
+    DeletedKeySearch{
+        &client, text, context, found, {.name = text, .isPrefix = true, .isShown = true}}
+        .readPage();
 }
 
 } // namespace dynakv::admin

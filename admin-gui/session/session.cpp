@@ -59,6 +59,7 @@ void Session::connectTo(const base::Endpoint &node,
     m_credentials.reset();
     m_tokenRights = m_rights = security::unlimitedRights();
     renewAccess(std::move(credentials));
+    setMajorityWaived(false);
     connect(m_client.get(), &client::RestClient::nodeChanged, this,
             [this](const base::Endpoint &from, const base::Endpoint &to, const QByteArray &reason) {
                 Q_EMIT nodeChanged(from, to, QString::fromUtf8(reason));
@@ -112,11 +113,22 @@ void Session::setReadOnly(bool isOn)
     Q_EMIT rightsChanged();
 }
 
+void Session::setMajorityWaived(bool isOn)
+{
+    if (!m_client)
+        return;
+    m_client->setPolicy(
+        {tr("turn on “Work without a majority” in the Connection menu").toUtf8(), isOn});
+    Q_EMIT majorityWaived(isOn);
+}
+
 std::unique_ptr<client::RestClient> Session::clientFor(const base::Endpoint &node) const
 {
     auto client = std::make_unique<client::RestClient>(std::vector{node});
     client->setCredentials(m_credentials);
     client->setReadOnly(m_isReadOnly);
+    if (m_client)
+        client->setPolicy(m_client->policy());
     client->setCluster(m_status.clusterId);
     return client;
 }
@@ -183,6 +195,8 @@ void Session::handleAnswer(const client::Result<ClusterStatus> &answer)
         Q_EMIT stillUnreachable(why, answer.failure.problem.status);
         return;
     }
+    if (client::isCutOff(m_status) && !client::isCutOff(*answer.value))
+        setMajorityWaived(false);
     m_status = *answer.value;
     m_latencyMs = answer.latencyMs;
     m_clockOffsetMs = m_status.timeMs == 0 ? 0 : m_status.timeMs - KeySource::nowMs();
@@ -227,6 +241,7 @@ void Session::fetchKeys(const client::ListQuery &query, QObject *context,
 {
     client::ListQuery partial = query;
     partial.mayBePartial = true;
+    partial.isShown = true;
     if (m_client)
         listReadableKeys(*m_client, *m_rights, partial, context, std::move(done));
 }
@@ -234,8 +249,10 @@ void Session::fetchKeys(const client::ListQuery &query, QObject *context,
 void Session::fetchValues(const client::ListQuery &query, QObject *context,
                           client::Callback<client::ValuePage> done)
 {
+    client::ListQuery shown = query;
+    shown.isShown = true;
     if (m_client)
-        m_client->values(query, context, std::move(done));
+        m_client->values(shown, context, std::move(done));
 }
 
 ValuePreview Session::previewOf(const base::api::KeyEntry &entry)

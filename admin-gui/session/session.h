@@ -38,7 +38,10 @@ public:
     void disconnectFromCluster();
     /// Forbids all changes, even if the token allows them.
     void setReadOnly(bool isOn);
-    /// Returns a client with the same rights that begins at \a node.
+    /// Sets client::SafetyPolicy::isWaived. That ends with the connection, or when a missing
+    /// majority is back.
+    void setMajorityWaived(bool isOn);
+    /// Returns a client with the same rights and policy that begins at \a node.
     [[nodiscard]] std::unique_ptr<client::RestClient> clientFor(const base::Endpoint &node) const;
     /// Requests the status now instead of at the next interval.
     void pollNow();
@@ -90,6 +93,7 @@ Q_SIGNALS:
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QString &reason);
     void rightsChanged();
+    void majorityWaived(bool isOn);
     /// See client::RestClient::keysRead(). Also emitted for a new connection.
     void keysRead(bool isStale);
     /// previewOf() knows another value now.

@@ -55,6 +55,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     fillBox(new QVBoxLayout(this), {}, 0, {BoxPart(splitter, 1), stale});
 
     connect(&m_session, &Session::keysRead, stale, [this, stale](bool isStale) {
+        m_keys->setStale(isStale);
         if (!isStale)
             stale->hide();
         else if (stale->isHidden())

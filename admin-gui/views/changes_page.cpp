@@ -102,7 +102,7 @@ void ChangesPage::follow()
     m_hasMoved = false;
     m_source = std::make_unique<QObject>();
     constexpr int kPagesMax = 8;
-    loadValues({.prefix = prefix, .limit = 1000}, kPagesMax);
+    loadValues({.prefix = prefix, .limit = 1000, .isShown = true}, kPagesMax);
 }
 
 /// Reads the values that the first changes are compared with, and then begins to watch.

@@ -163,6 +163,7 @@ void HistoryPanel::reload()
 
 void HistoryPanel::loadPage(client::HistoryQuery query, Entries entries)
 {
+    query.isShown = true;
     const auto then = [this, query, entries](const client::Response &response) mutable {
         const auto page = historyIn(response);
         if (page) {
@@ -258,7 +259,7 @@ void HistoryPanel::selectionChanged()
     m_restore->setText(entry && entry->isDelete ? tr("Bring it back…") : tr("Restore…"));
     m_reading = std::make_unique<QObject>();
     if (entry && m_session.isOpen())
-        loadValues({.name = entry->key, .hasValues = true}, entry->version, {});
+        loadValues({.name = entry->key, .hasValues = true, .isShown = true}, entry->version, {});
 }
 
 /// Reads the entries of a key until it has \a found that of \a version and the one before.

@@ -57,6 +57,17 @@ QString shellWord(const QByteArray &bytes)
                : QLatin1String("'%1'").arg(text.replace(u'\'', QLatin1String("'\\''")));
 }
 
+/// Returns the longest text that all names in \a ranges begin with.
+QByteArray commonPrefixOf(const std::vector<KeyRange> &ranges)
+{
+    QByteArray prefix = ranges.empty() ? QByteArray() : ranges.front().name;
+    for (const KeyRange &range : ranges) {
+        while (!range.name.startsWith(prefix))
+            prefix.chop(1);
+    }
+    return prefix;
+}
+
 } // namespace
 
 KeyActions::KeyActions(Session &session, QWidget *parent)
@@ -260,10 +271,11 @@ void KeyActions::changeExpiry(const Ranges &ranges)
         field};
     confirm(m_page, question, [=, this] {
         const auto step = [this, seconds = field->seconds()](Item item, const Next &next) {
-            if (seconds > 0) // PATCH keeps the version, but cannot remove an expiry.
+            // PATCH keeps the version, but cannot remove an expiry, and needs a majority.
+            if (seconds > 0 && !m_session.client()->policy().isWaived)
                 return runToEnd(*m_session.client(), client::renewRequest(item.entry.key, seconds),
                                 this, endStep(next));
-            item.value.ttlSeconds = 0;
+            item.value.ttlSeconds = seconds;
             m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
                                         endStep(next));
         };
@@ -318,7 +330,8 @@ void KeyActions::remove(const Ranges &ranges)
             ++*deleted;
             return removeKey(item.entry, false, next);
         }
-        client::Request request = client::deletePrefixRequest(item.entry.key);
+        client::Request request =
+            client::deletePrefixRequest(item.entry.key, m_session.client()->policy().isWaived);
         request.isAbandoned = [job = m_job] { return !job || !job->isVisible(); };
         const auto done = [=](const client::Response &response) {
             *deleted += resultOf(response, client::readDeletedCount).value.value_or(0);
@@ -349,7 +362,9 @@ void KeyActions::remove(const Ranges &ranges)
 
 void KeyActions::exportTo(const Ranges &ranges, const QString &path)
 {
-    const auto file = std::make_shared<transfer::ExportFile>(base::realFileSystem(), path);
+    const auto file = std::make_shared<transfer::ExportFile>(
+        base::realFileSystem(), path, !m_session.client()->policy().isWaived);
+    const auto coverage = std::make_shared<transfer::Coverage>();
     const auto isWritten = [this](const auto &result) {
         if (!result)
             showText(m_page, tr("The file was not written"),
@@ -357,7 +372,8 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
         return result.ok();
     };
     const base::api::ClusterStatus &status = m_session.status();
-    if (!isWritten(file->create({status.clusterId, status.nodeId, {}, status.timeMs})))
+    if (!isWritten(
+            file->create({status.clusterId, status.nodeId, commonPrefixOf(ranges), status.timeMs})))
         return;
     const auto step = [file](const Item &item, const Next &next) {
         const auto added =
@@ -367,14 +383,13 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
         next(written ? QByteArray() : written.error().message);
     };
     auto *const job = new KeyJob(
-        m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges), step,
+        m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges, coverage), step,
         [=, this](qint64 count, bool isComplete) {
-            if (!isComplete || !isWritten(file->finish()))
+            if (!isComplete || !isWritten(file->finish(*coverage)))
                 return file->discard();
             Q_EMIT statusMessage(tr("Exported %1 to %2").arg(displayKeyCount(count), path));
-            if (client::isCutOff(m_session.status()))
-                showText(m_page, tr("The file may lack recent writes"),
-                         tr("The node in use is cut off from other members."));
+            if (const QByteArray lack = toText(*coverage); !lack.isEmpty())
+                showText(m_page, tr("The file may lack recent writes"), displaySentence(lack));
         },
         tr("Nothing was exported"));
     job->expect(ranges);

@@ -384,7 +384,7 @@ void KeyPanel::updateEmptyState(bool hasFailed)
                                    m_shown == m_sortedView ? tr("The keys could not be sorted")
                                                            : tr("The keys could not be read"),
                                    m_failure, tr("Try again"));
-    if (rows().partitionsUnread() > 0)
+    if (m_isStale || rows().partitionsUnread() > 0)
         return m_empty->setContent("warning",
                                    prefix().isEmpty() ? tr("No keys on the nodes that are up")
                                                       : tr("No matches on the nodes that are up"),

@@ -54,6 +54,8 @@ public:
     void showAsList(const QByteArray &prefix);
     void switchView();
     void setCanCreate(bool canCreate);
+    /// While the responses are stale, an empty list does not prove that there are no keys.
+    void setStale(bool isStale) { m_isStale = isStale; }
     // These functions do the same as those of KeyView.
     void refresh();
     void markOpen(const QByteArray &key);
@@ -119,6 +121,7 @@ private:
     QByteArray m_deletedKey; ///< A key of the history that matches the filter.
     QString m_deletedWhen;
     bool m_hasAskedHistory = false;
+    bool m_isStale = false;
     int m_rowCount = 0;            ///< The number of rows after the last response.
     bool m_maySearch = false;      ///< Search for the typed text if no key begins with it.
     bool m_isEnterPending = false; ///< Enter was pressed in the filter before its keys arrived.

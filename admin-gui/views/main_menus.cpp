@@ -71,6 +71,11 @@ void MainWindow::buildMenus()
     })->setObjectName(QStringLiteral("editConnectionAction"));
     addAction(file, "lock", tr("&Tokens…"), {}, cluster,
               [this] { (new TokenDialog(m_session, m_connection.accessFile, this))->open(); });
+    QAction *waive = addAction(file, nullptr, tr("Work without a &majority"), {}, cluster, [] {});
+    waive->setObjectName(QStringLiteral("withoutMajorityAction"));
+    waive->setCheckable(true);
+    connect(waive, &QAction::triggered, &m_session, &Session::setMajorityWaived);
+    connect(&m_session, &Session::majorityWaived, waive, &QAction::setChecked);
     QAction *leave = addAction(file, "disconnect", tr("&Disconnect"), {}, cluster, [this] {
         m_browser->value().saver().finishEditing([this] {
             m_browser->stop();
@@ -185,12 +190,14 @@ void MainWindow::buildMenus()
     addAction(help, "search", tr("&Commands and shortcuts…"), QKeySequence(tr("Ctrl+K")), {},
               [this] { openCommandPalette(menuBar()); });
     addAction(help, "info", tr("How &safe are my changes?"), {}, {}, [this] {
-        const QString text =
-            tr("Saving, creating or deleting a key needs more than half of the nodes. It never "
-               "replaces a change that you have not seen.\n\n"
-               "“Save anyway”, “Overwrite” and deleting a folder replace whatever is stored. If "
-               "two people change one key that way, the earlier change is lost.\n\n"
-               "Values and lists come from one node, and can be out of date.");
+        const QString text = tr(
+            "Saving, creating or deleting a key needs more than half of the nodes. It never "
+            "replaces a change that you have not seen.\n\n"
+            "“Save anyway”, “Overwrite” and deleting a folder replace whatever is stored. If "
+            "two people change one key that way, the earlier change is lost.\n\n"
+            "Without a majority, you can browse, and a notice says that values can be out of date. "
+            "All other commands need “Work without a majority” in the Connection menu. They then "
+            "use what one node has, and can replace changes of the other nodes.");
         showText(this, tr("How safe are my changes?"), text, Tone::Accent);
     });
     addAction(help, "info", tr("&About DynaKV Admin"), {}, {}, [this] {

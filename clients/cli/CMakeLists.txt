@@ -11,6 +11,7 @@ dynakv_library(dynakv_cli
     SOURCES
         command.h
         completion.cpp
+        confirmation.h confirmation.cpp
         help.h help.cpp
         output.h output.cpp
         program.h program.cpp

@@ -33,8 +33,8 @@ QByteArray commandNames(const std::vector<Command> &commands, const QByteArray &
 /// Returns the keys that begin with \a typed, up to the next `/`, like files in folders.
 QByteArray keys(Session &session, const QByteArray &typed)
 {
-    const Response response =
-        session.ask(client::listRequest({.prefix = typed, .limit = 200, .delimiter = "/"}));
+    const Response response = session.ask(
+        client::listRequest({.prefix = typed, .limit = 200, .delimiter = "/", .isShown = true}));
     const auto page = client::readPage(response);
     QByteArray lines;
     if (!page)

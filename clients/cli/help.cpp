@@ -32,11 +32,11 @@ constexpr std::array<std::pair<const char *, const char *>, 11> kCodes{{
           "records were refused"},
     {"2", "wrong arguments"},
     {"3", "conflict: a condition such as --if-version or --new is not met; nothing was changed"},
-    {"4", "refused by the node"},
+    {"4", "refused by the node, or no majority of the members answers"},
     {"5", "a write may have been stored or not; read the key to find out"},
     {"7", "no node can be reached"},
     {"10", "--dry-run of apply, import, restore and revert: there are differences"},
-    {"65", "a file is damaged or belongs to another cluster"},
+    {"65", "a file is damaged, was made without a majority, or belongs to another cluster"},
     {"73, 74", "a file cannot be opened, read or written"},
     {"75", "export or import stopped before the end, and --resume continues; lock: it was lost"},
 }};

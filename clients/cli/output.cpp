@@ -114,16 +114,4 @@ QByteArray timeText(qint64 unixMs)
         .toUtf8();
 }
 
-bool isConfirmed(const QByteArray &question, const char *option)
-{
-    if (!console::isTerminal(stdin)) {
-        printNote(question + " Confirm with " + option + ".");
-        return false;
-    }
-    std::fputs((safe(question) + " [y/N] ").constData(), stderr);
-    std::array<char, 16> answer = {};
-    return std::fgets(answer.data(), answer.size(), stdin) &&
-           (answer[0] == 'y' || answer[0] == 'Y');
-}
-
 } // namespace dynakv::cli

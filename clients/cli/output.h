@@ -44,7 +44,4 @@ using base::api::sizeText;
 /// Returns Unix milliseconds as local time, `2026-01-31 23:59:59`.
 QByteArray timeText(qint64 unixMs);
 
-/// Asks the person at the terminal. Without one, returns false and says that \a option is needed.
-bool isConfirmed(const QByteArray &question, const char *option);
-
 } // namespace dynakv::cli

@@ -2,6 +2,7 @@
 #include "clients/cli/program.h"
 
 #include "clients/cli/help.h"
+#include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
 #include "clients/cli/target.h"
 #include "shared/base/commit.h"
@@ -13,17 +14,58 @@
 
 namespace dynakv::cli {
 
+/// Gives \a command the one option of the client::SafetyPolicy.
+static Command waivable(Command command)
+{
+    const auto isWaived = std::make_shared<bool>(false);
+    command.options.push_back(toggle("without-majority", *isWaived,
+                                     "go on even if no majority of the members answers, or has "
+                                     "answered for a file. Keys may then be missing or old"));
+    command.run = [isWaived, run = std::move(command.run)](Session &session) {
+        session.client().setPolicy({"add --without-majority", *isWaived});
+        return run(session);
+    };
+    return command;
+}
+
 std::vector<Command> allCommands()
 {
-    return {getCommand(),     putCommand(),    deleteCommand(),  editCommand(),
-            addCommand(),     mergeCommand(),  listCommand(),    watchCommand(),
-            historyCommand(), revertCommand(), lockCommand(),    leaderCommand(),
-            applyCommand(),   pullCommand(),   execCommand(),    exportCommand(),
-            importCommand(),  statusCommand(), membersCommand(), replicasCommand(),
-            healthCommand(),  topCommand(),    usageCommand(),   backupCommand(),
-            restoreCommand(), repairCommand(), compactCommand(), logLevelCommand(),
-            copiesCommand(),  leaveCommand(),  forgetCommand(),  secretCommand(),
-            tokenCommand(),   revokeCommand(), useCommand(),     completionCommand()};
+    return {waivable(getCommand()),
+            putCommand(),
+            waivable(deleteCommand()),
+            waivable(editCommand()),
+            addCommand(),
+            mergeCommand(),
+            waivable(listCommand()),
+            watchCommand(),
+            waivable(historyCommand()),
+            waivable(revertCommand()),
+            lockCommand(),
+            leaderCommand(),
+            waivable(applyCommand()),
+            waivable(pullCommand()),
+            waivable(execCommand()),
+            waivable(exportCommand()),
+            waivable(importCommand()),
+            statusCommand(),
+            membersCommand(),
+            replicasCommand(),
+            healthCommand(),
+            topCommand(),
+            waivable(usageCommand()),
+            waivable(backupCommand()),
+            waivable(restoreCommand()),
+            repairCommand(),
+            compactCommand(),
+            logLevelCommand(),
+            copiesCommand(),
+            leaveCommand(),
+            forgetCommand(),
+            secretCommand(),
+            tokenCommand(),
+            revokeCommand(),
+            useCommand(),
+            completionCommand()};
 }
 
 namespace {

@@ -11,6 +11,7 @@
 #include <QEventLoop>
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::cli {
 namespace {
@@ -18,11 +19,12 @@ namespace {
 constexpr qsizetype kResponseBytesMax = qsizetype{32} << 20;
 
 /// Calls \a send with a context and a callback, and returns what that callback gets.
-Response awaitResponse(const auto &send)
+template <typename Answer = Response>
+Answer awaitResponse(const auto &send)
 {
     QEventLoop loop;
-    Response answer;
-    send(&loop, [&](const Response &response) {
+    Answer answer;
+    send(&loop, [&](const Answer &response) {
         answer = response;
         loop.quit();
     });
@@ -55,6 +57,19 @@ Session::Session(Access access)
                          if (console::isTerminal(stderr))
                              printNote(why + "; trying again");
                      });
+    QObject::connect(m_client.get(), &client::RestClient::keysRead, m_client.get(),
+                     [this](bool isStale) {
+                         if (isStale && !std::exchange(m_hasReadStale, true) && !m_isQuick)
+                             printNote("warning: this answer is stale: too few members answer, so "
+                                       "recent writes may be missing; see `dynakv status`");
+                     });
+    QObject::connect(
+        m_client.get(), &client::RestClient::wroteToMinority, m_client.get(),
+        [](const QByteArray &durability) {
+            printNote("warning: no majority of the copies has the write yet (" + durability +
+                      "), so the loss of a node can lose it; see `dynakv status`");
+        },
+        Qt::SingleShotConnection);
 }
 
 void Session::beQuick()
@@ -62,6 +77,7 @@ void Session::beQuick()
     constexpr int deadlineMs = 2100;
     m_client->setDeadlineMs(deadlineMs);
     m_client->setOneRound(true);
+    m_isQuick = true;
 }
 
 Response Session::ask(client::Request request)
@@ -94,13 +110,10 @@ Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, clien
 {
     client::ListQuery query{
         .prefix = prefix, .limit = base::limits::kPageKeysMax, .hasValues = true};
-    for (bool isStale = false;;) {
-        client::Request request = client::listRequest(query);
-        request.isPoor = isStale ? nullptr : client::isStaleResponse;
-        Response response = ask(request);
+    while (true) {
+        Response response = ask(client::listRequest(query));
         const auto page = client::resultOf(response, client::readValuePage);
         response.failure = page.failure;
-        isStale = response.isStale |= isStale;
         if (!isDone(response))
             return response;
         for (const auto &[entry, value] : page.value->keys)
@@ -109,6 +122,39 @@ Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, clien
         if (query.after.isEmpty())
             return response;
     }
+}
+
+client::Result<client::Value> Session::readSettled(const QByteArray &key)
+{
+    return awaitResponse<client::Result<client::Value>>(
+        [&](QObject *context, auto done) { m_client->getSettled(key, context, done); });
+}
+
+client::Result<client::Receipt> Session::replace(const QByteArray &key,
+                                                 const std::optional<client::Value> &old,
+                                                 client::Value value)
+{
+    value.keepsExpiry = old.has_value();
+    return awaitResponse<client::Result<client::Receipt>>([&](QObject *context, auto done) {
+        if (old)
+            m_client->replace(key, old->version, value, context, done);
+        else
+            m_client->create(key, value, context, done);
+    });
+}
+
+std::optional<ExitCode> Session::failIfStale() const
+{
+    const client::SafetyPolicy &policy = m_client->policy();
+    if (!policy.refuses({.isStale = m_hasReadStale}, false))
+        return std::nullopt;
+    return fail(ExitCode::Refused, policy.staleFailure().message);
+}
+
+ExitCode Session::failAsMissing(const QByteArray &text) const
+{
+    const auto refused = failIfStale();
+    return refused ? *refused : fail(ExitCode::NotFound, text);
 }
 
 JobResult Session::runToEnd(client::Request request, const QByteArray &verb)
@@ -210,13 +256,6 @@ ExitCode failAsLeft(const base::Endpoint &node)
 {
     return fail(ExitCode::Refused,
                 node.toString() + " has left its cluster; name a member with `dynakv use ADDRESS`");
-}
-
-void warnOfStaleResponse()
-{
-    printNote(
-        "warning: this answer is stale: too few members answer, so recent writes may be missing; "
-        "see `dynakv status`");
 }
 
 bool isClockInDoubt(const base::api::ClusterStatus &status)

@@ -39,7 +39,8 @@ struct JobResult
     std::optional<client::Job> job = {}; ///< The last known state, if the node has started a job.
 };
 
-/// Lets a command ask the cluster and wait for the response.
+/// Lets a command ask the cluster and wait for the response. Warns once of stale responses, and of
+/// writes that no majority has stored.
 class Session
 {
 public:
@@ -55,8 +56,19 @@ public:
     /// may choose that one later.
     Response askOnly(const base::Endpoint &node, client::Request request);
     /// Reads all keys of \a prefix into \a values, by the rest of their names. Returns the first
-    /// response that has failed, or else the last one. That one is stale if any page was.
+    /// response that has failed, or else the last one.
     Response askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values);
+    /// Reads \a key in order to replace it, see client::RestClient::getSettled().
+    client::Result<client::Value> readSettled(const QByteArray &key);
+    /// Stores \a value if \a key still has the value \a old, or still has none. It keeps its
+    /// expiry.
+    client::Result<client::Receipt>
+    replace(const QByteArray &key, const std::optional<client::Value> &old, client::Value value);
+    /// Call it before responses that were only to be shown are saved, or prove that something is
+    /// missing. If the safety policy forbids that, prints why and returns the exit code.
+    [[nodiscard]] std::optional<ExitCode> failIfStale() const;
+    /// Prints that something does not exist and returns NotFound, unless failIfStale() fails.
+    [[nodiscard]] ExitCode failAsMissing(const QByteArray &text) const;
     /// Sends \a request. If the node starts a job for it, shows the progress until the job has
     /// ended. \a verb says what the job does, for example `deleted`. After stop(), the node is
     /// asked to stop the job.
@@ -79,6 +91,8 @@ public:
 
 private:
     bool m_isStopped = false;
+    bool m_isQuick = false;
+    bool m_hasReadStale = false;
     Access m_access;
     const std::unique_ptr<client::RestClient> m_client;
 };
@@ -86,6 +100,17 @@ private:
 bool isDone(const Response &response);
 /// Prints why the request failed and returns the exit code for it.
 ExitCode fail(const Response &response);
+/// The same for a result without a value.
+template <typename T>
+ExitCode fail(const client::Result<T> &result)
+{
+    // Only a node sends a problem document with a code.
+    const base::api::Problem &problem = result.failure.problem;
+    return fail(Response{.status = problem.status,
+                         .requestId = problem.code,
+                         .failure = result.failure,
+                         .node = result.node});
+}
 /// Prints that the response cannot be read and returns the exit code for it.
 ExitCode failToRead(const Response &response, const base::Error &error);
 
@@ -107,8 +132,6 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
 
 /// Says that \a node has left its cluster, and returns the exit code.
 ExitCode failAsLeft(const base::Endpoint &node);
-/// Warns that a response has the mark `DynaKV-Stale`.
-void warnOfStaleResponse();
 /// Returns whether the node's clock differs from this machine's, and no majority confirms it.
 bool isClockInDoubt(const base::api::ClusterStatus &status);
 

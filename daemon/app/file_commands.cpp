@@ -284,7 +284,9 @@ int verifyBackup(const FileOptions &options)
         // The file must not be able to forge or hide a line.
         text += line(name, console::escapedLine(QString::fromUtf8(value)));
     };
-    add("verdict", damage ? "damaged" : "intact");
+    const QByteArray lack = damage ? QByteArray() : toText(plan->coverage);
+    const bool isRefused = !lack.isEmpty() && !options.isMajorityWaived;
+    add("verdict", damage ? "damaged" : isRefused ? "incomplete" : "intact");
     if (damage) {
         add("damage", damage->message);
     } else {
@@ -294,14 +296,14 @@ int verifyBackup(const FileOptions &options)
                            (plan->entries > 0 ? " and " + countText(plan->entries, "version") +
                                                     " of their history"
                                               : QByteArray()));
-        if (const QByteArray lack = toText(plan->coverage); !lack.isEmpty())
-            add("warning", lack);
+        if (!lack.isEmpty())
+            add("warning", isRefused ? lack + "; to accept that, add --without-majority" : lack);
         writeSettings(json, plan->header);
         for (const transfer::SettingText &setting : describeSettings(plan->header))
             text += line(setting.name, setting.text);
     }
     print(stdout, options.isJson ? inLines(json.endObject()) : text);
-    return static_cast<int>(damage ? ExitCode::BadData : ExitCode::Done);
+    return static_cast<int>(damage || isRefused ? ExitCode::BadData : ExitCode::Done);
 }
 
 } // namespace

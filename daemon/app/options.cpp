@@ -106,10 +106,12 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
          {"dynakvd verify",
           "/var/lib/dynakv/storage.db",
           {{"file", Option::Word, into(file.file, asPath), true},
-           toggle("json", file.isJson, true)}},
-         "FILE [--json]",
+           toggle("json", file.isJson, true),
+           toggle("without-majority", file.isMajorityWaived, true)}},
+         "FILE [--json] [--without-majority]",
          "check every byte of a storage.db or a backup. A backup can be compressed with gzip, and "
-         "- reads it from standard input"},
+         "- reads it from standard input. A backup that was made without a majority fails, unless "
+         "you allow that"},
         {Action::Recover,
          {"dynakvd recover",
           "--prefix storage.db recovered.db",

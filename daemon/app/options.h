@@ -37,6 +37,7 @@ struct FileOptions
     bool salvages = false;            ///< `recover`: also keeps intact records after the damage.
     QString dataDir = {};             ///< `set-aside`.
     bool isJson = false;              ///< `verify`: prints JSON.
+    bool isMajorityWaived = false;    ///< `verify`: accepts a backup made without a majority.
     std::vector<QString> inputs = {}; ///< `export`: files, or directories with files.
     bool allowsPartial = false;       ///< `export`: partitions may be missing.
     QString output = {};              ///< `export`: empty for standard output.

@@ -23,6 +23,8 @@ struct Change
     Kind kind = Kind::Unread;
     std::optional<client::Value> before = {}; ///< The stored value, with its version and its times.
     QByteArray fault = {};
+    /// It was compared without a majority, so its write cannot have a condition.
+    bool isStale = false;
 
     /// Sets `before` and `kind`. Two values are the same if their bytes and their content types are
     /// equal, and their expiries differ by less than a second. A time to live always differs.

@@ -134,8 +134,10 @@ void ChangeWriter::collect(qint64 number)
         return close(number, &WriteCounts::expired);
     if (change.key.isEmpty() || change.key.size() > base::limits::kKeyBytesMax)
         return onAnswer(number, {kBadRequest, {}, "a key has 1 to 1024 bytes", false});
-    const QByteArray version = change.before ? change.before->version : QByteArray();
-    const bool isAsPlanned = m_mode == WriteMode::AsPlanned;
+    const QByteArray version =
+        change.before && !change.isStale ? change.before->version : QByteArray();
+    const WriteMode mode = change.isStale ? WriteMode::Overwrite : m_mode;
+    const bool isAsPlanned = mode == WriteMode::AsPlanned;
     // A line of a batch cannot keep an expiry.
     const bool hasExpiry = change.before && change.before->expiresAtMs != 0;
     std::optional<QByteArray> text;
@@ -143,7 +145,7 @@ void ChangeWriter::collect(qint64 number)
         text = client::deleteLine(change.key, version);
     else if (bytesOf(change) < kBatchBytesMax && !(change.after->keepsExpiry && hasExpiry))
         text = client::batchLine(change.key, *change.after,
-                                 isAsPlanned ? !change.before : m_mode == WriteMode::OnlyMissing,
+                                 isAsPlanned ? !change.before : mode == WriteMode::OnlyMissing,
                                  isAsPlanned ? version : QByteArray());
     if (!text)
         return sendAlone(number);
@@ -174,16 +176,18 @@ void ChangeWriter::sendAlone(qint64 number)
         onAnswer(number, {answer.ok() ? kOk : failure.problem.status,
                           {},
                           failure.message,
-                          failure.outcomeUnknown,
-                          answer.ok() ? answer.value->durability : QByteArray()});
+                          failure.outcomeUnknown});
         Q_EMIT progressed();
     };
-    if (m_mode == WriteMode::Overwrite)
-        m_client.put(change.key, value, this, done);
-    else if (change.before)
-        m_client.replace(change.key, change.before->version, value, this, done);
-    else
-        m_client.create(change.key, value, this, done);
+    if (m_mode != WriteMode::Overwrite && change.before)
+        return m_client.replace(change.key, change.before->version, value, this, done);
+    // A history entry cannot be read, so the client could not check a condition by itself.
+    if (m_mode != WriteMode::Overwrite && !(change.isStale && base::api::isHidden(change.key)))
+        return m_client.create(change.key, value, this, done);
+    client::Request put = client::putRequest(change.key, value);
+    client::addParameter(put.target, "w", m_client.policy().bulkReplicas());
+    put.isWaivable = true;
+    m_client.send(std::move(put), client::readReceipt, this, done);
 }
 
 void ChangeWriter::sendCollected()
@@ -230,12 +234,9 @@ void ChangeWriter::onAnswer(qint64 number, const client::LineResult &answer)
     switch (answer.status) {
     case kOk:
         m_pause.succeeded();
-        // A conditional write has needed a majority anyway.
-        m_onMinority +=
-            m_mode == WriteMode::Overwrite && client::isMinority(answer.durability) ? 1 : 0;
         return close(number, change.after ? &WriteCounts::written : &WriteCounts::deleted);
     case client::kUnavailable:
-        return tryAgain(number, answer.detail);
+        return tryAgain(number, m_client.policy().explained(answer.code, answer.detail));
     case kPreconditionFailed:
         m_pause.succeeded();
         if (m_mode == WriteMode::OnlyMissing && change.after)

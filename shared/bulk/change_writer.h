@@ -16,7 +16,8 @@
 
 namespace dynakv::bulk {
 
-/// The condition of each put. A delete always needs the version of Change::before.
+/// The condition of each put. A delete always needs the version of Change::before. A change
+/// that Change::isStale has no condition.
 enum class WriteMode : quint8 {
     OnlyMissing, ///< The key does not exist.
     Overwrite,   ///< There is no condition.
@@ -41,7 +42,8 @@ struct WriteCounts
 /// Writes records to a cluster in batches, through REST. Limits the number of open requests and
 /// their bytes. A record that does not fit into a batch gets its own request. Lines that a node
 /// refuses go to the next node after a pause (see RetryPause). The writer stops if the outcome of a
-/// write is unknown, because it must not repeat that write.
+/// write is unknown, because it must not repeat that write. Each write needs a majority, unless
+/// the client's SafetyPolicy waives that.
 ///
 /// Records can be written in another order than they were added, but those of one key never are.
 /// A delete waits for all earlier puts, and stops the writer if one of them was refused: that put
@@ -77,8 +79,6 @@ public:
     [[nodiscard]] qint64 done() const { return m_done; }
     /// Of the first done() records.
     [[nodiscard]] const WriteCounts &counts() const { return m_counts; }
-    /// The written records whose batch no majority of the replicas has confirmed.
-    [[nodiscard]] qint64 onMinority() const { return m_onMinority; }
 
 Q_SIGNALS:
     /// Emitted after each response: hasSpace() and isIdle() may have changed.
@@ -119,7 +119,6 @@ private:
     qint64 m_done = 0;
     WriteCounts m_counts = {};
     bool m_hasRefusedPut;
-    qint64 m_onMinority = 0;
     QSet<QByteArray> m_openKeys; ///< The keys of the records that were begun and are not done.
     qint64 m_openPuts = 0;       ///< The number of puts among them.
     qint64 m_waiting = 0;        ///< The last record, if it waits for earlier ones. 0 if not.

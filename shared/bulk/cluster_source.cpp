@@ -13,8 +13,6 @@ Source clusterSource(client::RestClient &client, const QByteArray &prefix, QObje
         const auto take = [query, done](const client::Result<client::ValuePage> &listed) {
             if (!listed.ok())
                 return done({.failure = listed.failure});
-            if (listed.value->coverage.withoutMajority > 0)
-                return done(failedPage("too few members of the source cluster answer"));
             query->after = listed.value->next;
             Page page{.isLast = query->after.isEmpty()};
             for (const auto &[entry, value] : listed.value->keys)
@@ -24,7 +22,7 @@ Source clusterSource(client::RestClient &client, const QByteArray &prefix, QObje
                                                    .expiresAtMs = entry.expiresAtMs.value_or(0)}});
             done({std::move(page)});
         };
-        client.valuesOfMajority(*query, true, context, take);
+        client.valuesOfMajority(*query, context, take);
     };
 }
 

@@ -5,8 +5,8 @@
 
 namespace dynakv::bulk {
 
-/// Returns the keys of \a prefix in the cluster of \a client, with their expiries. The source fails
-/// if no majority lists them. It stops when \a context is deleted, which \a client must outlive.
+/// Returns the keys of \a prefix in the cluster of \a client, with their expiries. It lists them
+/// from a majority. It stops when \a context is deleted, which \a client must outlive.
 Source clusterSource(client::RestClient &client, const QByteArray &prefix, QObject *context);
 
 } // namespace dynakv::bulk

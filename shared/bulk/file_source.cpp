@@ -5,12 +5,13 @@
 
 namespace dynakv::bulk {
 
-Source fileSource(const QString &path, const QByteArray &prefix, transfer::ImportFormat format)
+Source fileSource(const QString &path, const QByteArray &prefix, transfer::ImportFormat format,
+                  const client::SafetyPolicy &policy)
 {
     using File = base::Result<std::unique_ptr<transfer::ImportSource>>;
     const auto file =
         std::make_shared<File>(transfer::ImportSource::open(base::realFileSystem(), path, format));
-    return [file, prefix](const client::Callback<Page> &done) {
+    return [file, prefix, policy](const client::Callback<Page> &done) {
         Page page;
         for (std::size_t i = 0; i < Page::kKeysMax && !page.isFull() && !page.isLast; ++i) {
             auto record = file->ok() ? file->value()->next() : file->error();
@@ -21,6 +22,11 @@ Source fileSource(const QString &path, const QByteArray &prefix, transfer::Impor
                 !base::api::isHidden((*record)->key))
                 page.add(changeOf(**std::move(record), file->value()->line()));
         }
+        const transfer::ExportSequence &read = file->value()->exportSoFar();
+        if (const QByteArray objection = policy.objectionTo(read.coverage()); !objection.isEmpty())
+            return done(failedPage(objection));
+        if (read.isComplete())
+            page.restoredPrefix = restoredPrefix(read.header(), read.coverage(), prefix);
         done({std::move(page)});
     };
 }

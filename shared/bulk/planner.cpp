@@ -22,12 +22,6 @@ std::size_t hashOf(const QByteArray &key)
     return qHash(key, QHashSeed::globalSeed());
 }
 
-base::Result<client::Value> readStoredValue(const client::Response &response)
-{
-    const auto members = text::parseJsonObject(response.body);
-    return members ? client::storedValueFrom(*members) : members.error();
-}
-
 } // namespace
 
 /// A page of the source while its keys are read.
@@ -87,6 +81,9 @@ void Planner::next(client::Callback<Page> done)
     m_client.ask(client::listRequest({.prefix = m_options.prefix, .limit = 1}), this,
                  [this, done](const client::Response &response) {
                      const auto page = client::resultOf(response, client::readPage);
+                     if (page.failure.kind == client::FailureKind::NoMajority)
+                         return done({.failure = page.failure});
+                     m_isStale = response.isStale;
                      m_wasEmpty = page.ok() && page.value->keys.empty() &&
                                   page.value->next.isEmpty() && !response.isStale;
                      readSource(done);
@@ -124,8 +121,10 @@ void Planner::compare(const std::shared_ptr<Comparison> &comparison)
     }
     if (asked.empty())
         return finish(*comparison);
-    const auto take = [=, this](const client::Result<std::vector<client::KeyRead>> &reads) {
+    const auto take = [=, this](const client::Response &response) {
         constexpr int kDoesNotFit = 413;
+        const auto reads = client::resultOf(response, client::readKeyReads);
+        m_isStale |= response.isStale && reads.ok();
         const bool isComplete = reads.ok() && reads.value->size() == asked.size();
         for (std::size_t i = 0; i < asked.size(); ++i) {
             const client::KeyRead read =
@@ -139,7 +138,7 @@ void Planner::compare(const std::shared_ptr<Comparison> &comparison)
         }
         readLargeValues(comparison);
     };
-    m_client.send(client::readKeysRequest(keys), client::readKeyReads, this, take);
+    m_client.ask(client::readKeysRequest(keys, m_client.policy().bulkReplicas()), this, take);
 }
 
 void Planner::readLargeValues(const std::shared_ptr<Comparison> &comparison)
@@ -148,7 +147,8 @@ void Planner::readLargeValues(const std::shared_ptr<Comparison> &comparison)
         return finish(*comparison);
     Change *const change = comparison->large.back();
     comparison->large.pop_back();
-    m_client.send(client::getRequest(change->key, "quorum"), readStoredValue, this,
+    m_client.send(client::getRequest(change->key, m_client.policy().bulkReplicas()),
+                  client::readStoredValue, this,
                   [=, this](const client::Result<client::Value> &read) {
                       if (read.ok() || read.hasStatus(404))
                           change->compareWith(read.value);
@@ -162,6 +162,9 @@ void Planner::finish(Comparison &comparison)
 {
     Page &page = comparison.page;
     for (Change &change : page.changes) {
+        // A history entry is not read, because it never changes.
+        change.isStale =
+            m_isStale && (change.kind != Kind::Unread || base::api::isHidden(change.key));
         // The read may have come before the write of an earlier value of this key.
         if (change.kind == Kind::Same && change.before && m_changed.contains(hashOf(change.key)))
             change.kind = Kind::Update;
@@ -178,9 +181,7 @@ void Planner::listOthers(const client::Callback<Page> &done)
     const auto take = [this, done](const client::Result<client::ValuePage> &listed) {
         if (!listed.ok())
             return done({.failure = listed.failure});
-        if (listed.value->coverage.withoutMajority > 0)
-            return done(
-                failedPage("too few members answer to list the keys of " + m_options.prefix));
+        m_isStale |= listed.value->coverage.withoutMajority > 0;
         m_after = listed.value->next;
         Page page{.isLast = m_after.isEmpty()};
         for (auto [entry, value] : listed.value->keys) {
@@ -188,13 +189,14 @@ void Planner::listOthers(const client::Callback<Page> &done)
                 continue;
             value.updatedAtMs = entry.updatedAtMs;
             value.expiresAtMs = entry.expiresAtMs.value_or(0);
-            page.changes.emplace_back(Change{entry.key}).compareWith(std::move(value));
+            page.changes.emplace_back(Change{.key = entry.key, .isStale = m_isStale})
+                .compareWith(std::move(value));
         }
         done({std::move(page)});
     };
     m_client.valuesOfMajority(
-        {.prefix = m_options.prefix, .after = m_after, .limit = base::limits::kPageKeysMax}, true,
-        this, take);
+        {.prefix = m_options.prefix, .after = m_after, .limit = base::limits::kPageKeysMax}, this,
+        take);
 }
 
 void Planner::planAll(qint64 nowMs, client::Callback<Plan> done,

@@ -18,6 +18,8 @@ struct Page
     std::vector<Change> changes = {};
     bool isLast = false;
     qsizetype bytes = 0; ///< The size of the wanted values.
+    /// Only in the last page of an export or a backup: see transfer::restoredPrefix().
+    std::optional<QByteArray> restoredPrefix = {};
 
     void add(Change change);
     /// A source ends its page when this is true.
@@ -43,8 +45,8 @@ struct Plan
 };
 
 /// Compares a source with the cluster, page by page, and yields the keys to create, change and
-/// delete. It reads from a majority, and writes nothing: see ChangeWriter. Besides one page, it
-/// needs only a hash for each key.
+/// delete. It reads from a majority, unless the client's SafetyPolicy waives that. It writes
+/// nothing: see ChangeWriter. Besides one page, it needs only a hash for each key.
 ///
 /// Callbacks run after the call has returned, and not after the planner is deleted.
 class Planner final : public QObject
@@ -62,7 +64,7 @@ public:
 
     /// Yields each key of the source in its order, and then the keys to prune. A key that cannot be
     /// read stays Change::Kind::Unread, as history entries do. Fails if the source fails, or if no
-    /// majority lists the keys to prune. Call it again only after its callback.
+    /// majority lists the prefix. Call it again only after its callback.
     void next(client::Callback<Page> done);
     /// Collects all pages. Fails if a key cannot be read. \a progressed gets the number of keys so
     /// far. Values that have expired at the Unix time \a nowMs are left out.
@@ -88,6 +90,7 @@ private:
     Source m_source;
     std::optional<bool> m_wasEmpty = {}; ///< The prefix had no keys at the start, so none is read.
     bool m_hasSourceEnded = false;
+    bool m_isStale = false;      ///< A response was stale, see Change::isStale.
     QByteArray m_after = {};     ///< The cursor of the listing for pruning.
     QSet<std::size_t> m_spared;  ///< The hashes of the keys that are not pruned.
     QSet<std::size_t> m_changed; ///< The hashes of the keys that an earlier change may write.

@@ -62,8 +62,6 @@ void Revert::readPage(const client::Callback<Page> &done)
         const auto history = client::resultOf(response, client::readHistoryPage);
         if (!history.ok())
             return done({.failure = history.failure});
-        if (response.isStale)
-            return done(failedPage("too few members answer, so the history may be incomplete"));
         m_query.after = history.value->next;
         Page page{.isLast = m_query.after.isEmpty()};
         for (const HistoryEntry &entry : history.value->entries)

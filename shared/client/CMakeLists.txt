@@ -16,7 +16,8 @@ dynakv_library(dynakv_client
         node_list.h node_list.cpp
         request.h request.cpp
         response_reader.h response_reader.cpp
-        rest_client.h rest_client.cpp
+        rest_client.h rest_client.cpp rest_client_keys.cpp
         round_trip.h round_trip.cpp
+        safety_policy.h safety_policy.cpp
         watch.h watch.cpp
     LINK dynakv_transfer dynakv_net dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

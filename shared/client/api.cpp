@@ -56,13 +56,15 @@ Request getRequest(const QByteArray &key, const QByteArray &replicas)
     return request;
 }
 
-Request readKeysRequest(const std::vector<QByteArray> &keys)
+Request readKeysRequest(const std::vector<QByteArray> &keys, const QByteArray &replicas)
 {
     base::api::JsonWriter lines;
     for (const QByteArray &key : keys)
         lines.beginObject().text("op", "get").bytes("key", key).endObject().endLine();
+    QByteArray target = "/v1/batch?meta=true";
+    addParameter(target, "r", replicas);
     return {.method = Method::Post,
-            .target = "/v1/batch?r=quorum&meta=true",
+            .target = target,
             .body = lines.take(),
             .contentType = "application/x-ndjson",
             .responseBytesMax = 2 * base::limits::kBatchBytesMax,
@@ -96,7 +98,8 @@ Request listRequest(const ListQuery &query)
     // A page of values can exceed the usual limit, because it always has its first value.
     Request request{.target = "/v1/keys",
                     .responseBytesMax =
-                        std::max(kListResponseMax, query.hasValues ? kValueResponseMax : 0)};
+                        std::max(kListResponseMax, query.hasValues ? kValueResponseMax : 0),
+                    .isShown = query.isShown};
     if (query.limit != 0)
         addParameter(request.target, "limit", QByteArray::number(query.limit));
     addParameter(request.target, "prefix", query.prefix);
@@ -126,11 +129,12 @@ Request renewRequest(const QByteArray &key, qint64 ttlSeconds)
     return request;
 }
 
-Request deletePrefixRequest(const QByteArray &prefix)
+Request deletePrefixRequest(const QByteArray &prefix, bool isMajorityWaived)
 {
-    Request request{.method = Method::Delete, .target = "/v1/keys"};
+    Request request{.method = Method::Delete, .target = "/v1/keys", .isWaivable = true};
     addParameter(request.target, "prefix", prefix);
     addParameter(request.target, "all", prefix.isEmpty() ? "true" : "");
+    addParameter(request.target, "without_majority", isMajorityWaived ? "true" : "");
     return request;
 }
 
@@ -145,7 +149,6 @@ Request countRequest(const QByteArray &prefix)
     Request request = deletePrefixRequest(prefix);
     addParameter(request.target, "dry_run", "true");
     request.isDryRun = true;
-    request.isPoor = isStaleResponse; // That node would count and delete too few keys.
     return request;
 }
 
@@ -157,7 +160,7 @@ base::Result<KeyCount> readKeyCount(const Response &response)
 
 Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, const QByteArray &after)
 {
-    Request request{.target = "/v1/usage", .responseBytesMax = kListResponseMax};
+    Request request{.target = "/v1/usage", .responseBytesMax = kListResponseMax, .isShown = true};
     addParameter(request.target, "prefix", prefix);
     addParameter(request.target, "delimiter", delimiter);
     addParameter(request.target, "after", after);
@@ -167,6 +170,24 @@ Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, cons
 base::Result<base::api::KeyUsage> readUsage(const Response &response)
 {
     return base::api::keyUsageFromJson(objectOf(response));
+}
+
+Request restoredRequest(const QByteArray &prefix)
+{
+    Request request{.method = Method::Post, .target = "/v1/restored", .isRepeatable = true};
+    addParameter(request.target, "prefix", prefix);
+    return request;
+}
+
+QByteArray restoredWarning(const Response &response)
+{
+    if (response.status == 200)
+        return {};
+    const bool isOlder = response.failure.problem.code == "no_such_path";
+    return "restart the programs whose cache still has the error new_cluster, because the end of "
+           "the restore was not noted: " +
+           (isOlder ? response.node.toString() + " needs an upgrade for that"
+                    : response.failure.message);
 }
 
 Request replicasRequest(const QByteArray &key, int timeoutMs)

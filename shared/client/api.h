@@ -19,16 +19,16 @@ namespace dynakv::client {
 /// Reads \a key with its version and its times. \a replicas is the parameter `r`, such as `quorum`,
 /// or empty for the default. The reader is readValue().
 Request getRequest(const QByteArray &key, const QByteArray &replicas = {});
-/// What a majority has for one key.
+/// What the cluster has for one key.
 struct KeyRead
 {
     int status = 0;                  ///< The HTTP status: 200 with a value, 404 without one.
     std::optional<Value> value = {}; ///< It has its version, the time of its write, and its expiry.
     QByteArray detail = {};          ///< Why the key was not read, for people.
 };
-/// Reads up to limits::kBatchLinesMax \a keys from a majority. A key that does not fit into the
-/// response gets the status 413.
-Request readKeysRequest(const std::vector<QByteArray> &keys);
+/// Reads up to limits::kBatchLinesMax \a keys, with \a replicas as above. A key that does not fit
+/// into the response gets the status 413.
+Request readKeysRequest(const std::vector<QByteArray> &keys, const QByteArray &replicas);
 base::Result<std::vector<KeyRead>> readKeyReads(const Response &response);
 
 /// Lists one page. The reader is readPage(), or readValuePage() if the query asks for values.
@@ -39,8 +39,9 @@ Request watchRequest(const QByteArray &prefix);
 Request renewRequest(const QByteArray &key, qint64 ttlSeconds);
 
 /// Deletes the keys that begin with \a prefix, or all keys if it is empty. The node can start a job
-/// for that, so send the request with runToEnd().
-Request deletePrefixRequest(const QByteArray &prefix);
+/// for that, so send the request with runToEnd(). With \a isMajorityWaived, a node that reaches
+/// no majority deletes the keys that it knows.
+Request deletePrefixRequest(const QByteArray &prefix, bool isMajorityWaived = false);
 /// Returns the number of deleted keys, if the node has started no job.
 base::Result<qint64> readDeletedCount(const Response &response);
 
@@ -58,6 +59,11 @@ base::Result<KeyCount> readKeyCount(const Response &response);
 Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter,
                      const QByteArray &after);
 base::Result<base::api::KeyUsage> readUsage(const Response &response);
+
+/// Notes that a restore of all keys of \a prefix has ended, for the caches of the clients.
+Request restoredRequest(const QByteArray &prefix);
+/// Returns a warning for the user if the \a response to that request is no success. Else empty.
+QByteArray restoredWarning(const Response &response);
 
 /// One member's copy of a key.
 struct Replica

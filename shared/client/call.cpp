@@ -70,10 +70,16 @@ bool isFailureOfProxy(const Response &response)
             (response.status == kUnavailable && response.requestId.isEmpty()));
 }
 
+/// Returns whether a node has done the request. A key that a stale node lacks counts too.
+bool isAnswer(const Response &response)
+{
+    return isSuccess(response.status) || response.isStale;
+}
+
 /// Returns how much the failed or poor \a response tells the user.
 int worthOf(const Response &response)
 {
-    return isSuccess(response.status) ? 2 : response.status == kUnavailable ? 1 : 0;
+    return isAnswer(response) ? 2 : response.status == kUnavailable ? 1 : 0;
 }
 
 } // namespace
@@ -214,12 +220,13 @@ Call::Verdict Call::takeResponse(Response &response)
     response.ttlSeconds = reader.field("dynakv-ttl").toLongLong();
     response.requestId = reader.field("x-request-id");
     response.durability = reader.field("dynakv-durability");
-    response.isStale = reader.field("dynakv-stale") == "true";
-    if (response.status < 300) {
+    response.isStale = !m_request.isWrite() && reader.field("dynakv-stale") == "true";
+    if (response.status >= 300)
+        response.failure = failureFromResponse(response);
+    if (response.status < 300 || response.isStale) {
         const bool isPoor = m_request.isPoor && m_request.isPoor(response);
         return isPoor ? Verdict::Lasting : Verdict::Final;
     }
-    response.failure = failureFromResponse(response);
     const QByteArray code = response.failure.problem.code;
     const auto noNode = [&response](const QByteArray &why) {
         response = {.failure = {FailureKind::Unreachable, why}, .node = response.node};
@@ -253,8 +260,8 @@ void Call::noteFailure(Response response)
     else if (response.status == kOtherCluster)
         why = "it is not in this cluster now";
     else
-        why = isSuccess(response.status) ? "it has left, is cut off, or is behind"
-                                         : "it is not ready: " + why;
+        why = isAnswer(response) ? "it has left, is cut off, or is behind"
+                                 : "it is not ready: " + why;
     m_failed.emplace_back(response.node, why);
     // Of equal ones, the latest of the first node counts.
     const int gain = m_best ? worthOf(response) - worthOf(*m_best) : 1;
@@ -265,7 +272,7 @@ void Call::noteFailure(Response response)
 void Call::tryNext()
 {
     const bool isRoundOver = ++m_place == m_route.size();
-    const bool mayWait = m_mayPass && !m_request.isOneRound && !isSuccess(m_best->status);
+    const bool mayWait = m_mayPass && !m_request.isOneRound && !isAnswer(*m_best);
     if (isOver() || (isRoundOver && !mayWait))
         return giveUp();
     if (!isRoundOver)

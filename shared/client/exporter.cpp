@@ -15,7 +15,8 @@ namespace dynakv::client {
 Exporter::Exporter(RestClient &client, Options options)
     : m_client(client)
     , m_options(std::move(options))
-    , m_file(base::realFileSystem(), m_options.path)
+    , m_mayBeStale(client.policy().isWaived)
+    , m_file(base::realFileSystem(), m_options.path, !m_mayBeStale)
     , m_query{.prefix = m_options.prefix,
               .limit = base::limits::kPageKeysMax,
               .hasHistory = m_options.isBackup}
@@ -24,8 +25,14 @@ Exporter::Exporter(RestClient &client, Options options)
 
 Exporter::~Exporter()
 {
-    if (m_options.isBackup)
+    if (!isResumable())
         m_file.discard(); // A finished file has another name by now.
+}
+
+bool Exporter::isResumable() const
+{
+    return !m_options.isBackup && !m_mayBeStale && m_file.isFile() &&
+           (m_options.resumes || m_file.records() > 0);
 }
 
 void Exporter::start()
@@ -47,7 +54,6 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     }
     if (status.self().has("clock_wrong"))
         Q_EMIT warned("the node's clock may be wrong, so values with an expiry may be missing");
-    m_avoidsGaps = !isCutOff(status);
     m_client.setDeadlineMs(kTransferDeadlineMs); // Only now, to pass over a frozen node soon.
     transfer::ExportHeader header{status.clusterId, status.nodeId, m_query.prefix,
                                   QDateTime::currentMSecsSinceEpoch()};
@@ -93,7 +99,7 @@ void Exporter::open(const transfer::ExportHeader &header)
 
 void Exporter::requestPage()
 {
-    m_client.valuesOfMajority(m_query, m_avoidsGaps, this, [this](const Result<ValuePage> &answer) {
+    m_client.valuesOfMajority(m_query, this, [this](const Result<ValuePage> &answer) {
         if (m_isOver)
             return;
         if (!answer.ok()) {
@@ -101,9 +107,7 @@ void Exporter::requestPage()
             return;
         }
         const ValuePage &page = *answer.value;
-        m_coverage = {std::max(m_coverage.withoutMajority, page.coverage.withoutMajority),
-                      std::max(m_coverage.unread, page.coverage.unread)};
-        m_avoidsGaps = page.coverage.withoutMajority == 0;
+        m_coverage.add(page.coverage);
         m_total = std::max(m_total, page.totalEstimate);
         m_query.after = page.next;
         if (!page.next.isEmpty()) // The node reads the next page while this one is written.
@@ -119,7 +123,7 @@ base::Result<void> Exporter::write(const ValuePage &page)
 {
     for (const auto &[entry, value] : page.keys) {
         // After a resume, `from` is the last key of the file. Do not write it again.
-        if (entry.key == m_query.from)
+        if (entry.key == m_query.from || base::api::isRestoreMark(entry.key))
             continue;
         if (auto added = m_file.add({entry.key, value.bytes, value.contentType, entry.version,
                                      entry.updatedAtMs, entry.expiresAtMs});

@@ -11,7 +11,8 @@ inline constexpr int kTransferDeadlineMs = 60'000;
 
 /// Writes the keys of a cluster to one file, for a backup or an export. It reads them page by page
 /// from a majority of each partition, so the file has every write that a majority acknowledged
-/// before start(). Keys that change meanwhile have their old or their new value.
+/// before start(). Keys that change meanwhile have their old or their new value. Without a majority
+/// it fails and leaves an older file alone, unless the client's SafetyPolicy waives the majority.
 ///
 /// Thread: that of the client, which must outlive it.
 class Exporter final : public QObject
@@ -37,6 +38,8 @@ public:
     [[nodiscard]] qint64 records() const { return m_file.records() - m_entries; }
     /// Returns the number of history entries in it.
     [[nodiscard]] qint64 entries() const { return m_entries; }
+    /// Returns whether a later export can continue this one. Otherwise its file is removed.
+    [[nodiscard]] bool isResumable() const;
     /// Returns whether the file has been opened.
     [[nodiscard]] bool hasBegun() const { return m_hasBegun; }
 
@@ -58,12 +61,12 @@ private:
 
     RestClient &m_client;
     const Options m_options;
+    const bool m_mayBeStale;
     transfer::ExportFile m_file;
     ListQuery m_query = {};
     transfer::Coverage m_coverage = {};
     qint64 m_total = 0;
     qint64 m_entries = 0;
-    bool m_avoidsGaps = true; ///< True until no node has had a majority.
     bool m_hasBegun = false;
     bool m_isOver = false;
 };

@@ -25,7 +25,7 @@ Request historyRequest(const HistoryQuery &query)
     return {.target =
                 historyTarget(query) + "&limit=1000" + (query.hasValues ? "&values=true" : ""),
             .responseBytesMax = 2 * base::limits::kValueBytesMax,
-            .isPoor = isStaleResponse};
+            .isShown = query.isShown};
 }
 
 Request eraseRequest(const HistoryQuery &query)

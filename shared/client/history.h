@@ -28,6 +28,7 @@ struct HistoryQuery
     bool isPrefix = false;
     bool hasValues = false;
     QByteArray after = {}; ///< The `next` of the previous page; empty for the first page.
+    bool isShown = false;  ///< See Request::isShown.
 };
 
 /// Entries by key, and for each key the newest first. Even an empty page can have a `next`.

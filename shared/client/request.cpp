@@ -85,7 +85,9 @@ std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, b
 QByteArray deleteLine(const QByteArray &key, const QByteArray &version)
 {
     base::api::JsonWriter json;
-    json.beginObject().text("op", "delete").bytes("key", key).text("if_match", version);
+    json.beginObject().text("op", "delete").bytes("key", key);
+    if (!version.isEmpty())
+        json.text("if_match", version);
     return json.endObject().endLine().take();
 }
 

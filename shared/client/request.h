@@ -38,8 +38,13 @@ struct Request
     bool isOneRound = false;   ///< The request ends when each node has failed once.
     bool isRepeatable = false; ///< A write that does no harm twice: a renewal or a release.
     bool isDryRun = false;     ///< It changes nothing, whatever its method.
-    /// Optional. If it returns true for a successful response, the other nodes are asked for a
-    /// better one.
+    /// The result is only shown, with its stale mark. See SafetyPolicy.
+    bool isShown = false;
+    /// The request needs a majority, but its command has a way without one. See SafetyPolicy.
+    bool isWaivable = false;
+    bool namesReplicas = false; ///< The user has chosen how many copies this write needs.
+    /// Optional. If it returns true for a successful or stale response, the other nodes are asked
+    /// for a better one.
     std::function<bool(const Response &)> isPoor = {};
     /// Optional. Is asked before each further attempt. If it returns true, the request ends.
     std::function<bool()> isAbandoned = {};
@@ -86,12 +91,6 @@ auto resultOf(const Response &response, Read read)
     return answer;
 }
 
-/// For Request::isPoor: another node may have a better response.
-inline bool isStaleResponse(const Response &response)
-{
-    return response.isStale;
-}
-
 inline constexpr qsizetype kSmallResponseMax = qsizetype{64} << 10;
 
 /// Adds `name=value` to the query of \a target, unless \a value is empty.
@@ -108,7 +107,7 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs = 0)
 /// contains a line break, which must not be changed, or is not exactly one value.
 std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate,
                                     const QByteArray &ifVersion = {});
-/// Returns the line that deletes \a key if it has \a version.
+/// Returns the line that deletes \a key if it has \a version, or in any case if that is empty.
 QByteArray deleteLine(const QByteArray &key, const QByteArray &version);
 
 } // namespace dynakv::client

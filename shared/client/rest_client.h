@@ -7,6 +7,7 @@
 #include "shared/client/credentials.h"
 #include "shared/client/node_list.h"
 #include "shared/client/request.h"
+#include "shared/client/safety_policy.h"
 
 #include <QObject>
 
@@ -58,10 +59,13 @@ public:
     void setCluster(const QByteArray &id) { m_cluster = id; }
     /// Refuses requests that could change something, before they are sent.
     void setReadOnly(bool isOn) { m_isReadOnly = isOn; }
+    void setPolicy(SafetyPolicy policy) { m_policy = std::move(policy); }
+    [[nodiscard]] const SafetyPolicy &policy() const { return m_policy; }
     /// Lets each status contain the members of each partition.
     void requestGroups() { m_wantsGroups = true; }
 
-    /// Sends any request. \a done gets the response as it is; result_reader.h can read it.
+    /// Sends any request. \a done gets the response as it is, unless the SafetyPolicy refuses it;
+    /// result_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
     void ask(Request request, QObject *context, std::function<void(const Response &)> done);
     /// Sends a request of api.h. \a done gets a Result with what \a read returns.
@@ -84,36 +88,41 @@ public:
     /// Lists keys with their values. The size of a page is limited, so it may have fewer keys than
     /// requested, even none. The listing is complete only when `next` is empty.
     void values(ListQuery query, QObject *context, Callback<ValuePage> done);
-    /// Works like values(), but reads each partition from a majority. With \a avoidsGaps, a page
-    /// that lacks one is the result only if no other node has a better page.
-    void valuesOfMajority(ListQuery query, bool avoidsGaps, QObject *context,
-                          Callback<ValuePage> done);
-    /// Fails with status 304 if the stored version is \a unlessVersion.
+    /// Works like values(), but reads each partition from a majority.
+    void valuesOfMajority(ListQuery query, QObject *context, Callback<ValuePage> done);
+    /// Reads a value to show it. Fails with status 304 if the stored version is \a unlessVersion.
     void get(const QByteArray &key, QObject *context, Callback<Value> done,
              const QByteArray &unlessVersion = {});
     /// Reads what a majority has agreed on. Use it to find out whether a write has taken effect.
+    /// If the majority is waived and missing, it reads what the node has. The conditions of
+    /// replace(), create() and remove() are then checked against that too.
     void getSettled(const QByteArray &key, QObject *context, Callback<Value> done);
     /// Stores \a value, which is either JSON text (kept byte for byte) or raw bytes.
-    void put(const QByteArray &key, const Value &value, QObject *context, Callback<Receipt> done);
+    void put(const QByteArray &key, const Value &value, QObject *context,
+             const Callback<Receipt> &done);
     /// Stores \a value only if the stored version is \a version. Otherwise fails with status 412,
     /// and the problem document has the stored `version`.
     void replace(const QByteArray &key, const QByteArray &version, const Value &value,
-                 QObject *context, Callback<Receipt> done);
+                 QObject *context, const Callback<Receipt> &done);
     /// Stores \a value only if the key does not exist. Otherwise fails with status 412.
     void create(const QByteArray &key, const Value &value, QObject *context,
-                Callback<Receipt> done);
+                const Callback<Receipt> &done);
     /// Sends several writes in one request and returns one result for each, in the same order.
     /// \a lines are results of batchLine(), up to limits::kBatchLinesMax and kBatchBytesMax.
+    /// They need a majority, unless that is waived.
     void batch(const QByteArray &lines, QObject *context, Callback<std::vector<LineResult>> done);
     /// With \a ifVersion, fails with status 412 unless that version is stored.
-    void remove(const QByteArray &key, QObject *context, Callback<Receipt> done,
+    void remove(const QByteArray &key, QObject *context, const Callback<Receipt> &done,
                 const QByteArray &ifVersion = {});
 
 Q_SIGNALS:
     /// Emitted when all nodes have failed, and a request waits for its next round.
     void waiting(const QByteArray &why);
-    /// Emitted for each response to a read or a list. \a isStale: see Response.
+    /// Emitted for each response to a read or a list that the policy accepts. \a isStale: see
+    /// Response.
     void keysRead(bool isStale);
+    /// Emitted for a write that no majority has stored, unless the user has chosen that.
+    void wroteToMinority(const QByteArray &durability);
     /// Emitted when use() has chosen another node.
     void nodeChosen();
     /// Emitted when \a to became the node in use. \a reason says why \a from failed, for people.
@@ -121,13 +130,28 @@ Q_SIGNALS:
                      const QByteArray &reason);
 
 private:
-    void store(Request request, const Value &value, QObject *context, Callback<Receipt> done);
+    /// A write of one key.
+    struct Write
+    {
+        QByteArray key = {};
+        std::optional<Value> value = {};        ///< Nothing: a delete.
+        std::optional<QByteArray> version = {}; ///< The condition. Empty: the key is missing.
+    };
+
+    void write(const Write &write, QObject *context, const Callback<Receipt> &done);
+    void writeAfterRead(const Write &write, const Response &read, QObject *context,
+                        const Callback<Receipt> &done);
+    void sendWrite(const Write &write, QObject *context, const Callback<Receipt> &done);
+    void applyPolicy(const Request &request, Response &response);
     void updateNodeInUse(const Response &response);
 
     std::shared_ptr<ConnectionPool> m_pool; ///< Shared with the calls that use it.
     std::shared_ptr<const Credentials> m_credentials;
     QByteArray m_cluster = {};
     NodeList m_nodes;
+    SafetyPolicy m_policy = {};
+    /// No node was current at the last attempt, so a stale response that will do is not compared.
+    bool m_lacksMajority = false;
     bool m_isOneRound = false;
     bool m_isReadOnly = false;
     bool m_wantsGroups = false;

@@ -20,6 +20,7 @@ enum class FailureKind : quint8 {
     Refused,     ///< A node answered with an error; `problem` has the details.
     BadResponse, ///< The response does not follow this API. Perhaps it is not a DynaKV node.
     TooLarge,    ///< The response is larger than Request::responseBytesMax.
+    NoMajority,  ///< The response was stale, and the SafetyPolicy has refused it.
 };
 
 /// Describes why a request failed.
@@ -85,6 +86,7 @@ struct ListQuery
     bool hasValues = false;
     QByteArray valueSearch = {}; ///< Works like `search`, but looks in the values.
     bool mayBePartial = false;   ///< In an outage, the keys that can be reached are enough.
+    bool isShown = false;        ///< See Request::isShown.
 };
 
 struct ListedValue
@@ -120,7 +122,7 @@ struct LineResult
     QByteArray version = {};
     QByteArray detail = {};      ///< Why it failed, for people.
     bool outcomeUnknown = false; ///< The line may have been stored.
-    QByteArray durability = {};  ///< The `DynaKV-Durability` header of the whole batch.
+    QByteArray code = {};        ///< The name of the error, for programs.
     bool operator==(const LineResult &) const = default;
 };
 

@@ -120,6 +120,12 @@ base::Result<Value> storedValueFrom(const std::vector<text::JsonMember> &members
     return value;
 }
 
+base::Result<Value> readStoredValue(const Response &response)
+{
+    const auto members = text::parseJsonObject(response.body);
+    return members ? storedValueFrom(*members) : members.error();
+}
+
 base::Result<ValuePage> readValuePage(const Response &response)
 {
     const auto members = text::parseJsonObject(response.body, 3);
@@ -231,7 +237,8 @@ base::Result<std::vector<LineResult>> readLines(const Response &response)
             LineResult{object.value(QLatin1String("status")).toInt(),
                        object.value(QLatin1String("version")).toString().toUtf8(),
                        error[QLatin1String("detail")].toString().toUtf8(),
-                       object.contains(QLatin1String("outcome")), response.durability});
+                       object.contains(QLatin1String("outcome")),
+                       error[QLatin1String("code")].toString().toUtf8()});
         if (answer.status == 0)
             return unexpectedResponse("a list of results, one per line");
     }

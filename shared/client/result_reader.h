@@ -22,6 +22,8 @@ base::Result<base::api::KeyPage> readPage(const Response &response);
 base::Result<Value> readValue(const Response &response);
 /// Reads a value with its version and its times from the \a members of a response with `meta`.
 base::Result<Value> storedValueFrom(const std::vector<text::JsonMember> &members);
+/// Works like readValue(), but gives the exact expiry in place of the time that is left.
+base::Result<Value> readStoredValue(const Response &response);
 base::Result<ValuePage> readValuePage(const Response &response);
 base::Result<HistoryPage> readHistoryPage(const Response &response);
 /// Returns for each prefix how many versions it keeps.

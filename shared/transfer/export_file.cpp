@@ -17,9 +17,10 @@ constexpr int kStandardOutput = 1;
 
 } // namespace
 
-ExportFile::ExportFile(base::FileSystem &files, QString path)
+ExportFile::ExportFile(base::FileSystem &files, QString path, bool isResumable)
     : m_files(files)
     , m_path(path.isEmpty() ? path : QFileInfo(path).absoluteFilePath())
+    , m_isResumable(isResumable)
 {
 }
 

@@ -18,7 +18,9 @@ class ExportFile
 {
 public:
     /// An empty \a path means standard output.
-    ExportFile(base::FileSystem &files, QString path);
+    /// An export that may get stale records is not \a isResumable, because only its trailer says
+    /// so. Its unfinished file has another name, which resume() does not find.
+    ExportFile(base::FileSystem &files, QString path, bool isResumable = true);
     ~ExportFile();
     Q_DISABLE_COPY_MOVE(ExportFile)
 
@@ -43,12 +45,16 @@ public:
 private:
     base::Result<void> lock();
     [[nodiscard]] QString lockPath() const { return m_path + QLatin1String(".lock"); }
-    [[nodiscard]] QString partialPath() const { return m_path + QLatin1String(".partial"); }
+    [[nodiscard]] QString partialPath() const
+    {
+        return m_path + QLatin1String(m_isResumable ? ".partial" : ".stale.partial");
+    }
     base::Result<void> addLine(const ExportLine &line);
     base::Result<void> writeOut(QByteArrayView bytes);
 
     base::FileSystem &m_files;
-    QString m_path;                         ///< Absolute.
+    QString m_path; ///< Absolute.
+    bool m_isResumable;
     std::unique_ptr<base::FileLock> m_lock; ///< Keeps other exports away from FILE.partial.
     std::unique_ptr<base::File> m_file;
     QFile m_stdout;

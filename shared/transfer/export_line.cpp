@@ -341,6 +341,15 @@ QByteArray toText(const Coverage &coverage)
     return text;
 }
 
+std::optional<QByteArray> restoredPrefix(const ExportHeader &header, const Coverage &coverage,
+                                         const QByteArray &prefix)
+{
+    const bool overlaps = prefix.startsWith(header.prefix) || header.prefix.startsWith(prefix);
+    if (coverage.unread > 0 || !overlaps)
+        return std::nullopt;
+    return prefix.size() > header.prefix.size() ? prefix : header.prefix;
+}
+
 QByteArray toLine(const ExportLine &line)
 {
     return std::visit([](const auto &each) { return textOf(each); }, line);

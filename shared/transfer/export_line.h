@@ -60,10 +60,22 @@ struct Coverage
 {
     qint64 withoutMajority = 0;
     qint64 unread = 0; ///< Those of them that no member has given.
+
+    /// Adds the coverage of another page.
+    void add(const Coverage &page)
+    {
+        withoutMajority = qMax(withoutMajority, page.withoutMajority);
+        unread = qMax(unread, page.unread);
+    }
     bool operator==(const Coverage &) const = default;
 };
 /// Says what a file with \a coverage may lack. Empty if it lacks nothing.
 QByteArray toText(const Coverage &coverage);
+
+/// Returns the prefix whose keys are all back after the keys of \a prefix were restored from a file
+/// with \a header and \a coverage. Nothing if the file lacks partitions, or has another prefix.
+std::optional<QByteArray> restoredPrefix(const ExportHeader &header, const Coverage &coverage,
+                                         const QByteArray &prefix);
 
 /// The last line. If it is missing or does not match, the file is cut or damaged.
 struct ExportTrailer

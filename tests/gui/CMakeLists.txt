@@ -25,7 +25,7 @@ dynakv_tests(window_tests
         values/tst_compare values/tst_safe_editing values/tst_undo values/tst_unsaved_text
         values/tst_value_display values/tst_value_editor values/tst_value_viewer values/tst_values_at_a_glance
         window/tst_accessibility window/tst_admin_daemons window/tst_admin_faults window/tst_connections
-        window/tst_main_window window/tst_theme
+        window/tst_main_window window/tst_theme window/tst_without_majority
     LINK dynakv_window_driver
     LABELS gui
     TIMEOUT 240)

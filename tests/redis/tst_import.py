@@ -130,7 +130,7 @@ class Import(real_nodes.NodeTest):
         run_all(self.redis, [["SELECT", 15], ["PERSIST", ""], ["DEL", names[1], names[2]], ["HSET", names[1], "a", 1],
                              ["SET", "new", 1]])
         self.assertIn(": 3 written, 1 deleted, 99997 unchanged",
-                      self.run_import(0, URL, "--overwrite", "--prefix", "redis/", "--prune"))
+                      self.run_import(0, URL, "--overwrite", "--prefix", "redis/", "--prune", "--yes"))
         self.assert_same(15)
         self.run_import(0, URL + "/15", "--dry-run")
 
@@ -142,7 +142,7 @@ class Import(real_nodes.NodeTest):
                              ["HSET", "hash", "a", b"x" * 2**24], ["RPUSH", "list", *[1] * 400000],
                              ["SADD", "binary", b"\xff" * 900000], ["SET", "n" * 1016, 1],
                              ["SET", "n" * 1015, b"x" * 2**20], ["SELECT", 16], ["SET", "high", 1]])
-        options = URL, "--overwrite", "--prefix", "redis/", "--prune"
+        options = URL, "--overwrite", "--prefix", "redis/", "--prune", "--yes"
         preview = self.run_import(1, *options, "--dry-run")
         for text in ["redis/0/stream: the type is stream", "redis/16/high: the database is above 15",
                      "the name has more than", "4 keys cannot be copied: the value is larger",
@@ -167,9 +167,9 @@ class Import(real_nodes.NodeTest):
                       self.run_import(0, URL, "--only-missing", "--prefix", "redis/0/a:"))
         self.assertEqual(self.names(), {b"a:1", b"a:2"})
         self.assertEqual(self.node.call("GET", "a:1").value, b"old")
-        self.run_import(0, URL + "/1", "--overwrite", "--prefix", "redis/", "--prune")
+        self.run_import(0, URL + "/1", "--overwrite", "--prefix", "redis/", "--prune", "--yes")
         self.assertEqual([self.names(n) for n in range(3)], [{b"a:1", b"a:2"}, {b"c"}, {b"other"}])
-        self.run_import(0, URL, "--overwrite", "--prefix", "redis/", "--prune")
+        self.run_import(0, URL, "--overwrite", "--prefix", "redis/", "--prune", "--yes")
         self.assert_same(0, 1, 2)
         self.assertEqual(self.node.call("EVALSHA", script, 0).value, 1)
         self.run_import(2, URL, "--overwrite", "--prefix", "a:")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/command.h"
 
+#include "clients/cli/confirmation.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
 #include "clients/cli/session.h"
@@ -198,11 +199,11 @@ ExitCode runLeave(Session &session, const LeaveOptions &options)
     if (member->state == "left")
         return fail(ExitCode::Refused,
                     node + " is no longer a member: it has left, or was forgotten");
-    if (!options.isConfirmed &&
-        !isConfirmed("Remove " + node +
+    if (!isConfirmed(Effect::Loss,
+                     "Remove " + node +
                          " from the cluster permanently? The other nodes keep its data. To stop it "
                          "only for a while, stop dynakvd instead.",
-                     "--yes"))
+                     options.isConfirmed))
         return ExitCode::Usage;
     printNote("asking " + node +
               " to move its partitions to the other members; this can take minutes, and Ctrl-C "
@@ -242,12 +243,12 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
     const QByteArrayList down = downMembersOf(*status);
     if (isAll && down.isEmpty())
         return fail(ExitCode::Conflict, "no member is down");
-    if (isAsked &&
-        !isConfirmed("Remove " +
+    if (!isConfirmed(Effect::Loss,
+                     "Remove " +
                          (isAll ? "all nodes that are down (" + down.join(", ") + ")" : name) +
                          " from the cluster permanently? A removed node can never come back with "
                          "its old data.",
-                     "--yes"))
+                     !isAsked))
         return ExitCode::Usage;
     client::Request request = client::forgetRequest(id, isForced);
     if (isAll) { // On the other side of a cut, the healthy members are those that are down.

@@ -66,8 +66,9 @@ Command applyCommand()
             "A key is the prefix and the path of a file. A file with a JSON object, array, number "
             "or boolean\nbecomes that value, and any other file text or bytes. Hidden files are "
             "skipped. Invalid JSON or\nYAML in a file with that ending stops the command before it "
-            "writes.\nIt prints the differences, and asks in a terminal. A key that another client "
-            "changes meanwhile\nis left alone, and the exit code is 3.",
+            "writes.\nIt prints the differences, and asks in a terminal. To delete keys, a script "
+            "needs --yes.\nA key that another client "
+            "changes meanwhile is left alone, and the exit code is 3.",
         .options = {{.name = "dir",
                      .form = Option::Word,
                      .store = into(options->folder, console::asPath),
@@ -76,7 +77,7 @@ Command applyCommand()
                     folderOption(options->prefix),
                     dryRunOption(options->plan.isDryRun),
                     toggle("prune", options->prunes, "also delete the keys that have no file"),
-                    toggle("yes", options->plan.isConfirmed, "do it without a question")},
+                    yesOption(options->plan.isConfirmed)},
         .examples = {{"apply ./config config/ --dry-run", "show what would change"},
                      {"apply ./config config/ --prune", "make the keys equal to the files"}},
         .synonyms = {"push", "deploy"},

@@ -28,8 +28,6 @@ ExitCode runExec(Session &session, const QByteArray &prefix, const QStringList &
     const Response response = session.askValues(prefix, values);
     if (!isDone(response))
         return fail(response);
-    if (response.isStale)
-        warnOfStaleResponse();
     if (values.empty())
         return fail(ExitCode::NotFound, "no key begins with " + prefix + "; nothing was started");
     std::map<QByteArray, QByteArray> names;

@@ -82,11 +82,9 @@ ExitCode Puller::pull()
     std::map<QByteArray, client::Value> values;
     const Response response = m_session.askValues(m_options.prefix, values);
     if (!isDone(response))
-        return m_options.watches ? warnOnce(ExitCode::Refused, response.failure.message)
-                                 : fail(response);
-    if (response.isStale)
-        return warnOnce(ExitCode::Refused,
-                        "too few members answer, so recent writes may be missing");
+        return m_options.watches || response.isStale
+                   ? warnOnce(ExitCode::Refused, response.failure.message)
+                   : fail(response);
     // A wrong prefix or a new cluster must not delete the files of an earlier run.
     if (values.empty() && !m_hasPulled)
         return warnOnce(ExitCode::NotFound, "no key begins with " + m_options.prefix);

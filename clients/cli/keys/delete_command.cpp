@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/command.h"
 
+#include "clients/cli/confirmation.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
 #include "clients/cli/session.h"
@@ -38,6 +39,8 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
             print(response.body + '\n');
         else if (receipt->existed)
             print("deleted " + safe(key) + '\n');
+        else if (client::isMinority(response.durability)) // Other members may have had it.
+            print("deleted " + safe(key) + ", if it existed\n");
         else
             print("there is no key " + safe(key) + '\n');
     }
@@ -76,23 +79,26 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     const Response status = session.askCluster();
     if (status.status == 0)
         return fail(status);
-    const Response counted = session.ask(client::countRequest(options.prefix));
+    client::Request counting = client::countRequest(options.prefix);
+    counting.isShown = options.isDryRun;
+    const Response counted = session.ask(counting);
     if (!isDone(counted))
         return fail(counted);
-    if (counted.isStale)
-        warnOfStaleResponse();
     const auto count = client::readKeyCount(counted);
     if (!count)
         return failToRead(counted, count.error());
+    if (const auto refused = count->count == 0 ? session.failIfStale() : std::nullopt)
+        return *refused;
     const QByteArray keys = (count->isEstimated ? "about " : "") + countText(count->count, "key");
     const QByteArray which =
         options.isAll ? QByteArray(" of the cluster") : " with the prefix " + safe(options.prefix);
     if (options.isDryRun)
         return print(options.isJson ? counted.body + '\n' : keys + which + '\n');
-    if (!options.isConfirmed &&
-        !isConfirmed((options.isAll ? "Delete ALL " : "Delete ") + keys + which + "?", "--yes"))
+    if (!isConfirmed(Effect::Loss, (options.isAll ? "Delete ALL " : "Delete ") + keys + which + "?",
+                     options.isConfirmed))
         return ExitCode::Usage;
-    client::Request request = client::deletePrefixRequest(options.prefix);
+    // The count is stale only if the user has waived the majority.
+    client::Request request = client::deletePrefixRequest(options.prefix, counted.isStale);
     applyTo(request, options.write);
     // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
     const console::StopSignals stop;

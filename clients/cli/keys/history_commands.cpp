@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/command.h"
 
+#include "clients/cli/confirmation.h"
 #include "clients/cli/keys/key_history.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/keys/value_text.h"
@@ -90,8 +91,8 @@ ExitCode setRule(Session &session, const QByteArray &prefix, qint64 keep)
 ExitCode eraseHistory(Session &session, client::HistoryQuery query, const HistoryOptions &options)
 {
     const QByteArray keys = query.isPrefix ? keysOfPrefix(query.name) : safe(query.name);
-    if (!options.isConfirmed &&
-        !isConfirmed("Erase all earlier versions of " + keys + " permanently?", "--yes"))
+    if (!isConfirmed(Effect::Loss, "Erase all earlier versions of " + keys + " permanently?",
+                     options.isConfirmed))
         return ExitCode::Usage;
     qint64 erased = 0;
     qint64 expired = 0;
@@ -140,14 +141,17 @@ bool isSameValue(const client::Value &one, const client::Value &other)
 /// Prints the first \a count of the \a entries of one key, each with its difference.
 ExitCode printLog(Session &session, const std::vector<HistoryEntry> &entries, std::size_t count)
 {
-    const auto read = readCurrent(session, entries.front().key, false);
-    if (const auto *const code = std::get_if<ExitCode>(&read))
-        return *code;
-    const auto &current = std::get<std::optional<client::Value>>(read);
+    client::Request request = client::getRequest(entries.front().key);
+    request.isShown = true;
+    const auto read = client::resultOf(session.ask(request), client::readValue);
+    if (!read.ok() && !read.hasStatus(404) && read.failure.kind != client::FailureKind::NoMajority)
+        return fail(read);
+    const std::optional<client::Value> &current = read.value;
     const HistoryEntry &newest = entries.front();
     // A restore gives the value a new version, but no new entry.
     const bool isRestored = current && newest.value && isSameValue(*current, *newest.value);
-    if (current ? current->version > newest.version && !isRestored : !newest.isDelete)
+    if (current ? current->version > newest.version && !isRestored
+                : read.hasStatus(404) && !newest.isDelete)
         printNote(current ? "the current value is not in the history"
                           : "the key has no value now, for example because it has expired");
     for (std::size_t i = 0; i < count; ++i) {
@@ -176,8 +180,7 @@ ExitCode showHistory(Session &session, client::HistoryQuery query, const History
     auto &[keep, entries, next] = std::get<HistoryPage>(history);
     if (entries.empty())
         return query.isPrefix && keep > 0
-                   ? fail(ExitCode::NotFound,
-                          "no key there has changed since history was turned on")
+                   ? session.failAsMissing("no key there has changed since history was turned on")
                    : failWithoutVersion(session, query.name.isEmpty() ? "all keys" : query.name,
                                         "version", {keep});
     client::sortByTime(entries);
@@ -249,15 +252,15 @@ ExitCode revertFolder(Session &session, const RevertOptions &options)
     });
 }
 
-ExitCode runRevert(Session &session, RevertOptions options)
+ExitCode runRevert(Session &session, const RevertOptions &options)
 {
     const QByteArray &key = options.key;
     if (key.endsWith('/'))
         return revertFolder(session, options);
-    const auto read = readCurrent(session, key, true);
-    if (const auto *const code = std::get_if<ExitCode>(&read))
-        return *code;
-    const auto &current = std::get<std::optional<client::Value>>(read);
+    const auto read = session.readSettled(key);
+    if (!read.ok() && !read.hasStatus(404))
+        return fail(read);
+    const std::optional<client::Value> &current = read.value;
     const QByteArray version = current ? current->version : QByteArray();
     if (!options.write.version.isEmpty() && options.write.version != version)
         return fail(ExitCode::Conflict, key + " has another version by now; nothing was changed");
@@ -266,28 +269,23 @@ ExitCode runRevert(Session &session, RevertOptions options)
     if (const auto *const code = std::get_if<ExitCode>(&chosen))
         return *code;
     const HistoryEntry &entry = std::get<HistoryEntry>(chosen);
-    client::Value value = *entry.value;
+    if (const auto refused = session.failIfStale())
+        return *refused;
+    const client::Value value = *entry.value;
     if (current && isSameValue(value, *current))
         return print(safe(key) + " has this value already; nothing was changed\n");
 
     print(differenceText(current, value));
     if (options.plan.isDryRun)
         return ExitCode::Differs;
-    if (!options.plan.isConfirmed && console::isTerminal(stdin) &&
-        !isConfirmed("Store this in " + key + '?', "--yes"))
+    if (!isConfirmed(Effect::Change, "Store this in " + key + '?', options.plan.isConfirmed))
         return ExitCode::Usage;
     // The condition makes sure that the write replaces only the value that was printed.
-    value.keepsExpiry = current.has_value();
-    client::Request put = client::putRequest(key, value);
-    options.write.version = version;
-    applyTo(put, options.write);
-    if (!current)
-        put.ifNoneMatch = "*";
-    const Response written = session.ask(put);
-    if (written.status == 412)
+    const auto written = session.replace(key, current, value);
+    if (written.hasStatus(412))
         return fail(ExitCode::Conflict,
                     key + " was changed by another client; nothing was reverted");
-    if (!isDone(written))
+    if (!written.ok())
         return fail(written);
     if (current && current->ttlSeconds > 0)
         printNote("the key still expires in " + durationText(current->ttlSeconds * 1000) +
@@ -350,7 +348,7 @@ Command revertCommand()
             "changes the key\nfirst, nothing is reverted. The key keeps its expiry. "
             "A deleted key returns without one.\n"
             "A KEY that ends with / is a folder, and needs a time. Keys that were created since "
-            "are deleted.\n"
+            "are deleted.\nFor that, a script needs --yes.\n"
             "A key whose history does not reach back so far is left alone, and the exit code is 1.",
         .options = {keyOption(options->key),
                     {.name = "to",
@@ -361,7 +359,7 @@ Command revertCommand()
                              "(default: the value before the current one)"},
                     ifVersionOption(options->write),
                     dryRunOption(options->plan.isDryRun),
-                    toggle("yes", options->plan.isConfirmed, "do it without a question")},
+                    yesOption(options->plan.isConfirmed)},
         .examples = {{"revert flags/beta", "take the last change back"},
                      {"revert config/shop --to 2h", "go back to the value of two hours ago"},
                      {"revert config/ --to 10m", "take all changes of a folder back"}},

@@ -31,9 +31,11 @@ struct GetOptions
     bool isJson = false;
 };
 
-ExitCode writeOut(QByteArray text, const GetOptions &options)
+ExitCode writeOut(const Session &session, QByteArray text, const GetOptions &options)
 {
     if (!options.output.isEmpty()) {
+        if (const auto refused = session.failIfStale())
+            return *refused;
         const auto saved = base::writeFile(base::realFileSystem(), options.output, text);
         if (saved)
             return ExitCode::Done;
@@ -51,17 +53,16 @@ ExitCode getEarlier(Session &session, const GetOptions &options)
     if (const auto *const code = std::get_if<ExitCode>(&found))
         return *code;
     const auto &entry = std::get<client::HistoryEntry>(found);
-    return writeOut(options.isJson ? entry.json + '\n' : plainBytes(*entry.value), options);
+    return writeOut(session, options.isJson ? entry.json + '\n' : plainBytes(*entry.value),
+                    options);
 }
 
 ExitCode runGet(Session &session, const GetOptions &options)
 {
     client::Request read = client::getRequest(options.key, options.replicas);
-    read.isPoor = client::isStaleResponse;
+    read.isShown = true;
     const Response response = session.ask(read);
-    if (response.isStale)
-        warnOfStaleResponse();
-    if (response.status == 404 && options.at)
+    if (options.at && (response.status == 404 || response.isStale) && !isDone(response))
         return getEarlier(session, options);
     if (!isDone(response))
         return fail(response);
@@ -74,7 +75,7 @@ ExitCode runGet(Session &session, const GetOptions &options)
         return getEarlier(session, options);
     if (isCollection(*value) && !options.isJson && console::isTerminal(stderr))
         printNote(options.key + " is " + kindOf(*value));
-    return writeOut(options.isJson ? response.body + '\n' : plainBytes(*value), options);
+    return writeOut(session, options.isJson ? response.body + '\n' : plainBytes(*value), options);
 }
 
 struct PutOptions
@@ -143,10 +144,6 @@ ExitCode runPut(Session &session, const PutOptions &options)
                   "; --type text/plain stores it unchanged");
     if (!isDone(response))
         return fail(response);
-    // With --write-replicas, the user has chosen the number.
-    if (options.write.replicas.isEmpty() && client::isMinority(response.durability))
-        printNote("warning: no majority of the copies has the write yet (" + response.durability +
-                  "), so the loss of a node can lose it; see `dynakv status`");
     if (options.isJson)
         return print(response.body + '\n');
     const auto receipt = client::readReceipt(response);
@@ -197,14 +194,12 @@ base::Result<QByteArray> edited(QTemporaryFile &file, const QByteArray &text)
 ExitCode runEdit(Session &session, const QByteArray &key)
 {
     // An edit of an old value could not be stored.
-    const Response read = session.ask(client::getRequest(key, "quorum"));
-    const bool isNew = read.status == 404;
-    if (!isDone(read) && !isNew)
+    const auto read = session.readSettled(key);
+    const bool isNew = read.hasStatus(404);
+    if (!read.ok() && !isNew)
         return fail(read);
-    const auto old = isNew ? client::Value{} : client::readValue(read);
-    if (!old)
-        return failToRead(read, old.error());
-    const QByteArray before = plainBytes(*old);
+    const client::Value old = read.value.value_or(client::Value());
+    const QByteArray before = plainBytes(old);
     QTemporaryFile file;
     auto after = edited(file, before);
     // Editors end the last line. The value had no line end, so it shall not get one.
@@ -212,8 +207,8 @@ ExitCode runEdit(Session &session, const QByteArray &key)
         after->chop(1);
     if (after && *after == before)
         return print("nothing was changed\n");
-    const bool isJson = !old->isRaw && !isNew && !old->bytes.startsWith('"');
-    const QByteArray type = isNew || old->isRaw ? old->contentType : isJson ? "json" : "text";
+    const bool isJson = !old.isRaw && !isNew && !old.bytes.startsWith('"');
+    const QByteArray type = isNew || old.isRaw ? old.contentType : isJson ? "json" : "text";
     auto value = after ? valueFrom(*after, type) : after.error();
     // The work of the user must not be lost.
     const auto keepText = [&file] {
@@ -227,14 +222,7 @@ ExitCode runEdit(Session &session, const QByteArray &key)
             keepText();
         return ExitCode::Usage;
     }
-    value->keepsExpiry = !isNew;
-    client::Request put = client::putRequest(key, *value);
-    if (isNew)
-        put.ifNoneMatch = "*";
-    else
-        put.ifMatch = '"' + old->version + '"';
-    const Response written = session.ask(put);
-    if (!isDone(written)) {
+    if (const auto written = session.replace(key, read.value, *value); !written.ok()) {
         keepText();
         return fail(written);
     }
@@ -249,7 +237,9 @@ Command getCommand()
     return {
         .name = "get",
         .summary = "print the value of a key",
-        .details = "The exit code is 1 if the key does not exist.",
+        .details = "The exit code is 1 if the key does not exist. Without a majority, a value "
+                   "comes with a "
+                   "warning,\nand a key that is not found is an error.",
         .options = {keyOption(options->key),
                     option("output", "FILE", into(options->output, console::parseOutput),
                            "write the value to FILE"),

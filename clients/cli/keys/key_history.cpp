@@ -53,7 +53,7 @@ base::Result<Moment> parseMoment(const QByteArray &text)
 OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery query)
 {
     client::HistoryPage all;
-    bool isStale = false;
+    query.isShown = true;
     do {
         const Response response = session.ask(client::historyRequest(query));
         if (!isDone(response))
@@ -61,28 +61,11 @@ OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery q
         const auto page = client::readHistoryPage(response);
         if (!page)
             return failToRead(response, page.error());
-        isStale |= response.isStale;
         all.keep = page->keep;
         all.entries.insert(all.entries.end(), page->entries.begin(), page->entries.end());
         query.after = page->next;
     } while (!query.after.isEmpty());
-    if (isStale)
-        warnOfStaleResponse();
     return all;
-}
-
-OrExit<std::optional<client::Value>> readCurrent(Session &session, const QByteArray &key,
-                                                 bool isSettled)
-{
-    const Response response = session.ask(client::getRequest(key, isSettled ? "quorum" : ""));
-    if (response.status == 404)
-        return std::nullopt;
-    if (!isDone(response))
-        return fail(response);
-    const auto value = client::readValue(response);
-    if (!value)
-        return failToRead(response, value.error());
-    return std::optional(*value);
 }
 
 OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, const Moment &moment)
@@ -97,8 +80,8 @@ OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, co
     });
     if (found == page.entries.end() && !moment.version.isEmpty() && !page.entries.empty() &&
         moment.version > page.entries.back().version)
-        return fail(ExitCode::NotFound, key + " never had the version " + moment.version +
-                                            ", or got it while history was off");
+        return session.failAsMissing(key + " never had the version " + moment.version +
+                                     ", or got it while history was off");
     if (found == page.entries.end()) {
         return failWithoutVersion(session, key,
                                   moment.version.isEmpty()
@@ -107,8 +90,8 @@ OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, co
                                   page);
     }
     if (!found->value)
-        return fail(ExitCode::NotFound,
-                    key + " had no value then: it was deleted at " + timeText(found->updatedAtMs));
+        return session.failAsMissing(key + " had no value then: it was deleted at " +
+                                     timeText(found->updatedAtMs));
     return *found;
 }
 
@@ -118,20 +101,20 @@ ExitCode failWithoutVersion(Session &session, const QByteArray &key, const QByte
     const QByteArray start = "the history of " + key + " has no " + what;
     if (!history.entries.empty()) {
         const client::HistoryEntry &oldest = history.entries.back();
-        return fail(ExitCode::NotFound, start + ". It begins at " + timeText(oldest.updatedAtMs) +
-                                            ", and " + client::whyHistoryBeginsWith(oldest));
+        return session.failAsMissing(start + ". It begins at " + timeText(oldest.updatedAtMs) +
+                                     ", and " + client::whyHistoryBeginsWith(oldest));
     }
     if (history.keep > 0) {
         const bool exists = isDone(session.ask(client::getRequest(key)));
-        return fail(ExitCode::NotFound,
-                    start + (exists ? ": history was off when the key was last written"
-                                    : ": no such key has existed since history was turned on"));
+        return session.failAsMissing(
+            start + (exists ? ": history was off when the key was last written"
+                            : ": no such key has existed since history was turned on"));
     }
     const QByteArray folder = key.left(key.lastIndexOf('/') + 1);
     const std::vector<QByteArray> command{"dynakv", "history", "--keep", "10",
                                           folder.isEmpty() ? key : folder};
-    return fail(ExitCode::NotFound, "there is no " + what + ", and history is off for " + key +
-                                        "; to turn it on, run: " + console::quoted(command));
+    return session.failAsMissing("there is no " + what + ", and history is off for " + key +
+                                 "; to turn it on, run: " + console::quoted(command));
 }
 
 QByteArray differenceText(const std::optional<client::Value> &before,

@@ -24,9 +24,6 @@ base::Result<Moment> parseMoment(const QByteArray &text);
 
 /// Reads all pages of \a query.
 OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery query);
-/// Reads the value that \a key has now, by a quorum if \a isSettled. Nothing: it has none.
-OrExit<std::optional<client::Value>> readCurrent(Session &session, const QByteArray &key,
-                                                 bool isSettled);
 /// Returns the entry with the value that \a key had at \a moment.
 OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, const Moment &moment);
 

@@ -62,7 +62,7 @@ Option prefixOption(QByteArray &prefix)
 
 Option yesOption(bool &isConfirmed)
 {
-    return toggle("yes", isConfirmed, "do it without a question; scripts need this");
+    return toggle("yes", isConfirmed, "do it without a question; a script needs this to delete");
 }
 
 Option dryRunOption(bool &isDryRun)
@@ -127,6 +127,7 @@ void applyTo(client::Request &request, const WriteOptions &options)
     if (!options.version.isEmpty())
         request.ifMatch = '"' + options.version + '"';
     addParameter(request.target, "w", options.replicas);
+    request.namesReplicas = !options.replicas.isEmpty();
 }
 
 Result<qint64> parseDuration(const QByteArray &text)

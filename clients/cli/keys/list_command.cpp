@@ -106,9 +106,8 @@ ExitCode runList(Session &session, const ListOptions &options)
     qint64 left = options.limit < 0 ? std::numeric_limits<qint64>::max() : options.limit;
     QByteArray after;
     bool isEmpty = true;
-    bool hasWarned = false;
     do {
-        client::Request request =
+        const client::Request request =
             client::listRequest({.prefix = session.prefixToRead(options.prefix),
                                  .from = options.from,
                                  .after = after,
@@ -117,13 +116,11 @@ ExitCode runList(Session &session, const ListOptions &options)
                                  .search = options.search,
                                  .isReverse = options.isReverse,
                                  .hasValues = options.hasValues,
-                                 .valueSearch = options.valueSearch});
-        request.isPoor = hasWarned ? nullptr : client::isStaleResponse;
+                                 .valueSearch = options.valueSearch,
+                                 .isShown = true});
         const Response response = session.ask(request);
         if (!isDone(response))
             return fail(response);
-        if (response.isStale && !std::exchange(hasWarned, true))
-            warnOfStaleResponse();
         auto page = options.isJson ? jsonPage(response) : textPage(response, options);
         if (!page)
             return failToRead(response, page.error());
@@ -139,6 +136,8 @@ ExitCode runList(Session &session, const ListOptions &options)
         left -= static_cast<qint64>(page->lines.size());
         after = page->next;
     } while (!after.isEmpty() && left > 0);
+    if (const auto refused = isEmpty ? session.failIfStale() : std::nullopt)
+        return *refused;
     if (isEmpty && console::isTerminal(stdout))
         printNote(!options.valueSearch.isEmpty() ? "no value contains " + options.valueSearch
                   : !options.search.isEmpty()    ? "no key contains " + options.search

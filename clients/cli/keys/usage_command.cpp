@@ -75,26 +75,22 @@ ExitCode runUsage(Session &session, const UsageOptions &options)
     ProgressMeter meter("counted", true);
     QElapsedTimer elapsed;
     elapsed.start();
-    bool isStale = false;
     do {
-        client::Request request = client::usageRequest(prefix, delimiter, usage.next);
-        request.isPoor = isStale ? nullptr : client::isStaleResponse;
-        const Response response = session.ask(request);
+        const Response response = session.ask(client::usageRequest(prefix, delimiter, usage.next));
         const ExitCode code = withResult(response, client::readUsage, [&](const KeyUsage &page) {
             usage.addPage(page);
             return ExitCode::Done;
         });
         if (code != ExitCode::Done)
             return code;
-        isStale |= response.isStale;
         const auto line = meter.update(usage.keys, usage.totalEstimate, elapsed.elapsed());
         if (line && console::isTerminal(stderr))
             std::fputs(line->constData(), stderr);
     } while (!usage.next.isEmpty());
     if (console::isTerminal(stderr))
         std::fputs(meter.end().constData(), stderr);
-    if (isStale)
-        warnOfStaleResponse();
+    if (const auto refused = usage.keys == 0 ? session.failIfStale() : std::nullopt)
+        return *refused;
     if (options.isJson)
         return print(base::api::toJsonObject([&](auto &json) { writeMembers(json, usage); }) +
                      '\n');

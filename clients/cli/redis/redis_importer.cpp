@@ -225,9 +225,6 @@ void RedisImporter::finishDryRun()
 
 void RedisImporter::finish()
 {
-    if (const qint64 count = m_writer.onMinority(); count > 0)
-        print("warning: no majority of the replicas has confirmed the batches with " +
-              countText(count, "key") + ". Keep Redis until `dynakv status` shows all copies");
     for (const QByteArray &line : leftBehindLines())
         print(line);
     const WriteCounts &counts = m_writer.counts();

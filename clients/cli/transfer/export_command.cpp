@@ -36,7 +36,9 @@ ExportCommand::ExportCommand(const Session &session, const TransferOptions &opti
         stop(console::fileExitCode(error.code), error.message);
     });
     connect(&m_exporter, &Exporter::requestFailed, this, [this](const client::Failure &failure) {
-        stop(m_exporter.hasBegun() ? ExitCode::Stopped : ExitCode::Refused, failure.message);
+        const bool isRefused =
+            !m_exporter.hasBegun() || failure.kind == client::FailureKind::NoMajority;
+        stop(isRefused ? ExitCode::Refused : ExitCode::Stopped, failure.message);
     });
     // No handler for standard output: it could not run while a write to a full pipe blocks.
     if (!options.file.isEmpty())
@@ -74,7 +76,7 @@ void ExportCommand::stop(ExitCode code, QByteArray why)
     } else if (m_exporter.hasBegun()) {
         why +=
             "; exported " + countText(m_exporter.records(), "key") + "; the export is incomplete";
-        why += options().file.isEmpty() ? "" : "; continue with --resume";
+        why += m_exporter.isResumable() ? "; continue with --resume" : "";
     }
     end(code, why);
 }
@@ -95,10 +97,11 @@ Command backupCommand()
     return {.name = "backup",
             .topic = Topic::Operation,
             .summary = "save the whole cluster to one file",
-            .details = "The file has every write that a majority acknowledged before the backup "
-                       "began, the number\n"
-                       "of copies, the revoked tokens and the history. `dynakvd verify` checks it, "
-                       "`dynakv restore`\nloads it.",
+            .details =
+                "The file has every write that a majority acknowledged before the backup "
+                "began, the number\n"
+                "of copies, the revoked tokens and the history. `dynakvd verify` checks it, "
+                "`dynakv restore`\nloads it. If the backup fails, an older FILE stays as it is.",
             .options = {{.name = "file",
                          .form = Option::Word,
                          .store = into(options->file, console::parseOutput),
@@ -132,6 +135,9 @@ Command exportCommand()
             if (options->resumes && options->file.isEmpty())
                 return fail(ExitCode::Usage,
                             "--resume continues a file; name it with --output FILE");
+            if (options->resumes && session.client().policy().isWaived)
+                return fail(ExitCode::Usage, "an export with --without-majority starts from the "
+                                             "beginning; remove --resume");
             if (options->prefix == "-") // As for `import` and `backup`: standard output.
                 options->prefix.clear();
             options->prefix = session.prefixToRead(options->prefix);

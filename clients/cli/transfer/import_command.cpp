@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/command.h"
 
+#include "clients/cli/confirmation.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
 #include "clients/cli/redis/redis_importer.h"
@@ -52,6 +53,16 @@ QByteArray chooseInput(TransferOptions &options)
     return {};
 }
 
+/// Asks before the first write, although the keys to delete are known only after the last one.
+bool isPruningConfirmed(const TransferOptions &options, bool hasYes)
+{
+    return !options.prunes || options.isDryRun ||
+           isConfirmed(Effect::Loss,
+                       "Delete all keys that begin with " + safe(options.prefix) +
+                           " and are not in the source?",
+                       hasYes);
+}
+
 ExitCode importRedis(Session &session, const TransferOptions &options,
                      const RedisImportOptions &redisOptions)
 {
@@ -80,6 +91,7 @@ Command restoreCommand()
     struct Options
     {
         TransferOptions transfer = {.format = transfer::ImportFormat::Export, .isBackup = true};
+        bool isConfirmed = false;
         bool isOnlyMissing = false;
         bool isOverwrite = false;
     };
@@ -108,6 +120,7 @@ Command restoreCommand()
                     dryRunOption(transfer.isDryRun),
                     toggle("prune", transfer.prunes,
                            "with --prefix: delete its keys that are not in the file"),
+                    yesOption(options->isConfirmed),
                     toggle("resume", transfer.resumes, "continue the restore of FILE that stopped"),
                     progressOption(transfer.showsProgress)},
         .examples = {{"restore monday.backup", "fill a new cluster"},
@@ -119,6 +132,8 @@ Command restoreCommand()
                 return fail(ExitCode::Usage, "choose either --only-missing or --overwrite");
             if (const QByteArray fault = chooseInput(chosen); !fault.isEmpty())
                 return fail(ExitCode::Usage, fault);
+            if (!isPruningConfirmed(chosen, options->isConfirmed))
+                return ExitCode::Usage;
             chosen.isModeNamed = options->isOnlyMissing || options->isOverwrite;
             chosen.mode = options->isOverwrite || (chosen.isDryRun && !chosen.isModeNamed)
                               ? WriteMode::Overwrite
@@ -135,6 +150,7 @@ Command importCommand()
     {
         TransferOptions transfer = {};
         RedisImportOptions redis = {};
+        bool isConfirmed = false;
         bool isOnlyMissing = false;
         bool isOverwrite = false;
     };
@@ -169,6 +185,7 @@ Command importCommand()
              dryRunOption(transfer.isDryRun),
              toggle("prune", transfer.prunes,
                     "with --prefix: delete its keys that are not in the source"),
+             yesOption(options->isConfirmed),
              toggle("resume", transfer.resumes, "continue the import of FILE that stopped"),
              toggle("force", transfer.isForced,
                     "import the records before the first error or the missing end"),
@@ -196,6 +213,8 @@ Command importCommand()
                             "values) and --overwrite (they get the values of the source)");
             if (const QByteArray fault = chooseInput(chosen); !fault.isEmpty())
                 return fail(ExitCode::Usage, fault);
+            if (!isPruningConfirmed(chosen, options->isConfirmed))
+                return ExitCode::Usage;
             chosen.mode = options->isOnlyMissing ? WriteMode::OnlyMissing : WriteMode::Overwrite;
             if (hasUrlScheme(chosen.file.toUtf8()))
                 return importRedis(session, chosen, options->redis);

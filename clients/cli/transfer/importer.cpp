@@ -94,8 +94,10 @@ void Importer::start()
     if (status->clusterId.isEmpty())
         return end(ExitCode::Stopped,
                    found.node.toString() + " has not joined a cluster yet; try again later");
+    if (!mayPrune() || !mayWrite())
+        return;
     m_session.client().setDeadlineMs(client::kTransferDeadlineMs);
-    if (mayPrune() && (!options().isBackup || (mayRestore() && restoreSettings(*status))))
+    if (!options().isBackup || restoreSettings(*status))
         begin(*status);
 }
 
@@ -107,16 +109,16 @@ bool Importer::succeeded(const Response &response)
     return isDone(response);
 }
 
-/// Refuses a restore among existing keys, unless the user has said what happens to them.
-bool Importer::mayRestore()
+/// Refuses to begin without a majority. Refuses a restore among existing keys, unless the user has
+/// said what happens to them.
+bool Importer::mayWrite()
 {
-    if (const QByteArray lack = toText(m_plan->coverage); !lack.isEmpty())
-        print(withFileName("warning: when it was written, " + lack));
-    if (options().isModeNamed || options().resumes || options().isDryRun)
+    const Response listed = m_session.ask(
+        client::listRequest({.prefix = m_session.prefixToRead(options().prefix), .limit = 1}));
+    const bool needsEmpty =
+        options().isBackup && !options().isModeNamed && !options().resumes && !options().isDryRun;
+    if (!needsEmpty && listed.failure.kind != client::FailureKind::NoMajority)
         return true;
-    client::Request request = client::listRequest({.prefix = options().prefix, .limit = 1});
-    request.isPoor = client::isStaleResponse;
-    const Response listed = m_session.ask(request);
     if (!succeeded(listed))
         return false;
     if (const auto page = client::readPage(listed); page && page->keys.empty())
@@ -192,6 +194,16 @@ Result<std::unique_ptr<transfer::ImportSource>> Importer::openSource()
     return std::make_unique<ImportSource>(m_spool->recording(standardInput()), options().format);
 }
 
+/// Returns why a file with \a coverage is refused. If it is not, warns of what it may lack.
+QByteArray Importer::checkCoverage(const transfer::Coverage &coverage)
+{
+    if (const QByteArray why = m_session.client().policy().objectionTo(coverage); !why.isEmpty())
+        return withFileName(why);
+    if (const QByteArray lack = toText(coverage); !lack.isEmpty())
+        print(withFileName("warning: when it was written, " + lack));
+    return {};
+}
+
 bool Importer::check()
 {
     auto source = openSource();
@@ -209,6 +221,10 @@ bool Importer::check()
         return false;
     }
     m_plan = *plan;
+    if (const QByteArray objection = checkCoverage(plan->coverage); !objection.isEmpty()) {
+        end(ExitCode::BadData, objection + "; nothing was written");
+        return false;
+    }
     if (!plan->damage)
         return true;
     const auto &[code, why] = *plan->damage;
@@ -357,7 +373,10 @@ client::Result<bulk::Page> Importer::readPage()
                 m_stopCode = console::fileExitCode(record.error().code);
             m_readError = withFileName(record.error().message);
         } else if (!*record) {
-            page.isLast = true;
+            if (isStream()) // Only its end says how it was made.
+                m_readError = checkCoverage(m_source->exportSoFar().coverage());
+            page.isLast = m_readError.isEmpty();
+            m_stopCode = page.isLast ? m_stopCode : ExitCode::BadData;
         } else if (isWanted((*record)->key)) {
             (*record)->key = m_futureEntries.rewrite(std::move((*record)->key));
             page.add(bulk::changeOf(**std::move(record), m_source->line()));
@@ -435,11 +454,6 @@ void Importer::pump()
         return;
     if (options().isDryRun)
         return finishDryRun();
-    if (const qint64 count = m_writer->onMinority(); count > 0)
-        print("warning: no majority of the replicas has confirmed the batches with " +
-              countText(count, "record") +
-              ". Members are down, slow or cut off, or --write-replicas is low. Keep the source "
-              "until `dynakv status` shows all copies");
     if (isStopped)
         finishStopped();
     else
@@ -459,11 +473,24 @@ void Importer::saveProgress()
     }
 }
 
+/// Tells the caches of the clients that no more keys will come.
+void Importer::noteEndOfRestore()
+{
+    const auto prefix = restoredPrefix(m_plan->header, m_plan->coverage, options().prefix);
+    if (!prefix || m_writer->counts().failed > 0)
+        return;
+    const Response noted = m_session.ask(client::restoredRequest(*prefix));
+    if (const QByteArray warning = client::restoredWarning(noted); !warning.isEmpty())
+        print("warning: " + warning);
+}
+
 void Importer::finish()
 {
     saveProgress();
     if (!restoreHistoryRules())
         return;
+    if (options().isBackup)
+        noteEndOfRestore();
     if (m_progressFile) {
         if (const auto removed = m_progressFile->remove(); !removed)
             print(removed.error().message);

@@ -37,7 +37,8 @@ private:
     /// Opens the input from its start. Only a restore can open standard input a second time.
     base::Result<std::unique_ptr<transfer::ImportSource>> openSource();
     bool check();
-    bool mayRestore();
+    QByteArray checkCoverage(const transfer::Coverage &coverage);
+    bool mayWrite();
     bool mayPrune();
     bool restoreSettings(const base::api::ClusterStatus &status);
     bool restoreHistoryRules();
@@ -53,6 +54,7 @@ private:
     void show(const bulk::Change &change);
     void finishDryRun();
     void saveProgress();
+    void noteEndOfRestore();
     void finish();
     void finishStopped();
 

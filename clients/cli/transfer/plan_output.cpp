@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/transfer/plan_output.h"
 
+#include "clients/cli/confirmation.h"
 #include "clients/cli/keys/key_history.h"
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
@@ -134,8 +135,11 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
     const ExitCode complete = plan.leftAlone.empty() ? ExitCode::Done : ExitCode::SomeRefused;
     if (counts.isEmpty() || options.isDryRun)
         return counts.isEmpty() ? complete : ExitCode::Differs;
-    if (!options.isConfirmed && console::isTerminal(stdin) &&
-        !isConfirmed("Make these changes?", "--yes"))
+    const bool deletes = counts.deleted > 0;
+    const QByteArray question =
+        "Make these changes" +
+        (deletes ? ", and delete " + countText(counts.deleted, "key") : QByteArray()) + '?';
+    if (!isConfirmed(deletes ? Effect::Loss : Effect::Change, question, options.isConfirmed))
         return ExitCode::Usage;
     const ExitCode written = writeChanges(session, std::move(plan.changes));
     return written == ExitCode::Done ? complete : written;

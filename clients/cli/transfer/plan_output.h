@@ -34,8 +34,8 @@ struct PlanOptions
     bool isConfirmed = false;
 };
 
-/// Waits for the plan that \a makePlan passes to its callback, and prints it. Then asks in a
-/// terminal, and writes each key with a condition.
+/// Waits for the plan that \a makePlan passes to its callback, and prints it. Then asks for
+/// a confirmation, and writes each key with a condition.
 ExitCode carryOut(Session &session, const PlanOptions &options,
                   const std::function<void(QObject *, client::Callback<bulk::Plan>)> &makePlan);
 

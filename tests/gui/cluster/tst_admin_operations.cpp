@@ -143,6 +143,7 @@ void AdminOperationsTest::backupIsOneFileAndSaysWhatItLacks()
     m_driver->press("choice0");
     m_cluster->node(1).killHard();
     m_cluster->node(2).killHard();
+    command("Work without a majority");
     command("Back up");
     chooseFile(path + u'2');
     VERIFY_SOON(m_driver->questionText().contains(u"may lack recent writes"));

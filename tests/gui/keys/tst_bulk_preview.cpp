@@ -118,9 +118,22 @@ void BulkPreviewTest::folderIsRestoredFromBackup()
     QCOMPARE(m_driver->find<QLineEdit>("bulkPrefix").text(), u"config/");
     confirm("Restore a backup");
     QCOMPARE(previewRows().join(','), "+config/a Changed,+config/b New,config/c To delete");
+    m_driver->find<QAbstractButton>("previewNew").click(); // A key is still missing afterwards.
+    m_driver->press("previewApply");
+    VERIFY_SOON(m_driver->window().statusBar()->currentMessage().startsWith(u"Changed 1 key"));
+    command("Restore a backup");
+    chooseFile(path);
+    confirm("Restore a backup");
+    QCOMPARE(previewRows().join(','), "+config/b New,config/c To delete");
+    const auto isRestored = [this](const QByteArray &prefix) {
+        return rest().get("/v1/restored?prefix=" + prefix).object()[u"restored"].toBool();
+    };
+    QVERIFY(!isRestored("config/"));
     m_driver->find<QAbstractButton>("previewDeleted").click();
     m_driver->press("previewApply");
-    VERIFY_SOON(m_driver->window().statusBar()->currentMessage().startsWith(u"Changed 3 keys"));
+    VERIFY_SOON(m_driver->window().statusBar()->currentMessage().startsWith(u"Changed 2 keys"));
+    VERIFY_SOON(isRestored("config/"));
+    QVERIFY(!isRestored(""));
     for (const auto &[key, value] :
          {std::pair("config/a", "1"), {"config/b", "1"}, {"config/c", ""}, {"other/a", "2"}})
         QVERIFY(m_cluster->waitForValue(key, value));

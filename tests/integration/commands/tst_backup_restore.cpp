@@ -169,8 +169,9 @@ void TestBackupRestore::backupOfSixNodesUnderLoadFillsOneAndFour()
     QVERIFY(ends(ofFive, 0, "saved") && !ofFive.err.contains("warning"));
     for (int index = 1; index < 5; ++index)
         cluster.node(index).killHard();
-    QVERIFY(ends(run(first, "backup one"), 1, "keys are missing"));
-    QVERIFY(ends(verify("one"), 0, "keys are missing"));
+    QVERIFY(ends(run(first, "backup one"), 4, "no backup was written"));
+    QVERIFY(ends(run(first, "backup one --without-majority"), 1, "keys are missing"));
+    QVERIFY(ends(verify("one"), 65, "keys are missing"));
     first.killHard();
 
     const QStringList saved = contentOf(test::readFile(pathOf("six")));

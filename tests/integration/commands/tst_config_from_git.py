@@ -71,7 +71,7 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.dynakv("put", "config/.own", "1")
         self.assertIn('+   "tax": 20', self.expect(0, "apply", "git", "config/"))
         self.assertIn("beta", self.values("config/"))
-        self.assertIn("delete config/beta", self.expect(0, "apply", "git", "config/", "--prune"))
+        self.assertIn("delete config/beta", self.expect(0, "apply", "git", "config/", "--prune", "--yes"))
         self.assertEqual(set(self.values("config/")), {".own", "db/host", "shop.json"})
 
     def test_bad_folder_changes_nothing(self):
@@ -85,7 +85,7 @@ class ConfigFromGit(real_nodes.NodeTest):
             write({f"{number}": "1" for number in range(1500)} | {name: content}, name + ".d")
             self.assertIn(f"{name} is not valid", self.expect(65, "apply", name + ".d", "config/", "--prune"))
         write({"renamed": "x" * (2 << 20)}, "large")
-        self.assertIn("no key was deleted", self.expect(4, "apply", "large", "config/", "--prune"))
+        self.assertIn("no key was deleted", self.expect(4, "apply", "large", "config/", "--prune", "--yes"))
         self.assertEqual(self.values("config/"), {"kept": 1})
 
     def test_key_that_changes_after_the_preview_is_left_alone(self):
@@ -166,7 +166,7 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.assertIn("0 written", puller.stderr.readline())
         os.remove("git/sites/a")
         write({"sites/b": site % "bad"}, "git")
-        self.expect(0, "apply", "git", "nginx/", "--prune")
+        self.expect(0, "apply", "git", "nginx/", "--prune", "--yes")
         wait_for(page, "bad")
 
         for node in nodes:
@@ -176,7 +176,7 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.assertEqual(read("out"), read("git"))
         for address in real_nodes.ADDRESSES[1:]:
             self.start_node(address, *real_nodes.ADDRESSES)
-        self.dynakv("revert", "nginx/", "--to", good, node=real_nodes.ADDRESSES[1])
+        self.dynakv("revert", "nginx/", "--to", good, "--yes", node=real_nodes.ADDRESSES[1])
         wait_for(page, "good")
         self.assertEqual(os.listdir("out/sites"), ["a"])
 
@@ -220,7 +220,7 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.assertIn("has no unit", self.expect(2, "revert", "c/", "--to", "1"))
         self.expect(2, "revert", "c/")
         self.expect(DIFFERS, "revert", "c/", "--to", then, "--dry-run")
-        output = self.expect(1, "revert", "c/", "--to", then)
+        output = self.expect(1, "revert", "c/", "--to", then, "--yes")
         self.assertEqual(re.findall(r"(\S+) is left alone", output),
                          ["c/busy", "c/off/added", "c/off/changed"])
         self.assertEqual(self.values("c/"), {"untouched": 1, "changed": 1, "deleted": 1, "expiring": 1,
@@ -245,10 +245,10 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.expect(2, "restore", "all.backup", "--overwrite", "--prune")
         # A source without keys of the prefix prunes nothing.
         write({"others": lines(("d/1", 1))})
-        self.expect(0, "import", "others", "--overwrite", "--prefix", "c/", "--prune")
+        self.expect(0, "import", "others", "--overwrite", "--prefix", "c/", "--prune", "--yes")
         self.expect(2, "import", "-", "--overwrite", "--prefix", "c/", "--prune", input=lines(("c/1", 1)))
         self.assertIn("1 written, 1 deleted, 2499 unchanged",
-                      self.expect(0, "restore", "all.backup", "--prefix", "c/", "--prune", "--overwrite"))
+                      self.expect(0, "restore", "all.backup", "--prefix", "c/", "--prune", "--overwrite", "--yes"))
         self.assertEqual(self.values(""), dict(many) | {"other": 1, "outside": 1})
 
     def test_collections_keep_their_kind_and_have_no_files(self):
@@ -268,7 +268,7 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.assertIn("collection", self.expect(3, "merge", "c/hash", '{"c": "3"}'))
         self.expect(3, "add", "c/hash", "1")
         write({"hash": "1", "other": "1"}, "git")
-        self.assertIn("skipped c/hash: it is a hash", self.expect(0, "apply", "git", "c/", "--prune"))
+        self.assertIn("skipped c/hash: it is a hash", self.expect(0, "apply", "git", "c/", "--prune", "--yes"))
         self.assertIn("skipped hash: it is a hash", self.expect(0, "pull", "c/", "out"))
         self.assertEqual(list(read("out")), ["other"])
         for take_back in (("revert", "c/hash"), ("restore", "all.backup", "--overwrite")):

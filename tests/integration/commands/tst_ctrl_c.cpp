@@ -98,7 +98,11 @@ void TestCtrlC::ctrlCEndsTransferByItsSignal()
 void TestCtrlC::signalEndsImportThatWaitsForInput()
 {
 #ifdef Q_OS_UNIX
-    const test::FakeNode node(test::nodeWith({.clusterId = "00000000000000c1", .state = "ready"}));
+    const test::FakeNode node([](const test::FakeRequest &request) {
+        return request.target.startsWith("/v1/keys")
+                   ? test::nodeResponse(200, R"({"keys":[],"prefixes":[],"total_estimate":0})")
+                   : test::nodeWith({.clusterId = "00000000000000c1", .state = "ready"})(request);
+    });
     const auto command =
         test::startClient(QProcess::splitCommand(QStringLiteral("import - --overwrite --node ") +
                                                  QString::number(node.endpoint().port)),

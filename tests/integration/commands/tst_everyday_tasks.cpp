@@ -421,8 +421,7 @@ void TestEverydayTasks::importOfPipeSaysWhatToDo()
 
 void TestEverydayTasks::copyFromMinorityHasWarning()
 {
-    QVERIFY(
-        test::waitUntil([this] { return !run("backup last.db").err.contains("warning"); }, 60'000));
+    QVERIFY(test::waitUntil([this] { return run("backup last.db").code == 0; }, 60'000));
     m_cluster.node(1).killHard();
     QVERIFY(test::waitUntil([this] { return run("status").out.contains("reaches only 1 of"); },
                             60'000));
@@ -433,7 +432,8 @@ void TestEverydayTasks::copyFromMinorityHasWarning()
     const ExitResult put = run("put alone 1");
     QVERIFY2(put.code == 0 && put.err.contains("no majority of the copies"), put.err.constData());
     for (const char *command : {"backup last.db", "export --output last.ndjson"}) {
-        const ExitResult result = run(command);
+        QCOMPARE(run(command).code, 4);
+        const ExitResult result = run((command + QByteArray(" --without-majority")).constData());
         QVERIFY2(result.code == 0 && result.err.contains("may lack recent writes"),
                  result.err.constData());
     }

@@ -49,8 +49,8 @@ private Q_SLOTS:
     void initTestCase();
     void commandNamesClusterOfFirstAnswer_data();
     void commandNamesClusterOfFirstAnswer();
-    void exportWarnsIfNextNodeIsCutOff();
-    void importWarnsIfNodeIsCutOff();
+    void exportFailsIfNextNodeIsCutOff();
+    void importFailsIfNodeIsCutOff();
     void importDistrustsClockOfNodeThatIsNotReady();
     void deletionAvoidsNodeThatIsCutOff();
     void deleteIsNotRepeated();
@@ -91,26 +91,28 @@ void TestOtherNodes::commandNamesClusterOfFirstAnswer()
         QCOMPARE(request.headers.value("dynakv-cluster"), "00000000000000c1");
 }
 
-void TestOtherNodes::exportWarnsIfNextNodeIsCutOff()
+void TestOtherNodes::exportFailsIfNextNodeIsCutOff()
 {
     const FakeNode first(nodeThatOnlyTellsStatus());
     const FakeNode cutOff(
         cutOffNode(R"({"keys":[],"prefixes":[],"total_estimate":0,)"
                    R"("partitions_without_majority":256,"partitions_unread":3})"));
-    const test::ExitResult result = test::runWithFakes(
-        "export --node " + first.endpoint().toString() + ',' + cutOff.endpoint().toString(),
-        m_directory.path());
+    const QByteArray line =
+        "export --node " + first.endpoint().toString() + ',' + cutOff.endpoint().toString();
+    QCOMPARE(test::runWithFakes(line, m_directory.path()).code, 4);
+    const auto result = test::runWithFakes(line + " --without-majority", m_directory.path());
     QVERIFY2(result.code == 1 && result.err.contains("no member answered for 3"),
              result.err.constData());
 }
 
-void TestOtherNodes::importWarnsIfNodeIsCutOff()
+void TestOtherNodes::importFailsIfNodeIsCutOff()
 {
     const FakeNode cutOff(cutOffNode("{\"status\":200,\"key\":\"k\",\"version\":\"v\"}\n"));
     QVERIFY(QFile::copy(m_directory.path() + QLatin1String("/lines"),
                         m_directory.path() + QLatin1String("/other")));
-    const test::ExitResult result = test::runWithFakes(
-        "import other --overwrite --node " + cutOff.endpoint().toString(), m_directory.path());
+    const QByteArray line = "import other --overwrite --node " + cutOff.endpoint().toString();
+    QCOMPARE(test::runWithFakes(line, m_directory.path()).code, 4);
+    const auto result = test::runWithFakes(line + " --without-majority", m_directory.path());
     QVERIFY2(result.err.contains("1 written") && result.err.contains("warning: no majority"),
              result.err.constData());
 }

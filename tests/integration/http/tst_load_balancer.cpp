@@ -37,8 +37,8 @@ private Q_SLOTS:
     void init();
     void cleanup();
     void exportHasAllKeys();
-    void listHasAllKeysOrWarns();
-    void importReachesTheMajorityOrWarns();
+    void listHasAllKeysOrFails();
+    void importReachesTheMajorityOrFails();
     void deletionFindsAllKeysOrFails();
     void backupHasAllKeys();
     void jobIsFollowedToItsEnd();
@@ -151,26 +151,25 @@ void TestLoadBalancer::exportHasAllKeys()
     }
 }
 
-void TestLoadBalancer::listHasAllKeysOrWarns()
+void TestLoadBalancer::listHasAllKeysOrFails()
 {
     for (int first = 0; first < kBalancedNodes; ++first) {
         const ExitResult balanced = run("list after", first);
-        QVERIFY(balanced.out == "after-the-cut\n" ||
-                (first == 0 && balanced.err.contains("stale")));
+        QVERIFY(balanced.out == "after-the-cut\n" || (first == 0 && balanced.code == 4));
     }
     const LocalNetwork::OnMachine cutOff(m_cluster->network(), 0);
     QVERIFY(test::runClient({QStringLiteral("list")}, m_directory.path()).err.contains("stale"));
 }
 
-void TestLoadBalancer::importReachesTheMajorityOrWarns()
+void TestLoadBalancer::importReachesTheMajorityOrFails()
 {
     for (int first = 0; first < kBalancedNodes; ++first) {
         QVERIFY(test::writeFile(m_directory.filePath(QStringLiteral("lines")),
                                 R"({"key":"i","value":1})"));
         const ExitResult result = run("import lines --overwrite", first);
-        QCOMPARE(result.code, 0);
-        QCOMPARE(m_cluster->ask(1, "GET", "/key/i").status,
-                 result.err.contains("warning: no majority") ? 404 : 200);
+        QVERIFY2(result.code == 0 || result.err.contains("--without-majority"),
+                 result.err.constData());
+        QCOMPARE(m_cluster->ask(1, "GET", "/key/i").status, result.code == 0 ? 200 : 404);
         QCOMPARE(m_cluster->ask(1, "DELETE", "/key/i?w=2&timeout=30000").status, 200);
     }
 }

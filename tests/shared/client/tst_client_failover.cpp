@@ -42,6 +42,7 @@ private Q_SLOTS:
     void callEndsIfWaitingCannotHelp();
     void memberIsReachedThroughLoadBalancer();
     void poorAnswerIsTheLastResort();
+    void staleAnswerIsOnlyShown();
     void deadNodeCausesFailover();
     void ownPauseCausesNoTimeout();
     void nodeThatIsNotReadyCausesFailover();
@@ -166,11 +167,36 @@ void ClientFailoverTest::poorAnswerIsTheLastResort()
         return FakeNode::response(200, "{}", "DynaKV-Stale: true\r\n");
     });
     m_client = clientOf({cutOff.endpoint(), m_cluster->endpoint(0)});
-    const Request listing{.target = "/v1/keys", .isPoor = isStaleResponse};
+    m_client->setOneRound(false);
+    const Request listing{.target = "/v1/keys", .isShown = true};
     QCOMPARE(ask(listing).node, m_cluster->endpoint(0));
     m_cluster->kill(0);
     const Response poor = ask(listing);
     QVERIFY(poor.status == 200 && poor.isStale && poor.failure.message.isEmpty());
+}
+
+void ClientFailoverTest::staleAnswerIsOnlyShown()
+{
+    const FakeNode cutOff([](const FakeRequest &request) {
+        return FakeNode::response(request.target == "/key/missing" ? 404 : 200, "{}",
+                                  "DynaKV-Stale: true\r\n");
+    });
+    const Request actedOn{.target = "/key/found"};
+    const Request missing{.target = "/key/missing", .isShown = true};
+    m_client = clientOf({cutOff.endpoint()});
+    m_client->setPolicy({"press the button"});
+    for (const Request &request : {actedOn, missing}) {
+        const Response refused = ask(request);
+        QVERIFY(refused.status == 503 && refused.failure.kind == FailureKind::NoMajority);
+        QVERIFY(refused.failure.message.endsWith("press the button"));
+    }
+    m_client->setPolicy({.isWaived = true});
+    QCOMPARE(ask(actedOn).status, 200);
+    QCOMPARE(ask(missing).status, 404);
+
+    m_cluster->putJson("missing", "1");
+    m_client = clientOf({cutOff.endpoint(), m_cluster->endpoint(0)});
+    QCOMPARE(ask(missing).status, 200);
 }
 
 void ClientFailoverTest::deadNodeCausesFailover()

@@ -41,6 +41,7 @@ class TestExportLine : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void linesMatchTheFormat();
+    void restoreCoversOnlyWhatTheFileHas();
     void recordsAreWrittenAndRead_data();
     void recordsAreWrittenAndRead();
     void headersAreWrittenAndRead();
@@ -53,6 +54,16 @@ private Q_SLOTS:
     void wrongOrderIsRefused();
     void changedLineIsFoundByTheChecksum();
 };
+
+void TestExportLine::restoreCoversOnlyWhatTheFileHas()
+{
+    using transfer::restoredPrefix;
+    QVERIFY(restoredPrefix(header(), {}, {}) == QByteArray());
+    QVERIFY(restoredPrefix(header("a/"), {}, {}) == QByteArray("a/"));
+    QVERIFY(restoredPrefix(header("a/"), {256, 0}, "a/b") == QByteArray("a/b"));
+    QVERIFY(!restoredPrefix(header("a/"), {}, "b/"));
+    QVERIFY(!restoredPrefix(header(), {256, 1}, {}));
+}
 
 void TestExportLine::linesMatchTheFormat()
 {
