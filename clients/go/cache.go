@@ -25,6 +25,8 @@ type Cache struct {
 	onChange func(string, Entry)
 	isLoaded bool
 	cluster  string // The id of the cluster that the entries were listed from.
+	awaited  string // An old key that a new cluster lacks. While there is one, the entries do not change.
+	options  Options
 	watched  node
 	stream   *guardedBody
 	mutex    sync.RWMutex // For the fields below. Only the goroutine of the cache writes them.
@@ -33,9 +35,19 @@ type Cache struct {
 }
 
 // Watch returns a loaded cache that stays current until ctx ends. onChange may be nil. It is called for each key, then
-// for each change. A deleted key has the zero Entry.
-func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string, Entry)) (*Cache, error) {
+// for each change. A deleted key has the zero Entry. Like List, it fails with the code "stale" if keys may be missing,
+// unless options accept that.
+func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string, Entry),
+	options ...Options) (*Cache, error) {
 	cache := &Cache{client: c, prefix: prefix, onChange: onChange, entries: map[string]Entry{}}
+	for _, each := range options {
+		cache.options = each
+	}
+	first := firstKeyRequest(prefix)
+	first.acceptsStale = cache.options.AcceptStale
+	if _, err := c.request(ctx, first); err != nil {
+		return nil, err
+	}
 	if err := cache.open(ctx); err != nil {
 		return nil, err
 	}
@@ -157,35 +169,63 @@ func (c *Cache) ask(ctx context.Context, at node, r request) (answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.client.Timeout)
 	defer cancel()
 	r.method = "GET"
-	return c.client.send(ctx, c.client.Timeout/3, at, r)
+	return r.checked(c.client.send(ctx, c.client.Timeout/3, at, r))
 }
 
-// problemOf returns why a node may lack recent writes, or nil.
 func (c *Cache) problemOf(ctx context.Context, at node) error {
-	_, err := c.ask(ctx, at, request{target: "/readyz?reads&current"})
-	if err == nil {
-		firstKey := target("/v1/keys", "prefix", c.prefix, "limit", "1")
-		_, err = c.ask(ctx, at, request{target: firstKey, refusesStale: true})
-	}
-	return err
+	ctx, cancel := context.WithTimeout(ctx, c.client.Timeout)
+	defer cancel()
+	return c.client.problemOf(ctx, c.client.Timeout/3, at, c.prefix)
 }
 
-// load replaces the entries, and sets Err to the problem of the watched node, which may be nil. It keeps the entries if
-// a new cluster has no key with the prefix yet.
+// needsOldKeys returns whether a node belongs to a new cluster in which no restore of the prefix has ended.
+func (c *Cache) needsOldKeys(ctx context.Context, at node) (bool, error) {
+	if len(c.entries) == 0 || at.cluster == c.cluster {
+		return false, nil
+	}
+	found, err := c.ask(ctx, at, request{target: target("/v1/restored", "prefix", c.prefix)})
+	var refusal *Error
+	if errors.As(err, &refusal) && refusal.Code == "no_such_path" { // A node of an older release cannot tell.
+		return true, nil
+	}
+	return !found.Restored, err
+}
+
+// load replaces the entries, and sets Err to the problem of the watched node, which may be nil. It keeps the entries
+// while a new cluster waits for its restore.
 func (c *Cache) load(ctx context.Context, problem error) error {
 	status, err := c.ask(ctx, c.watched, request{target: "/v1/cluster"})
 	if err != nil {
 		return err
 	}
+	at := node{c.watched.url, status.ClusterID}
+	waiting := &Error{Code: "new_cluster", Status: 503,
+		Detail: at.url + " belongs to a new cluster that lacks keys; waiting for its restore"}
+	// The listing must begin after the end of the restore.
+	isNew, err := c.needsOldKeys(ctx, at)
+	if err == nil && isNew && c.awaited != "" {
+		_, err = c.ask(ctx, at, keyRequest("GET", c.awaited, Options{}))
+	}
+	if errors.Is(err, ErrNotFound) {
+		c.setErr(waiting)
+		return nil
+	} else if err != nil {
+		return err
+	}
 	listed, err := listAll(c.prefix, func(target string) (answer, error) {
-		return c.ask(ctx, node{c.watched.url, status.ClusterID}, request{target: target, refusesStale: problem == nil})
+		return c.ask(ctx, at, request{target: target, acceptsStale: problem != nil && c.options.AcceptStale})
 	})
 	if err != nil {
 		return err
 	}
-	if len(c.entries) > 0 && len(listed) == 0 && status.ClusterID != c.cluster {
-		c.setErr(&Error{Code: "new_cluster", Status: 503,
-			Detail: c.watched.url + " belongs to a new cluster that has no key with this prefix yet"})
+	c.awaited = ""
+	for key := range c.entries {
+		if _, isListed := listed[key]; isNew && !isListed && key > c.awaited { // A restore writes the greatest key last.
+			c.awaited = key
+		}
+	}
+	if c.awaited != "" {
+		c.setErr(waiting)
 		return nil
 	}
 	for _, keys := range []map[string]Entry{c.entries, listed} {
@@ -203,7 +243,7 @@ func (c *Cache) apply(ctx context.Context, name, data string) error {
 	if name == "reset" {
 		c.setErr(&Error{Code: "reset", Detail: "changes are missing until the next listing", Status: 503})
 	}
-	if name != "put" && name != "delete" && name != "expire" {
+	if name != "put" && name != "delete" && name != "expire" || c.awaited != "" {
 		return nil
 	}
 	var event answer
@@ -212,7 +252,7 @@ func (c *Cache) apply(ctx context.Context, name, data string) error {
 	}
 	key, found := event.key(), event
 	if event.Version < c.entries[key].Version || name == "put" && event.Value == nil {
-		get := keyRequest("GET", key, Options{}, "meta", "true")
+		get := keyRequest("GET", key, Options{AcceptStale: true}, "meta", "true")
 		get.headers["DynaKV-At-Least"] = event.Version
 		var err error
 		if found, err = c.ask(ctx, c.watched, get); err != nil && !errors.Is(err, ErrNotFound) {

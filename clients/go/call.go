@@ -30,13 +30,16 @@ type node struct{ url, cluster string }
 
 type request struct {
 	method, target string
+	key            string // Or the prefix of a list.
 	token          string // Set by open.
 	body           []byte
 	headers        map[string]string
 	isRepeatable   bool // A renewal or a release. These do not wait behind other requests.
-	refusesStale   bool
+	acceptsStale   bool
+	receipt        *Receipt
 }
 
+// request returns the answer that the safety policy allows. It leaves a node without a majority.
 func (c *Client) request(ctx context.Context, r request) (result answer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
@@ -49,11 +52,19 @@ func (c *Client) request(ctx context.Context, r request) (result answer, err err
 			return result, unsent(ctx)
 		}
 	}
-	err = c.call(ctx, silence, r.isRepeatable, func(at node) (err error) {
+	attempt := func(at node) (err error) {
 		result, err = c.send(ctx, silence, at, r)
 		return err
-	})
-	return result, err
+	}
+	err = c.call(ctx, silence, r.isRepeatable, attempt)
+	if r.receipt != nil {
+		*r.receipt = result.receipt
+	}
+	lacksMajority := result.isStale || result.receipt.Copies > 0 && !result.receipt.HasMajority
+	if lacksMajority && c.findMajority(ctx, r.key, r.refusal(result, err) != nil) && r.method == "GET" {
+		err = c.call(ctx, silence, false, attempt)
+	}
+	return r.checked(result, err)
 }
 
 // call applies the retry rule of clients/README.md to attempt.
@@ -177,11 +188,12 @@ func (c *Client) learnMembers(ctx context.Context, silence time.Duration, inform
 	c.route = route
 }
 
-// send makes one attempt, and returns the JSON of the answer.
+// send makes one attempt, and returns the JSON of the answer with the marks of its headers.
 func (c *Client) send(ctx context.Context, silence time.Duration, at node, r request) (result answer, err error) {
 	response, err := c.open(ctx, silence, at, r)
 	if err != nil {
-		return result, err
+		var refusal *Error
+		return answer{isStale: errors.As(err, &refusal) && refusal.isStale}, err
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, answerBytesMax))
@@ -191,10 +203,11 @@ func (c *Client) send(ctx context.Context, silence time.Duration, at node, r req
 	if err != nil {
 		return answer{}, unavailable(at, err, r.method != "GET")
 	}
-	if result.isStale = response.Header.Get("DynaKV-Stale") != ""; result.isStale && r.refusesStale {
-		c.Transport.CloseIdleConnections()
-		return answer{}, &Error{Code: "stale", Status: 503,
-			Detail: at.url + " reaches too few members, so keys may be missing or old"}
+	result.isStale = response.Header.Get("DynaKV-Stale") != ""
+	var copies, replicas int
+	_, counts, _ := strings.Cut(response.Header.Get("DynaKV-Durability"), "replicas=")
+	if _, err := fmt.Sscanf(counts, "%d/%d", &copies, &replicas); err == nil {
+		result.receipt = Receipt{copies, 2*copies > replicas}
 	}
 	return result, nil
 }
@@ -249,7 +262,8 @@ func (c *Client) openOnce(ctx context.Context, silence time.Duration, at node, r
 	if response.StatusCode == 421 || response.StatusCode == 503 {
 		c.Transport.CloseIdleConnections() // Behind a load balancer, a new connection can lead to another node.
 	}
-	return nil, &Error{Code: problem.Code, Detail: problem.Detail, Outcome: problem.Outcome, Status: response.StatusCode}
+	return nil, &Error{Code: problem.Code, Detail: problem.Detail, Outcome: problem.Outcome, Status: response.StatusCode,
+		isStale: response.Header.Get("DynaKV-Stale") != ""}
 }
 
 func (r request) toHTTP(ctx context.Context, at node) (*http.Request, error) {

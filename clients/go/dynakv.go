@@ -32,6 +32,7 @@ type Error struct {
 	Code, Detail, Outcome string
 	Status                int
 	cause                 error
+	isStale               bool
 }
 
 func (e *Error) Error() string { return e.Code + ": " + e.Detail }
@@ -66,8 +67,9 @@ type Options struct {
 	TTLSeconds  int
 	IfVersion   string
 	IfAbsent    bool
-	Min, Max    *int64 // The bounds of the result of Add, see Bound.
-	AcceptStale bool   // Lets List return keys although some may be missing.
+	Min, Max    *int64   // The bounds of the result of Add, see Bound.
+	AcceptStale bool     // Lets Get, List and Watch go on although keys may be missing.
+	Receipt     *Receipt // If it is set, a write stores there how many copies it got.
 	keepsTTL    bool
 }
 
@@ -88,6 +90,7 @@ type Client struct {
 	place     int       // Where in the route the next call begins.
 	informant node      // The node that has named the members.
 	asked     time.Time // When the client last asked for them.
+	searched  time.Time // When it last looked for a node with a majority.
 	lockTurns lockTurns
 
 	accessFile string // The absolute path, if the client was made from an access file.
@@ -109,7 +112,8 @@ func New(nodes ...string) *Client {
 			MaxIdleConnsPerHost: requestsMax, IdleConnTimeout: idleTime}}
 }
 
-// Get returns the entry of a key, or ErrNotFound.
+// Get returns the entry of a key, or ErrNotFound. The error has the code "stale" if no majority confirms that the key
+// is missing, unless options accept that.
 func (c *Client) Get(ctx context.Context, key string, options Options) (Entry, error) {
 	found, err := c.request(ctx, keyRequest("GET", key, options, "meta", "true"))
 	return found.entry(), err
@@ -209,7 +213,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 // may be missing, unless options accept that.
 func (c *Client) List(ctx context.Context, prefix string, options Options) (map[string]Entry, error) {
 	return listAll(prefix, func(target string) (answer, error) {
-		return c.request(ctx, request{method: "GET", target: target, refusesStale: !options.AcceptStale})
+		return c.request(ctx, request{method: "GET", key: prefix, target: target, acceptsStale: options.AcceptStale})
 	})
 }
 
@@ -250,11 +254,12 @@ func takeUpdateTurn(ctx context.Context, key string) (release func(), err error)
 // answer has the members of all answers and events that this client reads.
 type answer struct {
 	isStale                      bool
+	receipt                      Receipt
 	Key, Version, Encoding, Next string
 	KeyBytes                     []byte `json:"key_b64"`
 	ContentType                  string `json:"content_type"`
 	Value                        json.RawMessage
-	Existed                      bool
+	Existed, Restored            bool
 	Keys                         []answer
 	ClusterID                    string `json:"cluster_id"`
 	Members                      []struct {
@@ -331,5 +336,6 @@ func keyRequest(method, key string, options Options, pairs ...string) request {
 	if options.IfAbsent {
 		headers["If-None-Match"] = "*"
 	}
-	return request{method: method, target: target("/key", pairs...), headers: headers}
+	return request{method: method, key: key, target: target("/key", pairs...), headers: headers,
+		acceptsStale: options.AcceptStale, receipt: options.Receipt}
 }

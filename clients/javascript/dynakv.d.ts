@@ -31,6 +31,17 @@ export interface Entry<T = Json> {
   stale?: true;
 }
 
+/** What a `put` or `delete` has achieved. */
+export interface Receipt {
+  version: string;
+  /** The number of members that have stored the write. */
+  copies: number;
+  /** Otherwise the loss of a node can lose the write. */
+  hasMajority: boolean;
+  /** Only of a delete. Without a majority, other members may have had the key. */
+  existed: boolean;
+}
+
 export interface WriteOptions {
   w?: Replicas | "reachable";
   /** Changes only this version. Otherwise the write fails with a Conflict. */
@@ -78,9 +89,14 @@ export class Client {
     options?: { nodes?: string[]; timeout?: number; cluster?: string },
   ): Promise<Client>;
 
-  get<T = Json>(key: string, options?: { r?: Replicas }): Promise<Entry<T> | undefined>;
+  /** Fails with `stale` if no majority confirms that the key is missing, unless you accept that. */
+  get<T = Json>(key: string, options?: { r?: Replicas; acceptStale?: boolean }): Promise<Entry<T> | undefined>;
+  /** Stores a value and returns a receipt, which has the number of copies. */
+  put(key: string, value: Json | object, options: PutOptions & { receipt: true }): Promise<Receipt>;
   /** Stores a value and returns its version. `ttl` is in seconds. */
   put(key: string, value: Json | object, options?: PutOptions): Promise<string>;
+  /** Deletes a key and returns a receipt, which has the number of copies. */
+  delete(key: string, options: WriteOptions & { receipt: true }): Promise<Receipt>;
   /** Deletes a key and returns whether it existed. */
   delete(key: string, options?: WriteOptions): Promise<boolean>;
   /** Lets a key expire `ttl` seconds from now. Returns whether it exists. */
@@ -117,6 +133,13 @@ export class Client {
     work: (lock: Lock) => T | Promise<T>,
     options?: { ttl?: number; wait?: number; holder?: string },
   ): Promise<T>;
-  /** Returns a loaded cache. It calls `onChange` for each key, then for each change. */
-  watch<T = Json>(prefix?: string, onChange?: (key: string, entry: Entry<T> | undefined) => void): Promise<Cache<T>>;
+  /**
+   * Returns a loaded cache. It calls `onChange` for each key, then for each change.
+   * Like `list`, it fails with `stale` if keys may be missing, unless you accept that.
+   */
+  watch<T = Json>(
+    prefix?: string,
+    onChange?: (key: string, entry: Entry<T> | undefined) => void,
+    options?: { acceptStale?: boolean },
+  ): Promise<Cache<T>>;
 }

@@ -5,6 +5,8 @@ const IDLE_MS = 30_000; // A node closes an idle connection after 75 seconds.
 const HEARTBEAT_SECONDS = 2; // Of a watch.
 const CHECK_MS = 1500; // A cache checks its node at the first event or heartbeat after this time.
 const MEMBERS_MS = 10_000; // A client in use asks for the members again after this time.
+const SEARCH_MS = 3000; // The longest search for a node with a majority.
+const SEARCH_PAUSE_MS = 5000; // After a search, calls that have their result do not search for this time.
 const LOCK_POLL_MS = 300; // The longest time between two attempts of a waiting client.
 const LOCK_TURN_MS = 2000; // A client that has held a lock this long without a pause must make one.
 const LOCK_PAUSE_MS = 400; // Long enough for each waiting client to make an attempt.
@@ -101,6 +103,35 @@ function entryOf({ value, version, encoding, content_type, stale }) {
   return stale ? { value, version, stale } : { value, version };
 }
 
+/**
+ * @param {{version: string, copies: number, minority: boolean, existed?: boolean}} answer
+ * @returns {import("./dynakv").Receipt}
+ */
+function receiptOf({ version, copies, minority, existed = false }) {
+  return { version, copies, hasMajority: !minority, existed };
+}
+
+/**
+ * The safety policy: a stale answer must not say that a key is missing, or that a list is complete.
+ * @param {Record<string, any>} answer
+ * @returns {boolean}
+ */
+function isUnsure(answer) {
+  return Boolean(answer.stale) && (answer.code === "not_found" || "keys" in answer);
+}
+
+/**
+ * Applies the safety policy. Returns undefined for a missing key.
+ * @param {Record<string, any>} answer
+ * @param {boolean} [acceptStale]
+ * @returns {Record<string, any> | undefined}
+ */
+function checked(answer, acceptStale) {
+  if (!isUnsure(answer) || acceptStale) return answer.code === "not_found" ? undefined : answer;
+  const why = "no majority of the members answers, so keys may be missing or old";
+  throw new DynaKVError("stale", `${why}; to go on anyway, pass { acceptStale: true }`);
+}
+
 function keyOf({ key, key_b64 }) {
   if (key === undefined) throw new DynaKVError("not_utf8", `the key with the base64 ${key_b64} is not text`, 400);
   return key;
@@ -117,6 +148,9 @@ function keyTarget(key, query) {
   const base64 = btoa(String.fromCharCode(...new TextEncoder().encode(key)));
   return target("/key", { k64: base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""), ...query });
 }
+
+/** @type {(prefix: string) => string} */
+const firstKeyTarget = (prefix) => target("/v1/keys", { prefix, limit: 1 });
 
 function conditions(ifVersion, ifAbsent) {
   const headers = ifVersion === undefined ? {} : { "If-Match": `"${ifVersion}"` };
@@ -292,21 +326,39 @@ class Node {
     if (answer.status === 200) return answer;
     const refusal = refusalOf(answer.status, await answer.text());
     if ([421, 503].includes(answer.status)) answer.reconnect?.(); // A load balancer may then choose another node.
-    throw refusal;
+    throw Object.assign(refusal, answer.headers["dynakv-stale"] && { stale: true });
   }
 
-  // Returns the JSON of the answer, or undefined for a missing key.
+  // Returns the JSON of the answer, with the marks of its headers. A missing key is an answer too.
   async send(limit, request) {
     try {
       const answer = await this.open(limit, request);
       const text = await answer.text();
       const json = text.trim() === "ok" ? {} : fromJson(text);
+      const [, copies, replicas] = /replicas=(\d+)\/(\d+)/.exec(answer.headers["dynakv-durability"] ?? "") ?? [];
+      if (copies) return { ...json, copies: Number(copies), minority: 2 * copies <= replicas };
       if (!answer.headers["dynakv-stale"]) return json;
-      if (request.acceptStale !== false) return { ...json, stale: true };
-      answer.reconnect?.();
-      throw new DynaKVError("stale", `${this.url} reaches too few members, so keys may be missing or old`);
+      if (request.isProbe) answer.reconnect?.(); // A load balancer may then choose another node.
+      return { ...json, stale: true };
     } catch (error) {
-      if (error.code !== "not_found") throw this.failureOf(error, request.method);
+      if (error.code === "not_found") return { code: error.code, stale: error.stale };
+      throw this.failureOf(error, request.method);
+    }
+  }
+
+  /**
+   * Returns why the node may lack recent writes of a prefix, or undefined.
+   * @param {ReturnType<typeof limitOf>} limit
+   * @param {string} prefix
+   * @returns {Promise<Error | undefined>}
+   */
+  async problem(limit, prefix) {
+    try {
+      await this.send(limit, { path: "/readyz?reads&current" });
+      if (!(await this.send(limit, { path: firstKeyTarget(prefix), isProbe: true })).stale) return undefined;
+      return new DynaKVError("stale", `${this.url} reaches too few members, so keys may be missing or old`);
+    } catch (error) {
+      return error;
     }
   }
 
@@ -324,6 +376,7 @@ class Route {
   #given;
   #informant; // The node that has named the members.
   #membersDueMs = 0; // When to ask for them again.
+  #searchDueMs = 0; // When to look for a node with a majority again.
 
   constructor(given) {
     this.nodes = this.#given = given;
@@ -356,6 +409,38 @@ class Route {
     }
   }
 
+  /**
+   * Returns the answer, or undefined for a missing key. Leaves a node without a majority.
+   * @param {ReturnType<typeof limitOf>} limit
+   * @param {{key: string, path: string, method?: string, acceptStale?: boolean}} request `key` can be a prefix.
+   * @param {boolean} [isRepeatable]
+   */
+  async send(limit, request, isRepeatable) {
+    const { key, method = "GET", acceptStale } = request;
+    const call = () => this.call(limit, (node) => node.send(limit, request), isRepeatable);
+    const answer = await call();
+    const maySearch = performance.now() >= this.#searchDueMs || (isUnsure(answer) && !acceptStale);
+    const hasMoved = (answer.stale || answer.minority) && maySearch && (await this.#findMajority(limit, key));
+    return checked(hasMoved && method === "GET" ? await call() : answer, acceptStale);
+  }
+
+  /**
+   * Makes the next call begin at a node that has a majority. Returns whether there is one.
+   * @param {ReturnType<typeof limitOf>} callLimit
+   * @param {string} prefix
+   */
+  async #findMajority(callLimit, prefix) {
+    this.#searchDueMs = performance.now() + SEARCH_PAUSE_MS;
+    const [limit, { nodes }] = [limitOf(Math.min(SEARCH_MS, callLimit.left() / 2)), this];
+    const shuffled = Array.from(new Set(nodes), (node) => [Math.random(), node]).sort(([a], [b]) => a - b);
+    for (const node of [nodes[this.place % nodes.length], ...shuffled.map(([, each]) => each)]) {
+      if (await node.problem(limit, prefix)) continue;
+      this.place = nodes.indexOf(node);
+      return true;
+    }
+    return false;
+  }
+
   get areMembersDue() {
     return performance.now() >= this.#membersDueMs;
   }
@@ -371,9 +456,12 @@ class Route {
     const rank = ({ self, state }) => 2 * self + (state !== "alive");
     const present = members.filter(({ state }) => state !== "left").sort((a, b) => rank(a) - rank(b));
     const nodeAt = (url) => new Node(url, { "DynaKV-Cluster": cluster_id }, informant.token, informant.transport);
+    // A restore gives the cluster a new id.
+    const isValid = (node) => this.#given.includes(node) || node.headers["DynaKV-Cluster"] === cluster_id;
+    const known = this.nodes.filter(isValid);
     const learned = (present.length > 1 ? present : [])
       .map(({ address }) => `${new URL(informant.url).protocol}//${address}`)
-      .map((url) => this.nodes.find((node) => node.url === url) ?? nodeAt(url))
+      .map((url) => known.find((node) => node.url === url) ?? nodeAt(url))
       .filter((node) => !this.#given.includes(node));
     this.nodes = learned.length ? learned.flatMap((member) => [...this.#given, member]) : this.#given;
     this.place = Math.max(0, this.nodes.indexOf(informant));
@@ -443,32 +531,34 @@ export class Client {
     return client;
   }
 
-  async get(key, { r } = {}) {
-    return this.#get(key, r);
+  async get(key, { r, acceptStale } = {}) {
+    return this.#get(key, r, undefined, acceptStale);
   }
 
   async put(key, value, options = {}) {
-    return this.#put(key, value, options);
+    const stored = await this.#put(key, value, options);
+    return options.receipt ? receiptOf(stored) : stored.version;
   }
 
-  async delete(key, { w, ifVersion } = {}) {
+  async delete(key, { w, ifVersion, receipt } = {}) {
     const path = keyTarget(key, { w });
-    return (await this.#request({ method: "DELETE", path, headers: conditions(ifVersion) })).existed;
+    const deleted = await this.#request({ key, method: "DELETE", path, headers: conditions(ifVersion) });
+    return receipt ? receiptOf(deleted) : deleted.existed;
   }
 
   async touch(key, ttl, { ifVersion } = {}) {
-    return (await this.#repeat("PATCH", keyTarget(key, { ttl }), ifVersion)) !== undefined;
+    return (await this.#repeat("PATCH", key, { ttl }, ifVersion)) !== undefined;
   }
 
   async add(key, amount = 1, { min, max, ttl, ifVersion } = {}) {
     const path = keyTarget(key, { add: amount, min, max, ttl });
-    return (await this.#request({ method: "POST", path, headers: conditions(ifVersion) })).value;
+    return (await this.#request({ key, method: "POST", path, headers: conditions(ifVersion) })).value;
   }
 
   async merge(key, patch, { ttl, ifVersion } = {}) {
     const headers = { ...conditions(ifVersion), "Content-Type": "application/merge-patch+json" };
     const path = keyTarget(key, { ttl });
-    const merged = await this.#request({ method: "PATCH", path, body: toJson(patch), headers });
+    const merged = await this.#request({ key, method: "PATCH", path, body: toJson(patch), headers });
     if (!merged) throw new DynaKVError("not_found", "There is no value under this key.", 404);
     return entryOf(merged);
   }
@@ -495,11 +585,12 @@ export class Client {
   }
 
   async list(prefix = "", { acceptStale = false } = {}) {
-    return listAll(prefix, (path) => this.#request({ path, acceptStale }));
+    return listAll(prefix, (path) => this.#request({ key: prefix, path, acceptStale }));
   }
 
-  async watch(prefix = "", onChange) {
-    return Cache.start(this.#route, this.#timeoutMs, prefix, onChange);
+  async watch(prefix = "", onChange, { acceptStale = false } = {}) {
+    await this.#request({ key: prefix, path: firstKeyTarget(prefix), acceptStale });
+    return Cache.start(this.#route, this.#timeoutMs, prefix, onChange, acceptStale);
   }
 
   async lock(key, work, { ttl = 15, wait = Infinity, holder = "JavaScript" } = {}) {
@@ -509,7 +600,7 @@ export class Client {
     const left = () => heldUntil - performance.now();
     const renew = async (limit) => {
       const sent = performance.now();
-      await this.#repeat("PATCH", keyTarget(key, { ttl }), token, limit);
+      await this.#repeat("PATCH", key, { ttl }, token, limit);
       heldUntil = sent + 700 * ttl; // The rest is the time to stop the work.
     };
     // A renewal begins after a fifth of the TTL.
@@ -545,13 +636,13 @@ export class Client {
     } finally {
       ended.abort();
       clearTimeout(timer);
-      await this.#repeat("DELETE", keyTarget(key), token).catch(ignore(DynaKVError)); // The lock then expires.
+      await this.#repeat("DELETE", key, {}, token).catch(ignore(DynaKVError)); // The lock then expires.
       this.#lockTurns.record(key, turnStartMs);
     }
   }
 
-  async #get(key, r, limit) {
-    const found = await this.#request({ path: keyTarget(key, { meta: true, r }) }, limit);
+  async #get(key, r, limit, acceptStale) {
+    const found = await this.#request({ key, path: keyTarget(key, { meta: true, r }), acceptStale }, limit);
     return found && entryOf(found);
   }
 
@@ -560,7 +651,7 @@ export class Client {
     const path = keyTarget(key, { ttl, w, raw: isRaw || undefined });
     const headers = { ...conditions(ifVersion, ifAbsent), ...(isRaw && { "Content-Type": value.contentType }) };
     const body = isRaw ? value.data : `{"value":${toJson(value, old)}}`;
-    return (await this.#request({ method: "PUT", path, body, headers }, limit)).version;
+    return this.#request({ key, method: "PUT", path, body, headers }, limit);
   }
 
   #request(request, limit = limitOf(this.#timeoutMs)) {
@@ -568,14 +659,14 @@ export class Client {
   }
 
   // Sends a renewal or a release. These requests do not wait behind others.
-  #repeat(method, path, ifVersion, limit = limitOf(this.#timeoutMs)) {
-    return this.#send({ method, path, headers: conditions(ifVersion) }, limit, true);
+  #repeat(method, key, query, ifVersion, limit = limitOf(this.#timeoutMs)) {
+    return this.#send({ key, method, path: keyTarget(key, query), headers: conditions(ifVersion) }, limit, true);
   }
 
   async #send(request, limit, isRepeatable) {
     const wrong = Object.values(request.headers ?? {}).find((text) => /[^ -~]/.test(text));
     if (wrong) throw new TypeError(`a header cannot hold ${JSON.stringify(wrong)}`);
-    return this.#route.call(limit, (node) => node.send(limit, request), isRepeatable);
+    return this.#route.send(limit, request, isRepeatable);
   }
 }
 
@@ -587,12 +678,15 @@ class Cache {
   #onChange;
   #entries = new Map();
   #cluster; // The id of the cluster that the entries were listed from.
+  #awaited; // An old key that a new cluster lacks. While there is one, the entries do not change.
+  #acceptStale;
   #isLoaded = false;
   #isClosed = false;
   #stream;
 
-  static async start(route, timeoutMs, prefix, onChange) {
+  static async start(route, timeoutMs, prefix, onChange, acceptStale) {
     const cache = new Cache();
+    cache.#acceptStale = acceptStale;
     [cache.#route, cache.#timeoutMs, cache.#prefix, cache.#onChange] = [route, timeoutMs, prefix, onChange];
     cache.#run(await cache.#open());
     return cache;
@@ -637,7 +731,7 @@ class Cache {
         if (this.#isClosed) return node;
         this.#stream = await node.open(limit, { path }, () => 3000 * HEARTBEAT_SECONDS);
         let problem = await this.#problemOf(node);
-        if (!problem || !this.#isLoaded) problem = (await this.#load(node, Boolean(problem))) ?? problem;
+        if (!problem || !this.#isLoaded) problem = (await this.#load(node, problem && this.#acceptStale)) ?? problem;
         this.error = problem;
         return node;
       } catch (error) {
@@ -653,7 +747,7 @@ class Cache {
     let checkedMs = performance.now();
     for await (const [name, event] of eventsOf(this.#stream.parts)) {
       if (name === "reset") this.error = new DynaKVError("reset", "changes are missing until the next listing");
-      if (["put", "delete", "expire"].includes(name)) await this.#apply(node, name, event);
+      if (["put", "delete", "expire"].includes(name) && !this.#awaited) await this.#apply(node, name, event);
       if (performance.now() - checkedMs < CHECK_MS) continue;
       const problem = await this.#problemOf(node);
       if (problem) {
@@ -669,29 +763,42 @@ class Cache {
     }
   }
 
-  #ask(node, path, options) {
-    return node.send(limitOf(this.#timeoutMs), { path, ...options });
+  async #ask(node, path, headers, acceptStale) {
+    return checked(await node.send(limitOf(this.#timeoutMs), { path, headers }), acceptStale);
   }
 
-  // Returns why a node may lack recent writes, or undefined.
-  async #problemOf(node) {
+  #problemOf(node) {
+    return node.problem(limitOf(this.#timeoutMs), this.#prefix);
+  }
+
+  /**
+   * @param {Node} node
+   * @param {Record<string, string>} headers
+   * @returns {Promise<boolean>}
+   */
+  async #isRestored(node, headers) {
     try {
-      await this.#ask(node, "/readyz?reads&current");
-      await this.#ask(node, target("/v1/keys", { prefix: this.#prefix, limit: 1 }), { acceptStale: false });
+      return (await this.#ask(node, target("/v1/restored", { prefix: this.#prefix }), headers)).restored;
     } catch (error) {
-      return error;
+      if (error.code !== "no_such_path") throw error; // A node of an older release cannot tell.
+      return false;
     }
   }
 
-  // Replaces the entries. Keeps them and returns an error if a new cluster has no key with the prefix yet.
+  // Replaces the entries. Keeps them and returns an error while a new cluster waits for its restore.
   async #load(node, acceptStale = false) {
     const cluster = (await this.#ask(node, "/v1/cluster")).cluster_id;
     const headers = cluster ? { "DynaKV-Cluster": cluster } : {};
-    const listed = await listAll(this.#prefix, (path) => this.#ask(node, path, { headers, acceptStale }));
-    if (this.#entries.size && !listed.size && cluster !== this.#cluster) {
-      const detail = `${node.url} belongs to a new cluster that has no key with this prefix yet`;
+    const detail = `${node.url} belongs to a new cluster that lacks keys; waiting for its restore`;
+    // The listing must begin after the end of the restore.
+    const isNew = this.#entries.size && cluster !== this.#cluster && !(await this.#isRestored(node, headers));
+    if (isNew && this.#awaited && !(await this.#ask(node, keyTarget(this.#awaited), headers))) {
       return new DynaKVError("new_cluster", detail);
     }
+    const listed = await listAll(this.#prefix, (path) => this.#ask(node, path, headers, acceptStale));
+    // A restore writes the greatest key last.
+    this.#awaited = isNew ? [...this.#entries.keys()].filter((key) => !listed.has(key)).sort().pop() : undefined;
+    if (this.#awaited) return new DynaKVError("new_cluster", detail);
     for (const key of new Set([...this.#entries.keys(), ...listed.keys()])) this.#store(key, listed.get(key));
     [this.#cluster, this.#isLoaded] = [cluster, true];
   }
@@ -701,7 +808,7 @@ class Cache {
     const key = keyOf(event);
     let found = name === "put" ? event : undefined;
     if (event.version < this.#entries.get(key)?.version || (found && !("value" in found))) {
-      found = await this.#ask(node, keyTarget(key, { meta: true }), { headers: { "DynaKV-At-Least": event.version } });
+      found = await this.#ask(node, keyTarget(key, { meta: true }), { "DynaKV-At-Least": event.version }, true);
     }
     this.#store(key, found && entryOf(found));
   }

@@ -28,6 +28,8 @@ _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _HEARTBEAT_SECONDS = 2  # Of a watch.
 _CHECK_SECONDS = 1.5  # A cache checks its node at the first event or heartbeat after this time.
 _MEMBERS_SECONDS = 10  # A client in use asks for the members again after this time.
+_SEARCH_SECONDS = 3  # The longest search for a node with a majority.
+_SEARCH_PAUSE_SECONDS = 5  # After a search, calls that have their result do not search for this time.
 _LOCK_POLL_SECONDS = 0.3  # The longest time between two attempts of a waiting client.
 _LOCK_TURN_SECONDS = 2  # A client that has held a lock this long without a pause must make one.
 _LOCK_PAUSE_SECONDS = 0.4  # Long enough for each waiting client to make an attempt.
@@ -38,6 +40,8 @@ _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
 
 class Error(Exception):
     """A request failed. `code` is that of the REST API, or `unavailable` if no node answered."""
+
+    _is_stale = False
 
     def __init__(self, code, detail, status=503):
         super().__init__(code, detail, status)  # pickle calls the constructor with these arguments.
@@ -68,6 +72,14 @@ class Entry(NamedTuple):
     value: Any
     version: str
     stale: bool = False  # Too few members have answered, so a recent write may be missing.
+
+
+class Receipt(NamedTuple):
+    """What a `put` or `delete` has achieved."""
+    version: str
+    copies: int  # The number of members that have stored the write.
+    has_majority: bool  # Otherwise the loss of a node can lose the write.
+    existed: bool  # Only of a delete. Without a majority, other members may have had the key.
 
 
 class Raw(NamedTuple):
@@ -109,6 +121,23 @@ def _entry_of(row, page=None):
     return Entry(value, row["version"], "stale" in (page or row))
 
 
+def _receipt_of(answer: dict) -> Receipt:
+    return Receipt(answer["version"], answer["copies"], not answer["minority"], answer.get("existed", False))
+
+
+def _is_unsure(answer: dict) -> bool:
+    """The safety policy: a stale answer must not say that a key is missing, or that a list is complete."""
+    return "stale" in answer and (answer.get("code") == "not_found" or "keys" in answer)
+
+
+def _checked(answer: dict, accepts_stale: bool) -> "dict | None":
+    """Applies the safety policy. Returns None for a missing key."""
+    if _is_unsure(answer) and not accepts_stale:
+        raise Error("stale", "no majority of the members answers, so keys may be missing or old; "
+                             "to go on anyway, pass accept_stale=True")
+    return None if answer.get("code") == "not_found" else answer
+
+
 def _key_of(row):
     """Bytes that are not UTF-8 become surrogates, as in the names of files (PEP 383)."""
     return row["key"] if "key" in row else base64.b64decode(row["key_b64"]).decode(errors="surrogateescape")
@@ -123,6 +152,10 @@ def _target(path, ttl=None, **query):
 def _key_target(key, **query):
     # Proxies change keys such as "a/../b" in a path.
     return _target("/key", k64=base64.urlsafe_b64encode(key.encode(errors="surrogateescape")).rstrip(b"="), **query)
+
+
+def _first_key_target(prefix: str) -> str:
+    return _target("/v1/keys", prefix=prefix, limit=1)
 
 
 def _conditions(if_version, if_absent=False):
@@ -252,29 +285,38 @@ class _Node:
             refusal = _refusal_of(response.status, self._read(limit, sock, connection, response))
         except _TRANSPORT_ERRORS as error:
             raise self._failure(connection, method, error) from error
+        refusal._is_stale = bool(response.getheader("DynaKV-Stale"))
         if refusal.status in (421, 503):
             self.close()  # Behind a load balancer, a new connection can lead to another node.
         raise refusal
 
-    def send(self, limit, method, *request, accepts_stale=True):
-        """Returns the JSON of the answer, or None for a missing key."""
+    def send(self, limit, method, *request):
+        """Returns the JSON of the answer, with the marks of its headers. A missing key is an answer too."""
         try:
             sock, connection, response = self.open(limit, method, *request)
         except Error as error:
             if error.code == "not_found":
-                return None
+                return {"code": error.code, "stale": True} if error._is_stale else {"code": error.code}
             raise
         try:
             body = self._read(limit, sock, connection, response)
             answer = {} if body.strip() == b"ok" else _from_json(body)
         except _TRANSPORT_ERRORS as error:
             raise self._failure(connection, method, error) from error
-        if not response.getheader("DynaKV-Stale"):
-            return answer
-        if accepts_stale:
-            return {**answer, "stale": True}
-        self.close()
-        raise Error("stale", f"{self.url} reaches too few members, so keys may be missing or old")
+        if counts := re.search(r"replicas=(\d+)/(\d+)", response.getheader("DynaKV-Durability", "")):
+            return {**answer, "copies": int(counts[1]), "minority": 2 * int(counts[1]) <= int(counts[2])}
+        return {**answer, "stale": True} if response.getheader("DynaKV-Stale") else answer
+
+    def problem(self, limit: _Limit, prefix: str) -> "Error | None":
+        """Returns why the node may lack recent writes of a prefix, or None."""
+        try:
+            self.send(limit, "GET", "/readyz?reads&current")
+            if "stale" in self.send(limit, "GET", _first_key_target(prefix)):
+                self.close()  # Behind a load balancer, a new connection can lead to another node.
+                return Error("stale", f"{self.url} reaches too few members, so keys may be missing or old")
+        except Error as error:
+            return error
+        return None
 
     def close(self):
         with contextlib.suppress(IndexError):
@@ -342,6 +384,7 @@ class Client:
         self._place = 0  # Where in the route the next call begins.
         self._informant = None  # The node that has named the members.
         self._members_due = 0  # When to ask for them again.
+        self._search_due = 0  # When to look for a node with a majority again.
         self._lock_turns = {}  # For each lock that was just released: when, and how long it was held since a pause.
 
     @classmethod
@@ -354,22 +397,30 @@ class Client:
         client._token.path = os.path.abspath(path)  # The program may change its directory later.
         return client
 
-    def get(self, key, *, r=None):
-        """Returns an Entry, or None if the key does not exist."""
-        return self._get(None, key, r)
+    def get(self, key, *, r=None, accept_stale=False):
+        """Returns an Entry, or None if the key does not exist.
 
-    def put(self, key, value, *, ttl=None, w=None, if_version=None, if_absent=False):
-        """Stores a value that JSON can hold, or Raw bytes. Returns the version. `ttl` is rounded up to seconds."""
-        return self._put(None, key, value, _conditions(if_version, if_absent), ttl=ttl, w=w)
+        Raises an Error with the code `stale` if no majority confirms that it is missing, unless you accept that.
+        """
+        return self._get(None, key, r, accept_stale)
 
-    def delete(self, key, *, w=None, if_version=None):
-        """Deletes a key and returns whether it existed."""
-        return self._request(None, "DELETE", _key_target(key, w=w), None, _conditions(if_version))["existed"]
+    def put(self, key, value, *, ttl=None, w=None, if_version=None, if_absent=False, receipt=False):
+        """Stores a value that JSON can hold, or Raw bytes. `ttl` is rounded up to seconds.
+
+        Returns the version. With `receipt`, it returns a Receipt, which has the number of copies too.
+        """
+        stored = self._put(None, key, value, _conditions(if_version, if_absent), ttl=ttl, w=w)
+        return _receipt_of(stored) if receipt else stored["version"]
+
+    def delete(self, key, *, w=None, if_version=None, receipt=False):
+        """Deletes a key and returns whether it existed. With `receipt`, it returns a Receipt."""
+        deleted = self._request(None, key, "DELETE", _key_target(key, w=w), None, _conditions(if_version))
+        return _receipt_of(deleted) if receipt else deleted["existed"]
 
     def touch(self, key, ttl, *, if_version=None):
         """Lets a key expire `ttl` from now. Returns whether the key exists."""
         target = _key_target(key, ttl=ttl)
-        return self._request(None, "PATCH", target, None, _conditions(if_version), is_repeatable=True) is not None
+        return self._request(None, key, "PATCH", target, None, _conditions(if_version), is_repeatable=True) is not None
 
     def add(self, key, amount=1, *, min=None, max=None, ttl=None, if_version=None):
         """Adds to a counter of 64 bits and returns its new value. A missing counter is 0.
@@ -378,7 +429,7 @@ class Client:
         Raises OutOfBounds if the result would be below `min` or above `max`.
         """
         target = _key_target(key, add=amount, min=min, max=max, ttl=ttl)
-        return self._request(None, "POST", target, None, _conditions(if_version))["value"]
+        return self._request(None, key, "POST", target, None, _conditions(if_version))["value"]
 
     def merge(self, key, patch, *, ttl=None, if_version=None):
         """Applies a JSON merge patch (RFC 7396) and returns the new Entry. Without `ttl`, the expiry stays.
@@ -387,7 +438,7 @@ class Client:
         patch is not a JSON object.
         """
         headers = {**_conditions(if_version), "Content-Type": "application/merge-patch+json"}
-        merged = self._request(None, "PATCH", _key_target(key, ttl=ttl), _to_json(patch).encode(), headers)
+        merged = self._request(None, key, "PATCH", _key_target(key, ttl=ttl), _to_json(patch).encode(), headers)
         if merged is None:
             raise Error("not_found", "There is no value under this key.", 404)
         return _entry_of(merged)
@@ -417,12 +468,15 @@ class Client:
 
         Raises an Error with the code `stale` if keys may be missing, unless you accept that.
         """
-        return _list(prefix, lambda target: self._call(
-            None, lambda node, limit: node.send(limit, "GET", target, accepts_stale=accept_stale)))
+        return _list(prefix, lambda target: self._request(None, prefix, "GET", target, accepts_stale=accept_stale))
 
-    def watch(self, prefix="", on_change=None):
-        """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change."""
-        return Cache(self, prefix, on_change)
+    def watch(self, prefix="", on_change=None, *, accept_stale=False):
+        """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change.
+
+        Like `list`, it raises an Error with the code `stale` if keys may be missing, unless you accept that.
+        """
+        self._request(None, prefix, "GET", _first_key_target(prefix), accepts_stale=accept_stale)
+        return Cache(self, prefix, on_change, accept_stale)
 
     @contextlib.contextmanager
     def lock(self, key, *, ttl=15, wait=None, holder=None):
@@ -445,8 +499,8 @@ class Client:
         for node in self._route:
             node.close()
 
-    def _get(self, limit, key, r):
-        found = self._request(limit, "GET", _key_target(key, meta="true", r=r))
+    def _get(self, limit, key, r, accepts_stale=False):
+        found = self._request(limit, key, "GET", _key_target(key, meta="true", r=r), accepts_stale=accepts_stale)
         return found and _entry_of(found)
 
     def _put(self, limit, key, value, headers, **query):
@@ -454,12 +508,33 @@ class Client:
             body, headers, query["raw"] = value.data, {**headers, "Content-Type": value.content_type}, "true"
         else:
             body = _to_json({"value": value}).encode()
-        return self._request(limit, "PUT", _key_target(key, **query), body, headers)["version"]
+        return self._request(limit, key, "PUT", _key_target(key, **query), body, headers)
 
-    def _request(self, limit, method, target, body=None, headers=None, is_repeatable=False):
+    def _request(self, limit, key, method, target, body=None, headers=None, is_repeatable=False, accepts_stale=False):
+        """Returns the answer, or None for a missing key. Leaves a node without a majority. `key` can be a prefix."""
+        def attempt(node, limit):
+            return node.send(limit, method, target, body, headers)
+
         if any(re.search("[^ -~]", text) for text in (headers or {}).values()):
             raise ValueError(f"a header cannot hold this text: {headers!r}")
-        return self._call(limit, lambda node, limit: node.send(limit, method, target, body, headers), is_repeatable)
+        limit = limit or _Limit.of(self._timeout)
+        answer = self._call(limit, attempt, is_repeatable)
+        may_search = time.monotonic() >= self._search_due or (_is_unsure(answer) and not accepts_stale)
+        has_moved = ("stale" in answer or answer.get("minority")) and may_search and self._find_majority(limit, key)
+        if has_moved and method == "GET":
+            answer = self._call(limit, attempt)
+        return _checked(answer, accepts_stale)
+
+    def _find_majority(self, limit: _Limit, prefix: str) -> bool:
+        """Makes the next call begin at a node that has a majority. Returns whether there is one."""
+        self._search_due = time.monotonic() + _SEARCH_PAUSE_SECONDS
+        limit, route = _Limit.of(min(_SEARCH_SECONDS, limit.left() / 2)), self._route
+        nodes = list(dict.fromkeys(route))
+        for node in [route[self._place % len(route)], *random.sample(nodes, len(nodes))]:
+            if not node.problem(limit, prefix):
+                self._place = route.index(node)
+                return True
+        return False
 
     def _call(self, limit, attempt, is_repeatable=False):
         """Applies the retry rule of clients/README.md to `attempt(node, limit)`."""
@@ -507,7 +582,8 @@ class Client:
             headers = {"DynaKV-Cluster": status["cluster_id"]}
         except (Error, KeyError, TypeError):
             return
-        known = {node.url: node for node in [*self._route, informant]}
+        known = {node.url: node for node in [*self._route, informant]
+                 if node in self._given or node._headers == headers}  # A restore gives the cluster a new id.
         learned = [known.get(url) or _Node(url, headers, self._token, *self._tls) for url in urls if len(urls) > 1]
         route = [node for member in learned if member not in self._given for node in (*self._given, member)]
         self._route = route or self._given
@@ -599,7 +675,7 @@ class Lock:
 
     def _send(self, limit, method, **query):
         target = _key_target(self._key, **query)
-        self._client._request(limit, method, target, None, _conditions(self.token), is_repeatable=True)
+        self._client._request(limit, self._key, method, target, None, _conditions(self.token), is_repeatable=True)
 
 
 class Cache:
@@ -608,11 +684,13 @@ class Cache:
     `error` is None, or says why the values may be old. The cache recovers by itself.
     """
 
-    def __init__(self, client, prefix, on_change):
+    def __init__(self, client, prefix, on_change, accepts_stale):
         self.error = None
         self._client, self._prefix, self._on_change = client, prefix, on_change
         self._entries = {}
         self._cluster = None  # The id of the cluster that the entries were listed from.
+        self._awaited = None  # An old key that a new cluster lacks. While there is one, the entries do not change.
+        self._accepts_stale = accepts_stale
         self._is_loaded = self._is_closed = False
         self._socket = None
         self._start(client._call(None, self._open))
@@ -657,7 +735,7 @@ class Cache:
             self._socket.settimeout(3 * _HEARTBEAT_SECONDS)
             problem = self._problem_of(node)
             if not problem or not self._is_loaded:
-                problem = self._load(node, accepts_stale=bool(problem)) or problem
+                problem = self._load(node, accepts_stale=bool(problem) and self._accepts_stale) or problem
             self.error = problem
             return node, stream, ends.pop_all()
 
@@ -670,7 +748,7 @@ class Cache:
                     return
                 if name == "reset":
                     self.error = Error("reset", "changes are missing until the next listing")
-                elif name in ("put", "delete", "expire"):
+                elif name in ("put", "delete", "expire") and not self._awaited:
                     self._apply(node, name, event)
                 if time.monotonic() - checked < _CHECK_SECONDS:
                     continue
@@ -686,24 +764,34 @@ class Cache:
                     self._client._learn_members(node, _Limit.of(self._client._timeout))
                 checked = time.monotonic()
 
-    def _ask(self, node, target, headers=None, **options):
-        return node.send(_Limit.of(self._client._timeout), "GET", target, None, headers, **options)
+    def _ask(self, node, target, headers=None, accepts_stale=False):
+        return _checked(node.send(_Limit.of(self._client._timeout), "GET", target, None, headers), accepts_stale)
 
     def _problem_of(self, node):
-        """Returns why a node may lack recent writes, or None."""
+        return node.problem(_Limit.of(self._client._timeout), self._prefix)
+
+    def _is_restored(self, node: _Node, headers: dict) -> bool:
         try:
-            self._ask(node, "/readyz?reads&current")
-            self._ask(node, _target("/v1/keys", prefix=self._prefix, limit=1), accepts_stale=False)
+            return self._ask(node, _target("/v1/restored", prefix=self._prefix), headers).get("restored", False)
         except Error as error:
-            return error
+            if error.code != "no_such_path":  # A node of an older release cannot tell.
+                raise
+        return False
 
     def _load(self, node, accepts_stale=False):
-        """Replaces the entries. Keeps them and returns an Error if a new cluster has no key with the prefix yet."""
+        """Replaces the entries. Keeps them and returns an Error while a new cluster waits for its restore."""
         cluster = self._ask(node, "/v1/cluster").get("cluster_id")
         headers = {"DynaKV-Cluster": cluster} if cluster else {}
-        listed = _list(self._prefix, lambda target: self._ask(node, target, headers, accepts_stale=accepts_stale))
-        if self._entries and not listed and cluster != self._cluster:
-            return Error("new_cluster", f"{node.url} belongs to a new cluster that has no key with this prefix yet")
+        waiting = Error("new_cluster", f"{node.url} belongs to a new cluster that lacks keys; waiting for its restore")
+        # The listing must begin after the end of the restore.
+        is_new = self._entries and cluster != self._cluster and not self._is_restored(node, headers)
+        if is_new and self._awaited and not self._ask(node, _key_target(self._awaited), headers):
+            return waiting
+        listed = _list(self._prefix, lambda target: self._ask(node, target, headers, accepts_stale))
+        # A restore writes the greatest key last.
+        self._awaited = max(self._entries.keys() - listed.keys(), default=None) if is_new else None
+        if self._awaited:
+            return waiting
         for key in {**self._entries, **listed}:
             self._store(key, listed.get(key))
         self._cluster, self._is_loaded = cluster, True
@@ -713,7 +801,7 @@ class Cache:
         key = _key_of(event)
         old = self._entries.get(key)
         if (old and event["version"] < old.version) or (name == "put" and "value" not in event):
-            found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": event["version"]})
+            found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": event["version"]}, True)
         else:
             found = event if name == "put" else None
         self._store(key, found and _entry_of(found))

@@ -34,14 +34,21 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Length", len(text))
-        if self.server.is_cut_off and self.path.startswith(("/v1/keys", "/key")):
+        if self.server.is_cut_off and self.command == "GET" and self.path.startswith(("/v1/keys", "/key")):
             self.send_header("DynaKV-Stale", "true")
+        if self.command != "GET":
+            self.send_header("DynaKV-Durability", f"sync; replicas={1 if self.server.is_cut_off else 3}/3")
         self.end_headers()
         self.wfile.write(text)
 
     def do_GET(self):
         if not self.path.startswith("/v1/watch"):
             answers = {"/v1/cluster": self.server.cluster, "/v1/keys": {"keys": self.server.keys}}
+            if self.path.startswith("/v1/restored"):
+                self.server.restore_checks += 1
+                return self.answer(*self.server.restored)
+            if self.path.startswith("/key") and not self.server.stored:
+                return self.answer(404, {"code": "not_found", "request_id": "1"})
             if self.path == "/v1/cluster":
                 self.server.named_members.append(len(answers[self.path]["members"]))
             return self.answer(200, answers.get(self.path.split("?")[0], self.server.stored))
@@ -129,6 +136,7 @@ class ClientTests:
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored, server.cluster, server.keys = {"value": 1, "version": "a"}, {"members": []}, []
         server.is_cut_off, server.watches = False, 0
+        server.restored, server.restore_checks = (200, {"restored": False}), 0
         server.named_members = []  # The number of members in each response to /v1/cluster.
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(server.server_close)
@@ -342,6 +350,44 @@ class ClientTests:
         server.is_cut_off = True
         self.assertIs(self.call("isStale", "k"), True)
 
+    # Without a majority.
+
+    def test_one_of_two_nodes_stays_usable(self):
+        nodes = self.connect_to_cluster(2)
+        self.write("put", "app/a", value=1, w="all")
+        wait_for(lambda: self.call("putCopies", "app/a", value=1), [2, True])
+        self.stop(nodes[1])
+        wait_for(lambda: self.call("isStale", "app/a"))
+        self.assertEqual(self.call("read", "app/a"), 1)
+        self.assertEqual([self.call(op, "app/x") for op in ("read", "count", "watch")], ["stale"] * 3)
+        self.assertRegex(self.call("errorText", "app/x"), "(?i)accept_?stale")
+        self.assertEqual([self.call(op, "app/x", acceptStale=True) for op in ("read", "count")], [None, 0])
+        self.assertEqual(self.call("putCopies", "app/b", value=2), [1, False])
+        self.assertEqual(self.call("deleteCopies", "app/a"), [1, False, True])
+        self.call("watch", "app/", acceptStale=True)
+        self.assertEqual([self.call("snapshot"), self.call("failed")], [{"app/b": 2}, True])
+
+    def test_read_goes_on_at_node_with_majority(self):
+        for stored in None, {"value": "old", "version": "0"}:
+            cut_off, whole = self.script(), self.script()
+            cut_off.is_cut_off, cut_off.stored, cut_off.cluster = True, stored, cluster_of(cut_off, whole)
+            self.connect(url_of(cut_off))
+            self.assertEqual(self.call("read", "k"), 1)
+
+    def test_client_leaves_node_whose_write_got_no_majority(self):
+        cut_off, whole = self.script(STORED), self.script(STORED)
+        cut_off.is_cut_off, cut_off.cluster = True, cluster_of(cut_off, whole)
+        self.connect(url_of(cut_off))
+        self.assertEqual([self.call("putCopies", "k", value=value) for value in (1, 2)], [[1, False], [3, True]])
+        self.assertEqual([values_of(cut_off), values_of(whole)], [[1], [2]])
+
+    def test_search_for_majority_sends_no_write_to_silent_node(self):
+        silent, lone = self.enterContext(socket.create_server(("127.0.0.1", 0))), self.script(STORED, STORED)
+        lone.is_cut_off, lone.stored = True, None
+        self.connect(url_of(lone), f"http://127.0.0.1:{silent.getsockname()[1]}")
+        self.assertEqual(self.call("read", "k"), "stale")
+        self.assertEqual([self.call("put", "k", value=value) for value in (1, 2)], ["v", "v"])
+
     # A renewed access file.
 
     def renew_access_file(self):
@@ -554,6 +600,7 @@ class ClientTests:
     def test_cache_keeps_its_values_until_the_restore(self):
         nodes = self.connect_to_cluster(1)
         self.write("put", "app/changed", value=1)
+        self.write("put", "app/same", value=1)
         self.dynakv("backup", "old.backup")
         self.write("put", "app/changed", value=2)
         self.write("put", "app/new", value=3)
@@ -562,9 +609,38 @@ class ClientTests:
         shutil.rmtree(ADDRESSES[0])
         self.start_node(ADDRESSES[0])
         wait_for(lambda: self.call("errorCode"), "new_cluster")
-        self.assertEqual(self.call("snapshot"), {"app/changed": 2, "app/new": 3})
-        self.dynakv("restore", "old.backup")
-        wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"app/changed": 1}, False])
+        self.dynakv("restore", "old.backup", "--prefix", "app/c")
+        self.assertEqual(self.call("snapshot"), {"app/changed": 2, "app/new": 3, "app/same": 1})
+        self.dynakv("restore", "old.backup", "--only-missing")
+        wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"app/changed": 1, "app/same": 1}, False])
+
+    def replace_cluster(self, restored):
+        """A cache has the keys a and b. Then a new cluster gets the keys a and c, and the cache must ignore them."""
+        server = self.connect_to_script()
+        server.cluster["cluster_id"] = "old"
+        server.keys = [{"key": key, "value": 1, "version": "v"} for key in "ab"]
+        self.call("watch")
+        server.cluster["cluster_id"], server.restored = "new", restored
+        server.keys = [{"key": key, "value": 2, "version": "w"} for key in "ac"]
+        server.events.put(b"")  # Ends the watch.
+        wait_for(lambda: self.call("errorCode"), "new_cluster")
+        server.events.put(b'event: delete\ndata: {"key":"a","version":"x"}\n\n')
+        for server.stored in server.stored, None:  # Whatever a read of the missing key says.
+            checks = server.restore_checks
+            wait_for(lambda: server.restore_checks > checks + 1)
+            self.assertEqual([self.call("snapshot"), self.call("errorCode")], [{"a": 1, "b": 1}, "new_cluster"])
+        return server
+
+    def test_cache_follows_new_cluster_after_the_end_of_the_restore(self):
+        server = self.replace_cluster((200, {"restored": False}))
+        server.restored = 200, {"restored": True}
+        wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"a": 2, "c": 2}, False])
+
+    def test_cache_follows_new_cluster_that_has_all_its_keys(self):
+        server = self.replace_cluster((404, {"code": "no_such_path", "request_id": "1"}))  # An older node.
+        server.keys.append({"key": "b", "value": 2, "version": "w"})
+        server.stored = server.keys[-1]
+        wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"a": 2, "b": 2, "c": 2}, False])
 
     def test_cache_becomes_empty_only_in_the_cluster_of_its_values(self):
         server = self.connect_to_script()
@@ -576,7 +652,7 @@ class ClientTests:
             wait_for(lambda: server.watches, watches)
             wait_for(lambda: self.call("errorCode"), "new_cluster")
             self.assertEqual(self.call("changes"), [["a", 1]])
-        for keys, values in ([{"key": "b", "value": 2, "version": "w"}], {"b": 2}), ([], {}):
+        for keys, values in ([{"key": "a", "value": 2, "version": "w"}], {"a": 2}), ([], {}):
             server.keys = keys
             server.events.put(b"event: reset\ndata: {}\n\n")
             wait_for(lambda: [self.call("snapshot"), self.call("failed")], [values, False])

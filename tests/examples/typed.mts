@@ -19,3 +19,5 @@ check(
 
 const own = new Client();
 check(await own.put("a", 1, { ttl: 3600 }), await own.get<number>("a", { r: "quorum" }));
+const receipt = await own.put("a", 1, { receipt: true });
+check(receipt.copies > 0 ? receipt.version : undefined, await own.get<number>("a", { acceptStale: true }));

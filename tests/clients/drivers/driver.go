@@ -59,6 +59,17 @@ func main() {
 		case "get":
 			entry, failure := client.Get(ctx, call.Key, dynakv.Options{R: "quorum"})
 			result, err = []any{entry.Value, entry.Version}, failure
+		case "read":
+			entry, failure := client.Get(ctx, call.Key, call.Options)
+			result, err = entry.Value, failure
+		case "putCopies":
+			var receipt dynakv.Receipt
+			_, err = client.Put(ctx, call.Key, call.Value, dynakv.Options{Receipt: &receipt})
+			result = []any{receipt.Copies, receipt.HasMajority}
+		case "deleteCopies":
+			var receipt dynakv.Receipt
+			existed, failure := client.Delete(ctx, call.Key, dynakv.Options{Receipt: &receipt})
+			result, err = []any{receipt.Copies, receipt.HasMajority, existed}, failure
 		case "isStale":
 			entry, failure := client.Get(ctx, call.Key, dynakv.Options{})
 			result, err = entry.Stale, failure
@@ -151,7 +162,7 @@ func main() {
 				mutex.Lock()
 				defer mutex.Unlock()
 				changes = append(changes, []any{key, entry.Value})
-			})
+			}, call.Options)
 		case "snapshot":
 			values := map[string]json.RawMessage{}
 			for key, entry := range cache.Snapshot() {

@@ -22,6 +22,9 @@ for await (const line of createInterface({ input: process.stdin })) {
   const { op, key, value, ...options } = JSON.parse(line);
   const operations = {
     get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
+    read: async () => (await client.get(key, options))?.value,
+    putCopies: () => client.put(key, value, { receipt: true }).then((each) => [each.copies, each.hasMajority]),
+    deleteCopies: () => client.delete(key, { receipt: true }).then((it) => [it.copies, it.hasMajority, it.existed]),
     isStale: async () => (await client.get(key)).stale ?? false,
     errorText: () => client.get(key).catch(String),
     put: () => client.put(key, value, options),
@@ -63,7 +66,7 @@ for await (const line of createInterface({ input: process.stdin })) {
       return client.lock(key, work, { ttl: options.ttl, wait: 0, holder: "driver" });
     },
     changeCopy: async () => void [cache.get(key).push(0), cache.snapshot().get(key).push(0)],
-    watch: async () => void (cache = await client.watch(key, onChange)),
+    watch: async () => void (cache = await client.watch(key, onChange, options)),
     snapshot: async () => Object.fromEntries(cache.snapshot()),
     changes: async () => changes,
     failed: async () => cache.error !== undefined,
