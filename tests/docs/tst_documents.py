@@ -31,6 +31,8 @@ PAGES = {
                  "(while sleep 1; do dynakv put locks/app2 1; done) &",
     },
     "docs/operations.md": {"dynakv use": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret"},
+    "docs/backups.md": {"": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret;"
+                            "dynakv use 10.0.0.1:6660"},
     "docs/security.md": {
         "dynakv use": "machine; start 1 2 3; healthy",
         "--tls-cert": "stop 1 2 3; export CURL_CA_BUNDLE=fullchain.pem",
