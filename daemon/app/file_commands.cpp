@@ -113,7 +113,7 @@ Owner ownerIn(const storage::Metas &metas)
     const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
     if (stored == metas.end())
         return {};
-    const auto state = cluster::decodeState(stored->second);
+    const auto state = cluster::decodeStateToExport(stored->second);
     if (!state)
         return {};
     return {state->node, state->clusterId, static_cast<qint64>(partitionsIn(*state).count())};

@@ -50,8 +50,8 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
                                           const QString &path)
 {
     const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
-    const auto state =
-        stored == metas.end() ? core::PersistedState() : cluster::decodeState(stored->second);
+    const auto state = stored == metas.end() ? core::PersistedState()
+                                             : cluster::decodeStateToExport(stored->second);
     if (!state)
         return state.error();
     // Two files of one member are from different times. Other old files only cause a warning.
@@ -129,12 +129,13 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
     States states;
     std::vector<qint64> timesMs;
     for (const QString &path : *paths) {
-        const auto choose = [&](const storage::FileReport &, const storage::Metas &metas) {
-            timesMs.push_back(QFileInfo(path).lastModified().toMSecsSinceEpoch());
-            warnIfRecovered(path, metas);
-            return addState(states, metas, path);
-        };
-        if (const auto added = merged.add(path, choose); !added)
+        const auto file = merged.check(path);
+        if (!file)
+            return file.error();
+        timesMs.push_back(QFileInfo(path).lastModified().toMSecsSinceEpoch());
+        warnIfRecovered(path, file->metas);
+        const auto chosen = addState(states, file->metas, path);
+        if (const auto added = chosen ? merged.add(*file, *chosen) : chosen.error(); !added)
             return added.error();
     }
     const auto warnings = checkCoverage(states, timesMs);

@@ -45,8 +45,8 @@ core::PersistedState stateIn(const storage::Metas &metas)
 base::Result<void> readAll(const QString &path, const storage::MergedFiles::Visitor &visit)
 {
     storage::MergedFiles file(base::realFileSystem());
-    const auto added =
-        file.add(path, [](const auto &, const auto &) { return ~core::PartitionSet(); });
+    const auto checked = file.check(path);
+    const auto added = checked ? file.add(*checked, ~core::PartitionSet()) : checked.error();
     return added ? file.read(visit) : added;
 }
 

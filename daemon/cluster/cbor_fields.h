@@ -12,6 +12,7 @@
 #include <concepts>
 #include <limits>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 /// Encodes and decodes messages and the node's stored state as CBOR maps with small integer keys.
@@ -20,8 +21,8 @@
 /// to 63) and fields. Writing, reading and checking all use this function.
 ///
 /// Input is not trusted. Every size is checked before memory is allocated, and every number must
-/// fit its field. Unknown keys are skipped. A repeated or missing key is an error. Strings and
-/// containers of unknown length are refused.
+/// fit its field. Unknown keys are skipped. A repeated key is an error, and so is a missing one
+/// unless its field is Added. Strings and containers of unknown length are refused.
 namespace dynakv::cluster::cbor {
 
 using base::limits::kKeyBytesMax;
@@ -94,6 +95,24 @@ struct List
 template <typename V>
 List(V &, quint64) -> List<V>;
 
+/// A field that came after its format was released. If a map lacks it, it keeps the default value
+/// that its struct gives it. That value must describe a writer that does not know the field.
+template <typename F>
+struct Added
+{
+    F field;
+};
+template <typename F>
+inline constexpr bool kIsAdded = false;
+template <typename F>
+inline constexpr bool kIsAdded<Added<F>> = true;
+/// Returns a visitor that passes each field to \a visit as Added.
+auto asAdded(auto &visit)
+{
+    return
+        [&visit]<typename F>(int key, F &&field) { visit(key, Added<F>{std::forward<F>(field)}); };
+}
+
 /// The parameter type of describe(): M or const M.
 template <typename T, typename M>
 concept Of = std::same_as<std::remove_const_t<T>, M>;
@@ -161,6 +180,11 @@ void put(Output &out, const Id<N> &id)
 {
     put(out, id.number);
 }
+template <typename F>
+void put(Output &out, const Added<F> &added)
+{
+    put(out, added.field);
+}
 
 // put() writes a field. take() reads and checks one.
 
@@ -200,6 +224,11 @@ Fault take(Input &in, Id<N> id)
 {
     const Fault fault = take(in, id.number);
     return fault || id.number != 0 ? fault : "an id is 0";
+}
+template <typename F>
+Fault take(Input &in, Added<F> added)
+{
+    return take(in, added.field);
 }
 
 template <typename T>
@@ -246,7 +275,9 @@ Fault readMap(Input &in, T &value)
             return fault;
     }
     quint64 wanted = 0;
-    describe(value, [&](int known, const auto &) { wanted |= quint64{1} << known; });
+    describe(value, [&]<typename F>(int known, const F &) {
+        wanted |= kIsAdded<F> ? 0 : quint64{1} << known;
+    });
     return (seen & wanted) == wanted ? nullptr : "a field is missing";
 }
 

@@ -31,8 +31,25 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(25, state.owedPartitions);
     visit(26, List{state.forgotten, core::kForgottenMax});
     visit(27, state.expiredMs);
-    describeRetirement(state.retirement, visit, 27);
-    visit(31, state.wasRetired);
+    const auto added = asAdded(visit);
+    describeRetirement(state.retirement, added, 27);
+    added(31, state.wasRetired);
+}
+
+/// The fields that an export needs, and that had their present numbers before format 1.
+struct EarlyState : core::PersistedState
+{
+};
+void describe(Of<EarlyState> auto &state, auto &&visit)
+{
+    const auto added = asAdded(visit);
+    visit(1, state.node);
+    visit(3, state.clusterId);
+    visit(5, state.caughtUpOnce);
+    added(7, state.mayLack);
+    added(8, state.isForgotten);
+    added(16, state.layout.step);
+    added(19, state.layout.groups);
 }
 
 } // namespace dynakv::cluster::cbor
@@ -53,6 +70,10 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes)
         return base::Error{base::ErrorCode::Corrupt, "the node's stored state is damaged: " + why};
     };
     auto state = cbor::parseMap<core::PersistedState>(bytes.toByteArray());
+    if (!state && cbor::parseMap<cbor::EarlyState>(bytes.toByteArray()))
+        return {base::ErrorCode::Unsupported,
+                "a version from before format 1 wrote this file. Save its keys with `dynakvd "
+                "export`, start with an empty data directory, and load them with `dynakv import`"};
     if (!state)
         return damaged(state.error().message);
     if (std::ranges::adjacent_find(state->members, std::greater_equal(), &core::MemberRecord::id) !=
@@ -61,6 +82,14 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes)
     if (!std::ranges::is_sorted(state->revokedTokens, core::hasSmallerId))
         return damaged("tokens are not sorted by id");
     return state;
+}
+
+base::Result<core::PersistedState> decodeStateToExport(QByteArrayView bytes)
+{
+    auto state = decodeState(bytes);
+    if (state || state.error().code != base::ErrorCode::Unsupported)
+        return state;
+    return core::PersistedState(*cbor::parseMap<cbor::EarlyState>(bytes.toByteArray()));
 }
 
 void followStoredState(const storage::Metas &metas, table::Table &table)

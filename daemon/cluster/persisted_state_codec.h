@@ -16,8 +16,12 @@ inline constexpr QByteArrayView kStateMetaName("state");
 /// Encodes the node's identity and member table as a CBOR map (docs/formats/cluster_wire.md). An
 /// older program can read the state of a newer one, because decodeState() ignores unknown keys.
 QByteArray encodeState(const core::PersistedState &state);
-/// Decodes what encodeState() returned. Fails with Corrupt if that is not exactly one valid map.
+/// Decodes what encodeState() returned. Fails with Corrupt if that is not exactly one valid map,
+/// and with Unsupported for a state from before format 1.
 base::Result<core::PersistedState> decodeState(QByteArrayView bytes);
+/// Also accepts a state from before format 1. That one has only the ids, the standing and the
+/// layout of its node, so no node may start with it.
+base::Result<core::PersistedState> decodeStateToExport(QByteArrayView bytes);
 
 /// A storage::FollowMetas. Sets the key of the hash tree early, so that the tree is built only
 /// once. Repeats the stored purges, and closes the holes in memory. Ignores a damaged state.

@@ -15,7 +15,7 @@
 namespace dynakv::core {
 
 /// Nodes with different numbers refuse each other. A receiver skips unknown fields and messages.
-/// But a missing field is an error, so a field that is added after a release must be made optional.
+/// A missing field is an error, so describe a new one as cbor::Added.
 inline constexpr quint16 kProtocol = 1;
 /// Limit for Hello::linked and the lists of Heartbeat.
 inline constexpr std::size_t kLinkedMax = 256;

@@ -13,6 +13,7 @@ namespace {
 constexpr quint32 kFrameMagic = 0x464B5944; // "DYKF" in the file.
 constexpr quint8 kOpMeta = 2;
 constexpr quint8 kOpDrop = 3;
+constexpr quint8 kOpPurge = 4;
 constexpr qsizetype kDropBytes = 6;
 constexpr qsizetype kHeaderCrcOffset = 44;
 constexpr qsizetype kMetaOverheadMax = 16;
@@ -77,6 +78,19 @@ base::Result<void> takeDrop(QByteArrayView &in, const EntrySink &sink)
     return {};
 }
 
+base::Result<void> takePurge(QByteArrayView &in, const EntrySink &sink)
+{
+    QByteArrayView rest = in.sliced(1);
+    const auto clock = takeLittleEndian<quint64>(rest);
+    const auto expiredMs = takeLittleEndian<qint64>(rest);
+    const QByteArrayView checked = in.chopped(rest.size());
+    if (!clock || !expiredMs || takeLittleEndian<quint32>(rest) != crc32c(checked))
+        return {base::ErrorCode::Corrupt, "purge: damaged"};
+    sink.purge({*clock, *expiredMs});
+    in = rest;
+    return {};
+}
+
 base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCheck check)
 {
     if (in.isEmpty())
@@ -86,7 +100,9 @@ base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCh
         return takeMeta(in, sink);
     if (op == kOpDrop)
         return takeDrop(in, sink);
-    if (op > kOpDrop)
+    if (op == kOpPurge)
+        return takePurge(in, sink);
+    if (op > kOpPurge)
         return {base::ErrorCode::Unsupported,
                 "an entry of an unknown kind, written by a newer version"};
     const auto record = decodeRecordView(in, check);
@@ -264,7 +280,8 @@ base::Result<void> readEntries(const FrameHeader &header, QByteArrayView payload
 EntrySink sinkInto(table::Table &table)
 {
     return {.record = [&table](const core::RecordView &record) { table.apply(record); },
-            .drop = [&table](quint8 partition) { table.drop(partition); }};
+            .drop = [&table](quint8 partition) { table.drop(partition); },
+            .purge = [&table](const core::PurgeBound &bound) { table.purgeAll(bound); }};
 }
 
 quint32 salvageEntries(QByteArrayView payload, const EntrySink &sink)

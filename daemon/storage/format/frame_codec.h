@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/purge_bound.h"
 #include "daemon/storage/commit.h"
 #include "daemon/storage/format/record_codec.h"
 #include "daemon/storage/format/superblock.h"
@@ -125,6 +126,8 @@ struct EntrySink
     std::function<void(QByteArrayView name, QByteArrayView value)> meta = [](auto, auto) {};
     /// A reader that keeps records must forget all that it has received of this partition.
     std::function<void(quint8 partition)> drop = [](quint8) {};
+    /// It must forget the purgeable records too. Only files from before format 1 have this entry.
+    std::function<void(const core::PurgeBound &)> purge = [](const auto &) {};
 };
 /// Returns a function for EntrySink::meta that puts the metas into \a metas.
 inline auto storeIn(Metas &metas)

@@ -113,7 +113,7 @@ base::Result<void> Walk::readFrame(const Frame &frame)
                                 ++m_report.metas;
                                 m_sink.meta(name, value);
                             },
-                            m_sink.drop};
+                            m_sink.drop, m_sink.purge};
     return readEntries(frame.header, frame.payload, sink, RecordCheck::Checksum);
 }
 

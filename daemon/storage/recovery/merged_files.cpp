@@ -16,43 +16,69 @@ base::Error fileChangedError()
 
 } // namespace
 
-base::Result<void> MergedFiles::add(const QString &path, const Choose &choose)
+base::Result<MergedFiles::Checked> MergedFiles::check(const QString &path) const
 {
-    Metas metas;
-    DropCounts drops = {};
-    const auto report = walkFile(
-        m_files, path, OnDamage::Stop,
-        {.meta = storeIn(metas), .drop = [&drops](quint8 partition) { ++drops[partition]; }});
+    Checked checked{path};
+    auto report = walkFile(m_files, path, OnDamage::Stop,
+                           {.meta = storeIn(checked.metas),
+                            .drop = [&checked](quint8 partition) { ++checked.drops[partition]; },
+                            .purge = [&checked](const auto &) { checked.hasPurge = true; }});
     if (!report)
         return report.error();
     if (!report->isIntact())
         return {base::ErrorCode::Corrupt,
                 path.toUtf8() + " is damaged; write its intact part to a new file with "
                                 "`dynakvd recover`, then export that"};
-    const auto chosen = choose(*report, metas);
-    if (!chosen)
-        return chosen.error();
+    checked.report = *std::move(report);
+    return checked;
+}
+
+base::Result<void> MergedFiles::add(const Checked &checked, const core::PartitionSet &chosen)
+{
+    if (checked.hasPurge)
+        return readWhole(checked.path, chosen);
+    const QString &path = checked.path;
+    const DropCounts &drops = checked.drops;
     auto opened = m_files.open(path, base::FileSystem::OpenMode::Read);
     if (!opened)
         return opened.error();
     const std::shared_ptr<base::File> file = *std::move(opened);
-    FileWindow window(*file, report->logEnd);
-    const Superblock &superblock = report->superblock;
+    FileWindow window(*file, checked.report.logEnd);
+    const Superblock &superblock = checked.report.superblock;
     if (superblock.indexOffset == 0) {
         FrameChain start = chainAtStart(superblock.identity, superblock.generation);
         start.nextSeq = superblock.logSeq;
-        return readLog(window, start, *chosen, drops);
+        return readLog(window, start, chosen, drops);
     }
     BaseLoader loader(m_files, path, window, superblock);
     const auto logStart = loader.readIndex();
     if (!logStart)
         return logStart.error();
-    for (std::size_t i = 0; i < chosen->size(); ++i) {
-        if (chosen->test(i) && drops[i] == 0)
+    for (std::size_t i = 0; i < chosen.size(); ++i) {
+        if (chosen[i] && drops[i] == 0)
             m_runs.push_back(
                 {static_cast<quint8>(i), file, loader.chainOf(i), loader.index().endOf(i)});
     }
-    return readLog(window, *logStart, *chosen, drops);
+    return readLog(window, *logStart, chosen, drops);
+}
+
+/// A purge in the log also applies to the base, so all records of such a file go through memory.
+base::Result<void> MergedFiles::readWhole(const QString &path, const core::PartitionSet &chosen)
+{
+    table::Table whole;
+    if (const auto report = walkFile(m_files, path, OnDamage::Stop, sinkInto(whole)); !report)
+        return report.error();
+    const auto take = [this](const core::RecordView &record) {
+        m_logs.apply(record);
+        return true;
+    };
+    for (std::size_t i = 0; i < chosen.size(); ++i) {
+        table::Bound bound;
+        while (chosen[i] &&
+               whole.visitSlice(static_cast<quint8>(i), bound, take) != table::Walk::Ended) {
+        }
+    }
+    return {};
 }
 
 /// All logs share one table. So a drop cannot empty it, and the records before a drop are skipped.

@@ -20,9 +20,16 @@ namespace dynakv::storage {
 class MergedFiles
 {
 public:
-    /// Returns the partitions to take from a file, or why the file must not be used.
-    using Choose =
-        std::function<base::Result<core::PartitionSet>(const FileReport &, const Metas &)>;
+    using DropCounts = std::array<int, core::kPartitionCount>;
+    /// A file whose bytes are all intact.
+    struct Checked
+    {
+        QString path = {};
+        FileReport report = {};
+        Metas metas = {};
+        DropCounts drops = {};
+        bool hasPurge = false;
+    };
     using Visitor = std::function<base::Result<void>(const core::Record &)>;
 
     explicit MergedFiles(base::FileSystem &files)
@@ -30,13 +37,14 @@ public:
     {
     }
 
-    /// Checks every byte of the file at \a path, and adds its records. Corrupt if it is damaged.
-    base::Result<void> add(const QString &path, const Choose &choose);
+    /// Checks every byte of the file at \a path. Corrupt if it is damaged.
+    [[nodiscard]] base::Result<Checked> check(const QString &path) const;
+    /// Adds the records of the \a chosen partitions.
+    base::Result<void> add(const Checked &checked, const core::PartitionSet &chosen);
     /// Passes the records to \a visit, tombstones included, up to the first error. Call it once.
     base::Result<void> read(const Visitor &visit);
 
 private:
-    using DropCounts = std::array<int, core::kPartitionCount>;
     struct Entry : core::KeyStamp
     {
         qint64 offset = 0; ///< Position of the record in its file.
@@ -52,6 +60,7 @@ private:
         std::vector<Entry> entries = {}; ///< The next records. The smallest key is the last one.
     };
 
+    base::Result<void> readWhole(const QString &path, const core::PartitionSet &chosen);
     base::Result<void> readLog(FileWindow &window, const FrameChain &start,
                                const core::PartitionSet &chosen, DropCounts dropsAhead);
     /// Fetches the entries behind the key \a after. At the end of \a run there are none.

@@ -3,6 +3,7 @@
 #include "daemon/table/table.h"
 #include "tests/daemon/cluster/random_messages.h"
 
+#include <QCborMap>
 #include <QTest>
 
 #include <algorithm>
@@ -48,6 +49,7 @@ private Q_SLOTS:
     void truncatedStateIsRefused();
     void trailingBytesAreRefused();
     void unknownKeyIsIgnored();
+    void onlyFieldsAfterFormat1MayBeMissing();
     void stateMatchesGoldenBytes();
     void unsortedMembersAreRefused();
     void damagedStateDoesNotCrash();
@@ -90,6 +92,21 @@ void TestPersistedStateCodec::unknownKeyIsIgnored()
     const auto back = decodeState(bytes);
     QVERIFY(back);
     QCOMPARE(*back, state);
+}
+
+void TestPersistedStateCodec::onlyFieldsAfterFormat1MayBeMissing()
+{
+    constexpr qint64 kLastKeyOfFormat1 = 27;
+    const QCborMap whole = QCborValue::fromCbor(encodeState({.node = 1})).toMap();
+    QCOMPARE_GT(whole.size(), kLastKeyOfFormat1);
+    for (const QCborValue &key : whole.keys()) {
+        QCborMap fields = whole;
+        fields.remove(key);
+        const auto back = decodeState(fields.toCborValue().toCbor());
+        QCOMPARE(back.ok(), key.toInteger() > kLastKeyOfFormat1);
+        if (back)
+            QCOMPARE(*back, core::PersistedState{.node = 1});
+    }
 }
 
 void TestPersistedStateCodec::stateMatchesGoldenBytes()

@@ -240,7 +240,7 @@ private Q_SLOTS:
         SimDisk disk(image);
         MergedFiles merged(disk);
         for (const auto &[path, bytes] : image.files)
-            QVERIFY(merged.add(path, [&](const auto &, const auto &) { return chosen; }));
+            QVERIFY(merged.add(merged.check(path).value(), chosen));
         std::vector<core::Record> records;
         QVERIFY(merged.read([&](const core::Record &record) {
             records.push_back(record);
@@ -250,6 +250,32 @@ private Q_SLOTS:
         for (const table::ListedKey &row : expected.list({}).keys)
             wanted.push_back(expected.find(row.key).value());
         QVERIFY(!wanted.empty() && records == wanted);
+    }
+
+    /// Commit f1adf706 wrote a purge when a single node met a cluster.
+    void olderRecordCountsAfterPurgeOfEarlyFile()
+    {
+        const Superblock superblock{{QByteArray("0123456789abcdef"), 1}};
+        CommitRequest deleted = put(kDropped, 0, {}, 10);
+        deleted.records[0].kind = core::RecordKind::Tombstone;
+        const CommitRequest later = put(kDropped, 0, "of the cluster", 5);
+        FrameBuilder frame;
+        QVERIFY(frame.add(deleted));
+        frame.addEncoded(QByteArray::fromHex("04 1400000000000000 1e00000000000000 7d559805"), 1);
+        QVERIFY(frame.add(later));
+        DiskImage image;
+        image.files[QStringLiteral("/early")] =
+            encodeSuperblock(superblock).repeated(2) +
+            frame.seal(chainAtStart(superblock.identity, 1), kDataOffset).toByteArray();
+        SimDisk disk(image);
+        MergedFiles merged(disk);
+        QVERIFY(merged.add(merged.check(QStringLiteral("/early")).value(), ~core::PartitionSet()));
+        std::vector<core::Record> records;
+        QVERIFY(merged.read([&](const core::Record &record) {
+            records.push_back(record);
+            return base::Result<void>();
+        }));
+        QVERIFY(records == later.records);
     }
 };
 
