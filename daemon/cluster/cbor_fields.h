@@ -346,6 +346,7 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
     visit(11, AtMost{member.standing, core::Standing::New});
     visit(12, Bytes{member.name.host, kHostBytesMax, hostFault});
     visit(13, member.name.port);
+    asAdded(visit)(14, member.knownLevel);
 }
 
 void put(Output &out, const core::Groups &groups);

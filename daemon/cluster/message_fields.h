@@ -87,6 +87,9 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(20, m.isRefused);
     describeRetirement(m.retirement, visit, 20);
     visit(24, m.watermark);
+    const auto added = asAdded(visit);
+    added(25, m.knownLevel);
+    added(26, m.featureLevel);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)
@@ -137,6 +140,8 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(42, m.consent.member);
     visit(43, m.consent.downMs);
     visit(44, Text{m.tokenWarning, kReasonTextMax});
+    const auto added = asAdded(visit);
+    added(45, m.featureLevel);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

@@ -200,7 +200,7 @@ void NodeDriver::apply(core::SaveState &save)
     // Always sync, whatever the durability mode: the node tells its peers what this state says, so
     // it must still be true after a crash.
     request.durability = core::Durability::Sync;
-    request.metas[kStateMetaName.toByteArray()] = encodeState(save.state);
+    request.metas = metasOf(save.state);
     m_storage.commit(std::move(request),
                      [this, revision = save.revision](const storage::CommitResult &result) {
                          using Status = storage::CommitResult::Status;

@@ -110,7 +110,7 @@ base::Result<void> NodeService::prepareIdentity()
     core::beginRun(state, m_config.node.bootId);
     m_storage.makeSpaceForStart();
     storage::CommitRequest request;
-    request.metas[kStateMetaName.toByteArray()] = encodeState(state);
+    request.metas = metasOf(state);
     if (const auto stored = m_storage.commitAndWait(std::move(request)); !stored)
         return {stored.error().code,
                 "cannot record this start in the data file: " + stored.error().message};

@@ -34,6 +34,7 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     const auto added = asAdded(visit);
     describeRetirement(state.retirement, added, 27);
     added(31, state.wasRetired);
+    added(32, state.featureLevel);
 }
 
 /// The fields that an export needs, and that had their present numbers before format 1.
@@ -62,6 +63,14 @@ QByteArray encodeState(const core::PersistedState &state)
     cbor::Output out{bytes};
     cbor::writeMap(out, state);
     return bytes;
+}
+
+storage::Metas metasOf(const core::PersistedState &state)
+{
+    storage::Metas metas{{kStateMetaName.toByteArray(), encodeState(state)}};
+    if (state.featureLevel > core::kFirstLevel)
+        metas[storage::kLevelMetaName.toByteArray()] = QByteArray::number(state.featureLevel);
+    return metas;
 }
 
 base::Result<core::PersistedState> decodeState(QByteArrayView bytes)

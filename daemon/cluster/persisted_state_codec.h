@@ -13,9 +13,10 @@ namespace dynakv::cluster {
 /// Name of the node's state in the data file.
 inline constexpr QByteArrayView kStateMetaName("state");
 
-/// Encodes the node's identity and member table as a CBOR map (docs/formats/cluster_wire.md). An
-/// older program can read the state of a newer one, because decodeState() ignores unknown keys.
+/// Encodes the node's identity and member table as a CBOR map (docs/formats/cluster_wire.md).
 QByteArray encodeState(const core::PersistedState &state);
+/// Returns what a commit has to store of \a state: its encoding, and its feature level.
+storage::Metas metasOf(const core::PersistedState &state);
 /// Decodes what encodeState() returned. Fails with Corrupt if that is not exactly one valid map,
 /// and with Unsupported for a state from before format 1.
 base::Result<core::PersistedState> decodeState(QByteArrayView bytes);

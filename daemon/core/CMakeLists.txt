@@ -8,6 +8,7 @@ dynakv_library(dynakv_core
         data/cluster_view.h data/cluster_view.cpp
         data/effect.h data/effect.cpp
         data/event.h
+        data/feature_level.h
         data/history.h data/history.cpp
         data/hybrid_clock.h data/hybrid_clock.cpp
         data/invariant.h
@@ -43,6 +44,7 @@ dynakv_library(dynakv_core
 
         membership/admission.h membership/admission.cpp
         membership/dissemination.h membership/dissemination.cpp
+        membership/feature_levels.h membership/feature_levels.cpp
         membership/founding.h membership/founding.cpp
         membership/liveness.h membership/liveness.cpp
         membership/own_address.h membership/own_address.cpp

@@ -134,6 +134,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;
     self.run = m_node.config.bootId;
+    self.knownLevel = m_node.config.knownLevel;
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
     const bool hasRun = stored != m_node.state.members.end();
     if (hasRun) {
@@ -234,6 +235,7 @@ ClusterView Node::Impl::view() const
             m_node.state.isOut() ? MemberState::Left : shownStateOf(m_node, member, m_now.monoMs);
         row.isSelf = isSelf;
         row.programVersion = member.programVersion;
+        row.knownLevel = member.knownLevel;
         row.holdsPurgeBack = purgeHolders.contains(id);
         const HintedHandoff::Backlog backlog = m_handoff.backlogOf(id, m_now.monoMs);
         row.hintsPending = backlog.hints;
@@ -270,6 +272,7 @@ ClusterView Node::Impl::view() const
     std::ranges::sort(view.members, {}, &MemberView::id);
     view.isBehind = m_leases.isBehind(m_now.monoMs);
     view.lease = m_leases.lease();
+    view.featureLevel = m_node.featureLevel;
     view.watchResets = m_requests.watchResets();
     view.clock = {m_now, m_node.clockVote.correctionMs()};
     view.heldUpTo = m_purger.watermark().holdsUpTo();

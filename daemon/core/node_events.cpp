@@ -194,6 +194,8 @@ void Node::Impl::on(const Tick &tick)
     m_purger.raiseFloor(m_now);
     renewClockMark();
     updateReadiness();
+    if (!m_founding.isBound() || m_node.members.hasMetOthers()) // The other founders may be older.
+        raiseLevel(m_levels.common());
     if (m_retiring.tick(turn()))
         followRetirement();
     m_purger.tick(turn());
@@ -253,6 +255,10 @@ void Node::Impl::on(const StateSaved &saved)
     m_purger.saved(turn());
     if (m_retiring.saved())
         m_node.links.beatToAll(m_now.monoMs);
+    if (m_levels.saved(turn())) {
+        m_node.links.beatToAll(m_now.monoMs);
+        m_isViewDirty = true;
+    }
     m_requests.stateSaved(turn());
     m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;
     updateReadiness();

@@ -30,6 +30,8 @@ std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
 
 void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
 {
+    if (heartbeat.featureLevel <= link.theirs->knownLevel) // Otherwise it would close this link.
+        raiseLevel(heartbeat.featureLevel);
     if (!heardRetirement(link, heartbeat.retirement, heartbeat.holdings.watermark))
         return;
     m_isViewDirty |=
@@ -128,6 +130,7 @@ void Node::Impl::sendHeartbeats()
     beat.diskFreeBytes = m_node.disk.freeBytes(beat.bytes);
     beat.mayLack = m_node.state.mayLack;
     beat.holdings = m_purger.holdings();
+    beat.featureLevel = m_node.featureLevel;
     beat.retirement = m_retiring.stored();
     beat.consent = m_retiring.consent(m_now.monoMs);
     beat.confirmed = m_mover.confirmed();

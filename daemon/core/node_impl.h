@@ -3,6 +3,7 @@
 
 #include "daemon/core/health.h"
 #include "daemon/core/membership/dissemination.h"
+#include "daemon/core/membership/feature_levels.h"
 #include "daemon/core/membership/founding.h"
 #include "daemon/core/membership/own_address.h"
 #include "daemon/core/membership/replacement.h"
@@ -134,6 +135,8 @@ private:
     bool settleDuplicate(Link &link, const Hello &hello);
     void establish(Link &link);
     void refuse(Link &link, Refusal::Reason reason, const QByteArray &text);
+    bool refuseByLevel(Link &link);
+    void raiseLevel(FeatureLevel level);
     enum class Redial : quint8 { Soon, Later };
     void dropLink(LinkId id, Redial redial = Redial::Soon, const QByteArray &fault = {});
     void forgetLink(LinkId id, Redial redial, const QByteArray &fault);
@@ -212,9 +215,10 @@ private:
     Liveness m_liveness{m_node, m_node.detector};         ///< Finds members that are down.
     Replacement m_replacement{m_node};               ///< Lets a new node replace a lost machine.
     Revocations m_revocations{m_node, m_node.saver}; ///< Spreads the revoked tokens.
-    CatchUp m_catchUp{m_node};                       ///< Decides when this node serves.
-    ClusterMemory m_clusterMemory{m_node};           ///< Refuses values when a member is full.
-    HintedHandoff m_handoff{m_node};                 ///< Sends members the writes that they missed.
+    FeatureLevels m_levels{m_node, m_node.saver, m_node.featureLevel};
+    CatchUp m_catchUp{m_node};             ///< Decides when this node serves.
+    ClusterMemory m_clusterMemory{m_node}; ///< Refuses values when a member is full.
+    HintedHandoff m_handoff{m_node};       ///< Sends members the writes that they missed.
     AntiEntropy m_sync{m_node, m_node.links,
                        m_node.random}; ///< Repairs the rest by comparing hash trees.
     SyncResponder m_responder{m_node};

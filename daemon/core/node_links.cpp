@@ -103,6 +103,8 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.isRefused = m_node.state.isRefused;
     hello.retirement = m_retiring.stored();
     hello.watermark = m_node.state.watermark;
+    hello.knownLevel = m_node.config.knownLevel;
+    hello.featureLevel = m_node.featureLevel;
     hello.programVersion = m_node.config.programVersion;
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
@@ -163,6 +165,8 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                           "; clusters never merge: only a node that is empty or has run alone "
                           "joins, through its own JOIN");
     }
+    if (refuseByLevel(link))
+        return;
     if (admission == Admission::Join && hello.clusterId != m_node.state.clusterId) {
         if (m_node.state.clusterId != 0 || hello.clusterId != m_chosenCluster)
             return dropLink(link.id); // Its choice has changed since its Hello.
@@ -186,6 +190,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                       "node " + toHex16(hello.node) + " has run at " + known->api.toString() +
                           " with newer data than it has now");
     }
+    raiseLevel(hello.featureLevel);
     if (!heardRetirement(link, hello.retirement, hello.watermark))
         return;
     if (hello.node == m_node.retired()) // This node's Hello has told it why.
@@ -281,6 +286,28 @@ void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &te
     if (reason == Refusal::Reason::ForeignCluster)
         return dropLink(link.id, Redial::Later, "another cluster answers");
     dropLink(link.id);
+}
+
+/// Closes \a link if one of its nodes does not know the level of the cluster. Returns true then.
+bool Node::Impl::refuseByLevel(Link &link)
+{
+    const QByteArray text = m_levels.refusalOf(*link.theirs);
+    if (text.isEmpty())
+        return false;
+    warn("refused the link with " + link.peerHost + ": " + text);
+    // For this reason, the first release shows the text as its state, and dials less often.
+    send(link.id, Refusal{Refusal::Reason::ForeignCluster, text});
+    dropLink(link.id, Redial::Later, text);
+    return true;
+}
+
+/// Stores \a level if it is new, and closes the links with older nodes.
+void Node::Impl::raiseLevel(FeatureLevel level)
+{
+    if (!m_levels.raise(level))
+        return;
+    for (const LinkId id : m_node.links.established())
+        refuseByLevel(m_node.links.at(id));
 }
 
 /// Closes a link. Redial::Later is for one that led to another cluster, to this node itself or to

@@ -16,6 +16,9 @@ void Node::Impl::applyGossip(Link &link, const Gossip &gossip)
         if (m_node.state.isOut() || m_identity == Identity::GivenUp)
             return;
         const MemberRecord *known = m_node.members.find(update.id);
+        if (known != nullptr && known->knownLevel < update.knownLevel &&
+            m_node.members.noteLevel(update))
+            m_node.saver.membersChanged(m_now.monoMs);
         if (known != nullptr && update.id != m_node.state.node && !isNewer(update, *known))
             continue; // That is nearly all of a whole table.
         const Liveness::Verdict verdict = m_liveness.judge(update, from, m_now.monoMs);

@@ -20,6 +20,10 @@ using Metas = std::map<QByteArray, QByteArray>;
 /// missing, and empties this value.
 inline constexpr QByteArrayView kLossMetaName("loss");
 
+/// Name of the meta with the feature level of the cluster, as decimal text. No program reads a file
+/// whose level it does not know.
+inline constexpr QByteArrayView kLevelMetaName("level");
+
 /// The result of opening the file, for operators.
 struct OpenReport
 {

@@ -14,6 +14,7 @@ dynakv_tests(sim_tests
         membership/tst_founding membership/tst_joining_node membership/tst_large_cluster membership/tst_leave
         membership/tst_lone_accuser membership/tst_monitors membership/tst_names membership/tst_new_addresses
         membership/tst_replaced_nodes membership/tst_revocations membership/tst_single_nodes
+        membership/tst_feature_levels
         placement/tst_copies placement/tst_full_members placement/tst_move_steps placement/tst_moves
         placement/tst_partitions placement/tst_capacity
         repair/tst_missed_writes repair/tst_purge repair/tst_purge_faults repair/tst_repair repair/tst_retiring

@@ -97,13 +97,13 @@ QByteArray overview(const ClusterStatus &status)
     if (const auto &placement = status.placement; status.isSpread())
         data = "about " + countText(placement.keys, "key") + ", " + sizeText(placement.bytes);
     const std::vector<MemberProblem> problems = problemsOf(status);
-    QByteArray text = "cluster  " +
-                      (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
-                      "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
-                      " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
-                      lineOf("memory", memory) + lineOf("capacity", capacityText(status)) +
-                      layoutLines(status) + lineOf("moves", movesText(status)) + "health   " +
-                      (problems.empty() ? "good" : "needs attention") + '\n';
+    QByteArray text =
+        "cluster  " + (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
+        "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
+        " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
+        lineOf("memory", memory) + lineOf("capacity", capacityText(status)) + layoutLines(status) +
+        lineOf("moves", movesText(status)) + lineOf("level", levelText(status)) + "health   " +
+        (problems.empty() ? "good" : "needs attention") + '\n';
     for (const MemberProblem &problem : problems)
         text += "  - " + safe(problem.detail) + '\n';
     return text;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/cluster_counts.h"
+#include "daemon/core/data/feature_level.h"
 #include "daemon/core/data/layout.h"
 #include "daemon/core/data/time.h"
 #include "daemon/core/data/version.h"
@@ -130,6 +131,7 @@ struct MemberView
     std::vector<NodeId> unreached = {}; ///< See Heartbeat.
     std::vector<NodeId> slow = {};
     std::optional<base::api::MemoryUse> memory = {};
+    FeatureLevel knownLevel = kFirstLevel; ///< See MemberRecord.
     bool operator==(const MemberView &) const = default;
 };
 
@@ -223,6 +225,7 @@ struct ClusterView
     ClusterCounts counts = {};
     PlacementView placement = {};
     ReadLease lease = {};
+    FeatureLevel featureLevel = kFirstLevel; ///< See NodeContext.
 
     [[nodiscard]] bool takesWrites() const
     {

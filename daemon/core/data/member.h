@@ -62,6 +62,9 @@ struct MemberRecord
     /// The name in the node's own list of join addresses that leads to it alone. Empty: none.
     /// A new machine with this name replaces a lost one, see Replacement.
     base::Endpoint name = {};
+    /// The highest level that the process `run` knows. Older nodes pass records on without it. So
+    /// it is neither hashed nor ranked, see MemberTable::noteLevel().
+    FeatureLevel knownLevel = kFirstLevel;
     bool operator==(const MemberRecord &) const = default;
 };
 
@@ -138,9 +141,10 @@ struct PersistedState
     /// A random number for each of the last starts, the oldest first. The last one belongs to
     /// `generation`, the one before it to the generation before, and so on.
     std::vector<quint64> runs = {};
-    std::vector<NodeId> forgotten = {}; ///< See MemberTable::forgotten().
-    Retirement retirement = {};         ///< The last one that this node knows.
-    bool wasRetired = false;            ///< Whether a retirement is the reason for `mayLack`.
+    std::vector<NodeId> forgotten = {};      ///< See MemberTable::forgotten().
+    Retirement retirement = {};              ///< The last one that this node knows.
+    bool wasRetired = false;                 ///< Whether a retirement is the reason for `mayLack`.
+    FeatureLevel featureLevel = kFirstLevel; ///< The level of the cluster, see FeatureLevels.
 
     /// Whether the node has or has had another member.
     [[nodiscard]] bool hasMetOthers() const { return members.size() + forgotten.size() > 1; }

@@ -49,9 +49,11 @@ struct Hello
     std::vector<NodeId> linked = {};
     /// See PersistedState::runs. Empty: the file was damaged, so it may have lost some.
     std::vector<quint64> runs = {};
-    bool isRefused = false;     ///< See PersistedState::isRefused.
-    Retirement retirement = {}; ///< The last one that the sender has stored.
-    quint64 watermark = 0;      ///< See Holdings.
+    bool isRefused = false;                  ///< See PersistedState::isRefused.
+    Retirement retirement = {};              ///< The last one that the sender has stored.
+    quint64 watermark = 0;                   ///< See Holdings.
+    FeatureLevel knownLevel = kFirstLevel;   ///< See NodeConfig.
+    FeatureLevel featureLevel = kFirstLevel; ///< The level that the sender has stored.
 
     bool operator==(const Hello &) const = default;
 };
@@ -132,7 +134,8 @@ struct Heartbeat
     MemoryUse memory = {};
     Retirement retirement = {}; ///< See Hello.
     Consent consent = {};
-    QByteArray tokenWarning = {}; ///< See ApiState.
+    QByteArray tokenWarning = {};            ///< See ApiState.
+    FeatureLevel featureLevel = kFirstLevel; ///< See Hello.
     bool operator==(const Heartbeat &) const = default;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/feature_level.h"
 #include "daemon/core/data/update.h"
 #include "shared/base/endpoint.h"
 
@@ -33,6 +34,7 @@ struct NodeConfig
     QByteArray zone = {}; ///< Copies of a key go to different zones, if possible. Empty: none.
     int copies = kCopiesDefault; ///< The copies of each key, until an operator sets the number.
     UpdateFunctions functions = {};
+    FeatureLevel knownLevel = kKnownLevel; ///< The highest level that this program knows.
 };
 
 } // namespace dynakv::core

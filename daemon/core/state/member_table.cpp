@@ -4,6 +4,7 @@
 #include "daemon/core/data/invariant.h"
 #include "daemon/core/data/key_hash.h"
 
+#include <algorithm>
 #include <tuple>
 
 namespace dynakv::core {
@@ -43,7 +44,20 @@ bool MemberTable::merge(const MemberRecord &record)
     const MemberRecord *known = find(record.id);
     if (known != nullptr ? !isNewer(record, *known) : hasLeft(record.id))
         return false;
-    put(record);
+    MemberRecord merged = record;
+    if (known != nullptr && known->run == record.run)
+        merged.knownLevel = std::max(record.knownLevel, known->knownLevel);
+    put(merged);
+    return true;
+}
+
+bool MemberTable::noteLevel(const MemberRecord &record)
+{
+    const auto known = m_members.find(record.id);
+    if (known == m_members.end() || known->second.run != record.run ||
+        known->second.knownLevel >= record.knownLevel)
+        return false;
+    known->second.knownLevel = record.knownLevel;
     return true;
 }
 

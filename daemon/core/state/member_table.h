@@ -26,6 +26,9 @@ public:
 
     /// Takes \a record if it is newer. Returns whether the table has changed.
     bool merge(const MemberRecord &record);
+    /// Takes the level of \a record if it is higher and about the same run, also if the record is
+    /// not newer. Returns true then.
+    bool noteLevel(const MemberRecord &record);
     /// Replaces this node's own record.
     void setSelf(const MemberRecord &record);
     /// Compares this node's own record with the \a word of another node about it. If that is newer,

@@ -35,6 +35,8 @@ struct NodeContext
     const RecordSource &records;
     StateSaver saver;
     const PersistedState &state = saver.state();
+    /// The level whose features this node may use: the one on its disk. See FeatureLevels.
+    FeatureLevel featureLevel = state.featureLevel;
     /// The last number given to a ticket or a message. Each part may take the next one.
     mutable quint64 ids = 0;
     Random random{config.seed};

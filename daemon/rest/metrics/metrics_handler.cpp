@@ -299,6 +299,8 @@ void addMembers(MetricsText &text, const core::ClusterView &view)
                view.isBehind ? 1 : 0);
     text.gauge("takes_writes", "0 while this node refuses values or all writes.",
                view.takesWrites() ? 1 : 0);
+    text.gauge("cluster_feature_level", "The feature level that this node has stored.",
+               qint64{view.featureLevel});
     text.family("cluster_problems", Type::Gauge,
                 "What needs attention, by code: on how many members, as this node sees them.");
     for (std::size_t i = 0; i < core::kProblemKinds; ++i) {

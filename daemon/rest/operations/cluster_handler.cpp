@@ -59,7 +59,8 @@ base::api::MemberStatus toStatus(const core::MemberView &member)
             idsOf(member.unreached),
             idsOf(member.slow),
             member.redisPort,
-            member.memory};
+            member.memory,
+            member.knownLevel};
 }
 
 base::api::PlacementStatus toStatus(const core::PlacementView &view)
@@ -114,6 +115,7 @@ base::api::ClusterStatus toStatus(const core::ClusterView &view)
     if (view.readiness != core::Readiness::Ready)
         status.detail = readinessDetail(view);
     status.takesWrites = view.takesWrites();
+    status.featureLevel = view.featureLevel;
     if (view.purgedUpToMs != 0)
         status.purgedUpToMs = view.purgedUpToMs;
     for (const core::MemberView &member : view.members)

@@ -14,6 +14,8 @@ constexpr quint32 kFrameMagic = 0x464B5944; // "DYKF" in the file.
 constexpr quint8 kOpMeta = 2;
 constexpr quint8 kOpDrop = 3;
 constexpr quint8 kOpPurge = 4;
+/// The meta of the feature level has its own op, because the first release skips unknown metas.
+constexpr quint8 kOpLevel = 5;
 constexpr qsizetype kDropBytes = 6;
 constexpr qsizetype kHeaderCrcOffset = 44;
 constexpr qsizetype kMetaOverheadMax = 16;
@@ -32,7 +34,7 @@ quint32 seedOf(quint32 fileSeed, qint64 offset)
 void encodeMeta(QByteArrayView name, QByteArrayView value, QByteArray &out)
 {
     const qsizetype start = out.size();
-    putLittleEndian(kOpMeta, out);
+    putLittleEndian(name == kLevelMetaName ? kOpLevel : kOpMeta, out);
     std::array<char, 8> lengths;
     char *end = lengths.data();
     putLength(name.size(), end);
@@ -55,7 +57,12 @@ base::Result<void> takeMeta(QByteArrayView &in, const EntrySink &sink)
     QByteArrayView behind = in.sliced(checked.size());
     if (takeLittleEndian<quint32>(behind) != crc32c(checked))
         return corrupt;
-    sink.meta(rest.first(*nameBytes), rest.sliced(*nameBytes, *valueBytes));
+    const QByteArrayView name = rest.first(*nameBytes);
+    const QByteArrayView value = rest.sliced(*nameBytes, *valueBytes);
+    if (const uint level = name == kLevelMetaName ? value.toUInt() : 0; level > core::kKnownLevel)
+        return {base::ErrorCode::Unsupported,
+                "feature level " + QByteArray::number(level) + ", written by a newer version"};
+    sink.meta(name, value);
     in = behind;
     return {};
 }
@@ -96,13 +103,13 @@ base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCh
     if (in.isEmpty())
         return {base::ErrorCode::Corrupt, "fewer entries than its header says"};
     const auto op = static_cast<quint8>(in[0]);
-    if (op == kOpMeta)
+    if (op == kOpMeta || op == kOpLevel)
         return takeMeta(in, sink);
     if (op == kOpDrop)
         return takeDrop(in, sink);
     if (op == kOpPurge)
         return takePurge(in, sink);
-    if (op > kOpPurge)
+    if (op > kOpLevel)
         return {base::ErrorCode::Unsupported,
                 "an entry of an unknown kind, written by a newer version"};
     const auto record = decodeRecordView(in, check);

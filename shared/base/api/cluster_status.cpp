@@ -55,6 +55,7 @@ void writeMember(JsonWriter &json, const MemberStatus &member)
     json.flag("self", member.isSelf);
     if (!member.version.isEmpty())
         json.text("version", member.version);
+    json.integer("known_level", member.knownLevel);
     if (member.keys)
         json.integer("keys", *member.keys);
     if (member.bytes)
@@ -126,6 +127,7 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     member.sinceMs = reader.timestamp("since");
     member.isSelf = reader.optionalFlag("self");
     member.version = reader.optionalText("version");
+    member.knownLevel = reader.optionalInteger("known_level").value_or(1);
     member.keys = reader.optionalInteger("keys");
     member.bytes = reader.optionalInteger("bytes");
     member.rttMs = reader.optionalNumber("rtt_ms");
@@ -232,6 +234,22 @@ std::vector<MemberProblem> problemsOf(const ClusterStatus &status)
     return problems;
 }
 
+QByteArray levelText(const ClusterStatus &status)
+{
+    qint64 highest = status.featureLevel;
+    for (const MemberStatus &member : status.members)
+        highest = std::max(highest, member.knownLevel);
+    QByteArrayList older;
+    for (const MemberStatus &member : status.members) {
+        if (member.knownLevel < highest && member.state != "left")
+            older += member.address;
+    }
+    return QByteArray::number(status.featureLevel) +
+           (older.isEmpty()
+                ? QByteArray()
+                : "; for level " + QByteArray::number(highest) + ", upgrade " + older.join(", "));
+}
+
 QByteArray toJson(const ClusterStatus &status)
 {
     JsonWriter json;
@@ -243,6 +261,7 @@ QByteArray toJson(const ClusterStatus &status)
     if (!status.detail.isEmpty())
         json.text("detail", status.detail);
     json.flag("takes_writes", status.takesWrites);
+    json.integer("feature_level", status.featureLevel);
     json.beginArray("members");
     for (const MemberStatus &member : status.members)
         writeMember(json, member);
@@ -266,6 +285,7 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
     status.state = reader.text("state");
     status.detail = reader.optionalText("detail");
     status.takesWrites = reader.optionalFlag("takes_writes");
+    status.featureLevel = reader.optionalInteger("feature_level").value_or(1);
     status.purgedUpToMs = reader.optionalTimestamp("purged_up_to");
     const QJsonArray members = reader.array("members");
     if (!reader.ok())

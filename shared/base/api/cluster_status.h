@@ -63,6 +63,7 @@ struct MemberStatus
     QByteArrayList slow = {};      ///< Ids of members to which its connection is slow.
     qint64 redisPort = 0;          ///< 0: it has no Redis port, or is not reached.
     std::optional<MemoryUse> memory = {}; ///< Empty if it is not reached.
+    qint64 knownLevel = 1;                ///< The highest feature level that its last start knows.
 
     /// Returns whether one of its problems has \a code.
     [[nodiscard]] bool has(const char *code) const;
@@ -123,6 +124,7 @@ struct ClusterStatus
     PlacementStatus placement = {};
     /// Only with `?placement`. It has kPartitions entries.
     std::optional<QList<GroupStatus>> groups = {};
+    qint64 featureLevel = 1; ///< The level of the cluster. A node of level 1 may not tell it.
 
     /// Returns the entry of the answering node. It is empty if the response has none.
     [[nodiscard]] MemberStatus self() const;
@@ -133,6 +135,9 @@ struct ClusterStatus
 
 /// Returns the problems of all members.
 std::vector<MemberProblem> problemsOf(const ClusterStatus &status);
+
+/// Returns the feature level, and the members to upgrade if others know a higher one.
+QByteArray levelText(const ClusterStatus &status);
 
 QByteArray toJson(const ClusterStatus &status);
 /// Fails with Invalid if a required field is missing or a field has the wrong type. Ignores unknown

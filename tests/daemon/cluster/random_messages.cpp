@@ -67,6 +67,7 @@ core::MemberRecord RandomMessages::member()
     member.run = number();
     member.standing = static_cast<core::Standing>(m_random.bounded(3));
     member.name = {host(), static_cast<quint16>(number())};
+    member.knownLevel = static_cast<core::FeatureLevel>(number());
     return member;
 }
 
@@ -243,7 +244,11 @@ core::Message RandomMessages::message(std::size_t index)
                            host(),
                            std::vector(m_random.bounded(3U), number()),
                            std::vector(m_random.bounded(3U), number()),
-                           coin()};
+                           coin(),
+                           {number(), number(), number()},
+                           number(),
+                           static_cast<core::FeatureLevel>(number()),
+                           static_cast<core::FeatureLevel>(number())};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no"};
     case 2:

@@ -35,6 +35,21 @@ bool isRefused(const Frame &frame)
     return !message && message.error().code == base::ErrorCode::Corrupt;
 }
 
+/// Checks both directions with \a releasedHex, the frame of the first release for \a message: it is
+/// read as that message, and today's frame only has more fields at its end.
+void checkReleasedBytes(const core::Message &message, const QByteArray &releasedHex)
+{
+    constexpr qsizetype kMapHeadBytes = 2;
+    FrameParser parser;
+    parser.feed(kPreamble.toByteArray() + QByteArray::fromHex(releasedHex));
+    const Frame released = parser.next().value();
+    QVERIFY(decodeMessage(released).value() == message);
+    const Frame frame = frameOf(message);
+    QCOMPARE(frame.type, released.type);
+    QCOMPARE(frame.body.first(released.body.size()).sliced(kMapHeadBytes).toHex(),
+             released.body.sliced(kMapHeadBytes).toHex());
+}
+
 } // namespace
 
 class TestMessageCodec : public QObject
@@ -100,12 +115,12 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.hasMembers = true;
     hello.programVersion = "0.1.0";
     hello.runs = {6, 7};
-    QCOMPARE(encodeMessage(hello).toHex(), "000000490100b818"
-                                           "0101021b11223344556677880318a104030507"
-                                           "064007191a0508194115"
-                                           "09f50a200b000c45302e312e30"
-                                           "0d000ef40f001000114012801382060714f4"
-                                           "150016001700181800");
+    checkReleasedBytes(hello, "000000490100b818"
+                              "0101021b11223344556677880318a104030507"
+                              "064007191a0508194115"
+                              "09f50a200b000c45302e312e30"
+                              "0d000ef40f001000114012801382060714f4"
+                              "150016001700181800");
 }
 
 // Golden bytes: every later version must be able to read them.
@@ -140,17 +155,17 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.retirement = {4, 5, 6};
     beat.consent = {7, 8};
     beat.tokenWarning = "t";
-    QCOMPARE(encodeMessage(beat).toHex(), "000000bc0300b82a"
-                                          "0107021b0123456789abcdef031bfffffffffffffffe"
-                                          "041b0000018bcfe56800051913880600072008030919012c0af5"
-                                          "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
-                                          "13190384"
-                                          "14071504160017f4181820181af4181bf4181c00181d80"
-                                          "181e8105181f0218200318211918eb"
-                                          "182281061823582002000000000000000000000000000000"
-                                          "00000000000000000000000000000000"
-                                          "182401182502182603182704182805182906182a07182b08"
-                                          "182c4174");
+    checkReleasedBytes(beat, "000000bc0300b82a"
+                             "0107021b0123456789abcdef031bfffffffffffffffe"
+                             "041b0000018bcfe56800051913880600072008030919012c0af5"
+                             "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
+                             "13190384"
+                             "14071504160017f4181820181af4181bf4181c00181d80"
+                             "181e8105181f0218200318211918eb"
+                             "182281061823582002000000000000000000000000000000"
+                             "00000000000000000000000000000000"
+                             "182401182502182603182704182805182906182a07182b08"
+                             "182c4174");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()

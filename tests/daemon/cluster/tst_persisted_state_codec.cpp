@@ -29,6 +29,7 @@ core::PersistedState sampleState(quint32 seed)
     state.owedPartitions.set(seed % 256);
     state.clockMark = {quint64{seed} << 30, qint64{seed}};
     state.runs = {seed, 5};
+    state.featureLevel = seed % 2 == 0 ? core::kFirstLevel : core::kKnownLevel;
     state.forgotten = {seed + 7};
     RandomMessages random(seed);
     for (quint32 i = 0; i < seed; ++i)
@@ -122,9 +123,9 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.retirement = {0xb2, 2, 6};
     state.wasRetired = true;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b81f0118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
+             QByteArray("b8200118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
                         "1000110012001340140015001680170018180018195820") +
-                 QByteArray(64, '0') + "181a80181b00181c18b2181d02181e06181ff5");
+                 QByteArray(64, '0') + "181a80181b00181c18b2181d02181e06181ff5182001");
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

@@ -121,6 +121,7 @@ struct NodeBench
         peer.hello.clusterId = clusterId;
         peer.hello.node = id;
         peer.hello.generation = 1;
+        peer.hello.knownLevel = core::kKnownLevel;
         peer.hello.bootId = id;
         peer.hello.apiPort = 6660;
         peer.hello.clusterPort = 16660;

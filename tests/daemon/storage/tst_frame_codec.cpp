@@ -153,6 +153,23 @@ private Q_SLOTS:
                  base::ErrorCode::Corrupt);
     }
 
+    void fileOfAnUnknownLevelIsUnsupported()
+    {
+        for (const int level : {int{core::kKnownLevel}, core::kKnownLevel + 1}) {
+            FrameBuilder builder;
+            builder.addMeta(kLevelMetaName, QByteArray::number(level));
+            const QByteArrayView frame = builder.seal({kSeed, kOffset, kSeed, 1}, 0);
+            const QByteArrayView payload = frame.sliced(kFrameHeaderBytes);
+            QCOMPARE_GT(int{payload[0]}, 3); // The first release refuses these ops.
+            Metas metas;
+            const auto read = readEntries(readFrameHeader(frame, kSeed, kOffset).value(), payload,
+                                          {.meta = storeIn(metas)});
+            QCOMPARE(read.ok(), level == core::kKnownLevel);
+            QCOMPARE(metas.size(), read ? 1U : 0U);
+            QVERIFY(read || read.error().code == base::ErrorCode::Unsupported);
+        }
+    }
+
     void requestsBeyondTheLimitsAreRejected()
     {
         FrameBuilder builder;

@@ -77,6 +77,7 @@ class StoredData(real_nodes.NodeTest):
         with urllib.request.urlopen(f"http://{ADDRESSES[2]}/v1/cluster") as response:
             status = json.load(response)
         self.assertEqual((status["cluster_id"], len(status["members"])), (cluster_id, 3))
+        real_nodes.wait_for(lambda: b"\nlevel    2\n" in dynakv("status", "--node", ADDRESSES[0]).stdout)
         with urllib.request.urlopen(f"http://{ADDRESSES[1]}/v1/history?key=replaced&values=true") as response:
             self.assertEqual([entry["value"] for entry in json.load(response)["entries"]], [2, 1])
         self.assertEqual(dynakv("put", "new", "1", "--write-replicas", "all", "--node", ADDRESSES[0]).returncode, 0)

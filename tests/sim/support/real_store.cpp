@@ -102,7 +102,7 @@ bool RealStore::commit(const std::vector<core::Record> &records, std::optional<q
 bool RealStore::save(const core::PersistedState &state)
 {
     storage::CommitRequest request;
-    request.metas[cluster::kStateMetaName.toByteArray()] = cluster::encodeState(state);
+    request.metas = cluster::metasOf(state);
     request.durability = core::Durability::Sync;
     return commit(std::move(request));
 }

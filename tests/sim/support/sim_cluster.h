@@ -141,6 +141,10 @@ public:
     void checkStores();
     /// Takes effect at the next start().
     void setMemoryMax(int node, qint64 bytes) { m_nodes[at(node)].config.memoryBytesMax = bytes; }
+    void setKnownLevel(int node, core::FeatureLevel level)
+    {
+        m_nodes[at(node)].config.knownLevel = level;
+    }
     void forbidRetiring(int node) { m_nodes[at(node)].config.mayRetire = false; }
     void setZone(int node, const QByteArray &zone) { m_nodes[at(node)].config.zone = zone; }
     void setJoin(int node, const std::vector<int> &join);

@@ -143,6 +143,12 @@ void SimCluster::transmit(Machine &machine, core::LinkId link, core::Message mes
     if (found == machine.wires.end())
         return;
     ++m_sent[message.index()];
+    // The first release passes records on without the fields that it does not know.
+    if (auto *const gossip = std::get_if<core::Gossip>(&message);
+        gossip && machine.config.knownLevel == core::kFirstLevel) {
+        for (core::MemberRecord &member : gossip->members)
+            member.knownLevel = core::kFirstLevel;
+    }
     if (m_onSend)
         m_bytesSent += m_onSend(message);
     const size_t wire = found->second;

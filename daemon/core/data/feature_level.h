@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QtGlobal>
+
+/// Feature levels let formats and rules grow while a cluster is upgraded node by node. Whatever an
+/// older node would get wrong needs a new level here, and is used only when the cluster has that
+/// level. See docs/decisions/0046-feature-levels.md.
+namespace dynakv::core {
+
+using FeatureLevel = quint16;
+
+/// The level of the first release, which does not announce one.
+inline constexpr FeatureLevel kFirstLevel = 1;
+/// A sick member can be retired, and a retired one stays fenced until it is well.
+inline constexpr FeatureLevel kFenceLevel = 2;
+/// The highest level that this program knows.
+inline constexpr FeatureLevel kKnownLevel = kFenceLevel;
+
+} // namespace dynakv::core
