@@ -182,6 +182,10 @@ start_nodes() {
             unset "$name"
         fi
     done
+    # With one list, a node that has lost its data joins the others again.
+    for ((node = 1; nodes > 1 && node <= nodes; ++node)); do
+        join+=("$(address_of "$node")")
+    done
     for ((node = 1; node <= nodes; ++node)); do
         port=$((first_redis_port + node - 1))
         redis_option=()
@@ -194,7 +198,6 @@ start_nodes() {
         (cd "$data" && exec setsid "$build/daemon/dynakvd" "$(address_of "$node")" ${join[@]+"${join[@]}"} \
             ${redis_option[@]+"${redis_option[@]}"}) >"$(log_of "$node")" 2>&1 </dev/null &
         pids[node]=$!
-        join=("$(address_of 1)")
     done
 }
 

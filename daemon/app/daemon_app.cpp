@@ -8,6 +8,7 @@
 #include "daemon/app/service.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/core/state/dialer.h"
 #include "daemon/redis/connection.h"
 #include "daemon/redis/unsupported_commands.h"
 #include "daemon/table/change_ring.h"
@@ -216,6 +217,9 @@ std::optional<StartFailure> DaemonApp::startNode()
     if (const auto warning = advertiseWarning(m_options.advertise, plan.targets, ownHosts()))
         m_options.remarks.push_back(*warning);
 
+    m_mayBeLostMember =
+        plan.targets.empty() && m_table->liveCount() == 0 && !m_state.hasMetOthers();
+
     cluster::NodeServiceConfig config;
     const bool hasFile = m_options.durability != core::Durability::Memory;
     if (hasFile)
@@ -313,6 +317,7 @@ std::optional<StartFailure> DaemonApp::startApi()
 {
     rest::RestServerConfig config;
     config.listen = m_listen;
+    config.server.firstWaitMs = m_mayBeLostMember ? int{core::Dialer::kFirstWaitMs} : 0;
     // One token gets half of the budget, and the largest batch must fit into that with its answer.
     config.server.memory = std::make_shared<base::MemoryBudget>(
         std::clamp(3 * m_bufferBytesMax, qsizetype{96} << 20, base::MemoryBudget::kBytesMax));

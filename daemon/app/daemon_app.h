@@ -70,8 +70,10 @@ private:
     Options m_options;
     security::ClusterSecrets m_secrets;
     std::shared_ptr<http::CertificateFiles> m_certificate; ///< See --tls-cert.
-    std::atomic<bool> m_isImporting = false;               ///< See KeyImport.
-    std::atomic<qint64> m_apiFullUntilMs = 0;              ///< See core::ApiState::wasFull.
+    /// The node starts empty, alone and without JOIN, as a first node does that has lost its disk.
+    bool m_mayBeLostMember = false;
+    std::atomic<bool> m_isImporting = false;  ///< See KeyImport.
+    std::atomic<qint64> m_apiFullUntilMs = 0; ///< See core::ApiState::wasFull.
     std::atomic<quint32> m_requestsPerSecond = 0;
     std::atomic<quint32> m_meanLatencyUs = 0;
     std::mutex m_tokenMutex;

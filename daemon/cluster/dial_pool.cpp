@@ -19,8 +19,8 @@ namespace {
 
 using Reason = core::DialFailed::Reason;
 
-constexpr int kActiveDialsMax = 16;
-constexpr int kTriesMax = 16; ///< Addresses that one dial tries.
+constexpr int kActiveDialsMax = 64; ///< Above what core::Dialer has in flight.
+constexpr int kTriesMax = 16;       ///< Addresses that one dial tries.
 /// An address that has not answered for this long does not keep the next one waiting (RFC 8305).
 constexpr int kPatienceMs = 250;
 constexpr std::size_t kPendingDialsMax = 2 * std::size_t{base::limits::kMembersMax};

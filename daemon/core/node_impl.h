@@ -135,6 +135,7 @@ private:
     bool settleDuplicate(Link &link, const Hello &hello);
     void establish(Link &link);
     void refuse(Link &link, Refusal::Reason reason, const QByteArray &text);
+    void warnRarely(const QByteArray &text);
     bool refuseByLevel(Link &link);
     void raiseLevel(FeatureLevel level);
     enum class Redial : quint8 { Soon, Later };
@@ -243,7 +244,8 @@ private:
     quint64 m_chosenCluster = 0; ///< See Founding::clusterToJoin().
     QByteArray m_caller = {}; ///< The last node of another cluster that has missed a member here.
     qint64 m_calledMs = 0;
-    bool m_isLost = false;             ///< See isLostToOtherCluster().
+    std::map<QByteArray, qint64> m_warnedMs = {}; ///< See warnRarely().
+    bool m_isLost = false;                        ///< See isLostToOtherCluster().
     base::Endpoint m_homeAddress = {}; ///< Where this node may forget failed attempts to join.
     base::Endpoint m_firstName = {};   ///< Its name before the first change. Empty: no change.
     QByteArray m_joinRefusal = {};     ///< Why its own cluster does not let this node in.

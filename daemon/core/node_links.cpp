@@ -23,6 +23,12 @@ QByteArray otherProtocol(const Hello &mine, const Hello &theirs)
            protocolOf(theirs) + "; upgrade node " + toHex16(older.node);
 }
 
+/// Returns whether this node has opened \a link to reach a member.
+bool isForMember(const Link &link)
+{
+    return link.dialled && link.dialled->kind == Dialer::Key::Kind::Member;
+}
+
 } // namespace
 
 void Node::Impl::on(const LinkOpened &opened)
@@ -45,6 +51,8 @@ void Node::Impl::on(const LinkOpened &opened)
         return m_out.push_back(CloseLink{opened.link});
     }
     const auto dialled = opened.isOutgoing ? m_node.dialer.opened(opened.dial) : std::nullopt;
+    if (opened.dial != 0 && !dialled) // Another dial of that address was quicker.
+        return m_out.push_back(CloseLink{opened.link});
     if (dialled && dialled->kind == Dialer::Key::Kind::Check)
         return endCheck(dialled->id, opened);
     Link &link = m_node.links.open(opened, m_now.monoMs);
@@ -108,7 +116,7 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.programVersion = m_node.config.programVersion;
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
-    if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
+    if (isForMember(link))
         hello.wanted = link.dialled->id;
     if (m_node.state.clusterId == 0 && !isHidden) {
         hello.founders = m_founding.founders();
@@ -124,8 +132,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     link.theirs = hello;
     if (m_node.state.isRefused)
         return dropLink(link.id); // Its Hello has told the peer why.
-    if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member &&
-        link.dialled->id != hello.node)
+    if (isForMember(link) && link.dialled->id != hello.node)
         m_catchUp.markGone(link.dialled->id); // Another node has its address.
     const MemberRecord *const known = m_node.members.find(hello.node);
     if (m_node.members.hasLeft(hello.node))
@@ -202,7 +209,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
 void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 {
     if (refusal.reason != Refusal::Reason::Forgotten || !m_departure.hasHandedOver())
-        warn("refused by " + link.peerHost + ": " + refusal.text);
+        warnRarely("refused by " + link.peerHost + ": " + refusal.text);
     const bool isOwnCluster = link.theirs && link.theirs->clusterId == m_node.state.clusterId;
     if (refusal.reason == Refusal::Reason::Forgotten && isOwnCluster)
         return becomeForgotten();
@@ -281,11 +288,23 @@ void Node::Impl::establish(Link &link)
 
 void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &text)
 {
-    warn("refused the link with " + link.peerHost + ": " + text);
+    warnRarely("refused the link with " + link.peerHost + ": " + text);
     send(link.id, Refusal{reason, text});
     if (reason == Refusal::Reason::ForeignCluster)
-        return dropLink(link.id, Redial::Later, "another cluster answers");
+        return dropLink(link.id, isForMember(link) ? Redial::Soon : Redial::Later,
+                        "another cluster answers");
     dropLink(link.id);
+}
+
+/// Logs a refusal, unless the same one was logged lately. A member is dialled twice a second.
+void Node::Impl::warnRarely(const QByteArray &text)
+{
+    constexpr std::size_t kTextsMax = 64;
+    std::erase_if(m_warnedMs, [this](const auto &each) {
+        return m_now.monoMs - each.second >= Dialer::kForeignRetryMs;
+    });
+    if (m_warnedMs.size() < kTextsMax && m_warnedMs.emplace(text, m_now.monoMs).second)
+        warn(text);
 }
 
 /// Closes \a link if one of its nodes does not know the level of the cluster. Returns true then.
@@ -294,7 +313,7 @@ bool Node::Impl::refuseByLevel(Link &link)
     const QByteArray text = m_levels.refusalOf(*link.theirs);
     if (text.isEmpty())
         return false;
-    warn("refused the link with " + link.peerHost + ": " + text);
+    warnRarely("refused the link with " + link.peerHost + ": " + text);
     // For this reason, the first release shows the text as its state, and dials less often.
     send(link.id, Refusal{Refusal::Reason::ForeignCluster, text});
     dropLink(link.id, Redial::Later, text);

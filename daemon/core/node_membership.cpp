@@ -42,7 +42,6 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
         return;
     }
     const bool isSameState = known != nullptr && known->state == update.state;
-    const bool wasDown = known != nullptr && known->state == MemberState::Down;
     // Who belongs to the cluster, and where, is stored immediately. The members' states can wait.
     const bool isRosterChange = known == nullptr || known->standing != update.standing ||
                                 known->cluster != update.cluster || known->run != update.run;
@@ -58,8 +57,6 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
         m_node.detector.vouched(update.id, m_now.monoMs);
     if (isSameState)
         return;
-    if (wasDown && update.state == MemberState::Alive && !m_node.links.isLinked(update.id))
-        m_node.dialer.hurry(update.id, m_now.monoMs); // Another member reaches it again.
     m_node.history[update.id].sinceMs = m_now.monoMs;
     const QByteArray news = "member " + toHex16(update.id) + " at " + update.api.toString() +
                             " is " + toText(update.state);

@@ -82,6 +82,7 @@ struct ServerConfig
     /// When the node stops, a connection that was used lately may bring one more request in this
     /// time. The client cannot tell whether a write that meets a closed connection has arrived.
     int lastRequestMs = 300;
+    int firstWaitMs = 0; ///< Time after the start in which clients connect, but are not served yet.
     int stopGraceMs = 2000; ///< Time after which a stop closes all remaining connections.
     int connectionsMax = 1024;
     /// A client without a valid token keeps its connection for at least this time, or a quarter of

@@ -189,6 +189,10 @@ const QTcpServer &Worker::openSecond()
 void Worker::addListener(QTcpServer &listener)
 {
     m_listeners.push_back(&listener);
+    if (m_config.firstWaitMs > 0) {
+        setAccepting(false);
+        QTimer::singleShot(m_config.firstWaitMs, Qt::PreciseTimer, this, &Worker::resume);
+    }
     base::AcceptErrors::watch(listener, [this] {
         m_metrics.acceptFailures.add();
         if (m_limitLines.admit(nowMs()))

@@ -10,7 +10,7 @@ namespace dynakv::core {
 void Dialer::want(const std::map<Key, Wanted> &wanted, qint64 nowMs)
 {
     std::erase_if(m_targets, [&](const auto &each) {
-        return !wanted.contains(each.first) && each.second.dial == 0;
+        return !wanted.contains(each.first) && each.second.dial == 0 && each.second.earlier.empty();
     });
     m_dueMs = nowMs;
     for (const auto &[key, want] : wanted) {
@@ -43,14 +43,21 @@ std::vector<Dial> Dialer::due(qint64 nowMs)
 {
     if (nowMs < m_dueMs)
         return {}; // That is the usual case.
-    auto inFlight = std::ranges::count_if(
-        m_targets, [](const auto &each) { return each.second.dial != 0 && !each.second.isOpen; });
+    int inFlight = 0;
     // The target that has waited longest comes first. Else a few addresses that never answer could
     // keep all others waiting forever.
     std::vector<Target *> waiting;
     m_dueMs = std::numeric_limits<qint64>::max();
     for (auto &[key, target] : m_targets) {
-        if ((target.dial != 0 && !target.isOpen) || target.endpoint.isEmpty())
+        if (target.dial != 0 && !target.isOpen) {
+            const bool isMember = key.kind == Key::Kind::Member;
+            if (isMember)
+                target.dueMs = target.dialledMs + kPatienceMs;
+            inFlight += !isMember || nowMs < target.dueMs ? 1 : 0;
+            if (!isMember)
+                continue;
+        }
+        if (target.endpoint.isEmpty())
             continue;
         m_dueMs = std::min(m_dueMs, target.dueMs);
         if (target.dueMs <= nowMs)
@@ -63,7 +70,10 @@ std::vector<Dial> Dialer::due(qint64 nowMs)
     for (Target *target : waiting) {
         if (inFlight++ >= kDialsMax)
             break;
+        if (target->dial != 0 && !target->isOpen)
+            target->earlier.push_back(target->dial);
         target->dial = ++m_lastDial;
+        target->dialledMs = nowMs;
         target->isOpen = false;
         target->dueMs = nowMs + kForeignRetryMs;
         dials.push_back({target->dial, target->endpoint, target->turn++});
@@ -76,8 +86,13 @@ std::optional<Dialer::Key> Dialer::opened(DialId dial)
     const auto it = byDial(dial);
     if (it == m_targets.end())
         return std::nullopt;
-    it->second.isOpen = true;
-    m_dueMs = std::min(m_dueMs, it->second.dueMs);
+    Target &target = it->second;
+    target.dial = dial;
+    target.earlier.clear();
+    target.isOpen = true;
+    if (it->first.kind == Key::Kind::Member)
+        target.dueMs = target.dialledMs + kForeignRetryMs;
+    m_dueMs = std::min(m_dueMs, target.dueMs);
     return it->first;
 }
 
@@ -90,15 +105,21 @@ std::optional<Dialer::Key> Dialer::closed(DialId dial, qint64 nowMs, bool isFore
     Target &target = it->second;
     if (target.endpoint.isEmpty())
         outdate(); // It is no longer wanted. The next want() removes it.
-    target.dial = 0;
-    target.isOpen = false;
     target.fault = fault;
     target.wasTried = true;
     target.failures = std::min(target.failures + 1, 1'000'000);
+    if (std::erase(target.earlier, dial) > 0)
+        return it->first;
+    target.dial = 0;
+    const bool wasOpen = std::exchange(target.isOpen, false);
     const qint64 grown = kFirstRetryMs << std::min(target.failures - 1, 8);
-    const qint64 retryMsMax = it->first.kind == Key::Kind::Join ? m_joinRetryMsMax : kRetryMsMax;
+    const qint64 retryMsMax = it->first.kind == Key::Kind::Member ? kFirstRetryMs
+                              : it->first.kind == Key::Kind::Join ? m_joinRetryMsMax
+                                                                  : kRetryMsMax;
     m_dueMs = nowMs;
     target.dueMs = nowMs + random.around(isForeign ? kForeignRetryMs : std::min(grown, retryMsMax));
+    if (it->first.kind == Key::Kind::Member && !wasOpen && !isForeign)
+        target.dueMs = std::min(target.dueMs, target.dialledMs + kPatienceMs);
     return it->first;
 }
 
@@ -123,18 +144,6 @@ void Dialer::hurry(qint64 nowMs)
     m_dueMs = nowMs;
 }
 
-void Dialer::hurry(NodeId member, qint64 nowMs)
-{
-    const auto it = m_targets.find({Key::Kind::Member, member});
-    if (it == m_targets.end())
-        return;
-    Target &target = it->second;
-    target.failures = 0;
-    if (target.dial == 0)
-        target.dueMs = std::min(target.dueMs, nowMs + kFirstRetryMs);
-    m_dueMs = nowMs;
-}
-
 int Dialer::failureCount(const Key &key) const
 {
     const auto it = m_targets.find(key);
@@ -151,8 +160,10 @@ QByteArray Dialer::faultOf(const Key &key) const
 
 std::map<Dialer::Key, Dialer::Target>::iterator Dialer::byDial(DialId dial)
 {
-    return std::ranges::find_if(
-        m_targets, [dial](const auto &each) { return dial != 0 && each.second.dial == dial; });
+    return std::ranges::find_if(m_targets, [dial](const auto &each) {
+        const Target &target = each.second;
+        return dial != 0 && (target.dial == dial || std::ranges::count(target.earlier, dial) > 0);
+    });
 }
 
 } // namespace dynakv::core

@@ -12,6 +12,9 @@ namespace dynakv::core {
 
 /// Decides when to connect to which node. It never gives up on a wanted target; the pauses only
 /// grow to kRetryMsMax. So a cluster that was cut in two finds itself again without help.
+///
+/// The address of a member is dialled at least twice a second, also while earlier dials hang. An
+/// empty node that starts there must learn of the cluster within kFirstWaitMs.
 class Dialer
 {
 public:
@@ -19,7 +22,12 @@ public:
     static constexpr qint64 kRetryMsMax = 5000;
     /// The pause for a target that leads to a wrong node.
     static constexpr qint64 kForeignRetryMs = 30'000;
-    static constexpr int kDialsMax = 8; ///< Dials in flight at the same time.
+    /// Time after which a member is dialled again, if the last dial still hangs.
+    static constexpr qint64 kPatienceMs = 350;
+    /// Time for which a node that starts empty and alone lets its clients wait.
+    static constexpr qint64 kFirstWaitMs = 1000;
+    /// Dials in flight at the same time, without those that have hung for kPatienceMs.
+    static constexpr int kDialsMax = 8;
 
     /// Names a target: a member by its id, or a join address by its index in the list. Check: the
     /// address of a linked member, only to see whether it answers.
@@ -48,7 +56,8 @@ public:
     std::vector<Dial> due(qint64 nowMs);
 
     /// A dial has opened a link. If its target is still wanted after kForeignRetryMs, the link has
-    /// led to another node, and the target is dialled again. Returns the target.
+    /// led to another node, and the target is dialled again. Returns the target, or nothing if
+    /// another dial of that target was quicker.
     std::optional<Key> opened(DialId dial);
     /// \a dial has failed, or its link is closed. \a isForeign: it led to a node that was not
     /// meant. \a fault: see faultOf(). Returns the target.
@@ -61,8 +70,6 @@ public:
     void hurry(qint64 nowMs);
     /// Does the same without a pause.
     void retryNow(qint64 nowMs);
-    /// Like hurry(), for one member. A dial that is under way goes on.
-    void hurry(NodeId member, qint64 nowMs);
     /// Whether a dial to \a key has failed, or its link is closed.
     [[nodiscard]] bool wasTried(const Key &key) const;
     /// Returns how often dials to \a key have failed in a row.
@@ -79,7 +86,9 @@ private:
         int failures = 0;
         QByteArray fault = {};
         int turn = 0;    ///< Counts the dials so far.
-        DialId dial = 0; ///< The dial that is in flight or open, or 0.
+        DialId dial = 0; ///< The last dial, if it is in flight or open. Otherwise 0.
+        std::vector<DialId> earlier = {}; ///< The other dials that are in flight.
+        qint64 dialledMs = 0;             ///< The time of the last dial.
         bool isOpen = false;
         bool wasTried = false;
     };

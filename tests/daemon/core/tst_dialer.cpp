@@ -14,13 +14,14 @@ using Key = Dialer::Key;
 using Wanted = std::map<Key, Dialer::Wanted>;
 
 constexpr Key kMember{Key::Kind::Member, 5};
+constexpr Key kJoin{Key::Kind::Join, 5};
 
 Dialer::Wanted target(quint16 port = 16660, qint64 delayMs = 0)
 {
     return {{"10.0.0.1", port}, delayMs};
 }
 
-/// A dialer with one target and a manual clock.
+/// A dialer with one join address and a manual clock.
 struct Bench
 {
     Dialer dialer = {};
@@ -39,7 +40,7 @@ struct Bench
         }
         return -1;
     }
-    void want(const Dialer::Wanted &wanted) { dialer.want({{kMember, wanted}}, nowMs); }
+    void want(const Dialer::Wanted &wanted) { dialer.want({{kJoin, wanted}}, nowMs); }
     void play(const QByteArray &steps)
     {
         const std::map<QByteArray, std::function<void()>> actions{
@@ -50,14 +51,13 @@ struct Bench
             {"200ms", [&] { nowMs += 200; }},
             {"hour", [&] { nowMs += 3'600'000; }},
             {"dial", [&] { QVERIFY(awaitDial() >= 0); }},
-            {"fail", [&] { QVERIFY(dialer.closed(last.dial, nowMs, false, random) == kMember); }},
-            {"open", [&] { QVERIFY(dialer.opened(last.dial) == kMember); }},
+            {"fail", [&] { QVERIFY(dialer.closed(last.dial, nowMs, false, random) == kJoin); }},
+            {"open", [&] { QVERIFY(dialer.opened(last.dial) == kJoin); }},
             {"close", [&] { dialer.closed(last.dial, nowMs, false, random); }},
             {"foreign", [&] { dialer.closed(last.dial, nowMs, true, random); }},
             {"idle", [&] { QCOMPARE(awaitDial(), -1); }},
             {"open-unknown", [&] { QVERIFY(!dialer.opened(last.dial + 1)); }},
             {"close-unknown", [&] { QVERIFY(!dialer.closed(last.dial, nowMs, true, random)); }},
-            {"hurry-member", [&] { dialer.hurry(kMember.id, nowMs); }},
             {"hurry", [&] { dialer.hurry(nowMs); }}};
         for (const QByteArray &step : steps.split(' '))
             actions.at(step)();
@@ -72,6 +72,9 @@ class TestDialer : public QObject
 
 private Q_SLOTS:
     void deadTargetIsDialledForever();
+    void memberIsDialledTwiceASecond_data();
+    void memberIsDialledTwiceASecond();
+    void onlyTheFirstDialThatOpensCounts();
     void dialsInFlightAreLimited();
     void everyTargetIsDialled();
     void unwantedTargetLeavesNoFault();
@@ -86,17 +89,61 @@ void TestDialer::deadTargetIsDialledForever()
     qint64 lastMs = 0;
     int dials = 0;
     for (qint64 now = 0; now < 86'400'000; now += 100) {
-        dialer.want({{kMember, target()}}, now);
+        dialer.want({{kJoin, target()}}, now);
         for (const Dial &dial : dialer.due(now)) {
             QVERIFY(now - lastMs <= 6600); // 5 s plus or minus 30 %, and a tick.
             QVERIFY(dials < 10 || now - lastMs >= 3500);
             lastMs = now;
             ++dials;
-            QVERIFY(dialer.closed(dial.dial, now, false, random) == kMember);
-            QCOMPARE(dialer.failureCount(kMember), dials);
+            QVERIFY(dialer.closed(dial.dial, now, false, random) == kJoin);
+            QCOMPARE(dialer.failureCount(kJoin), dials);
         }
     }
     QVERIFY(dials > 15'000);
+}
+
+void TestDialer::memberIsDialledTwiceASecond_data()
+{
+    QTest::addColumn<qint64>("takesMs");
+    QTest::addColumn<bool>("opens");
+    QTest::newRow("refused") << qint64{0} << false;
+    QTest::newRow("refused late") << qint64{300} << false;
+    QTest::newRow("hangs") << qint64{kDialTimeoutMs} << false;
+    QTest::newRow("another node answers") << qint64{0} << true;
+}
+
+void TestDialer::memberIsDialledTwiceASecond()
+{
+    QFETCH(const qint64, takesMs);
+    QFETCH(const bool, opens);
+    Dialer dialer;
+    Random random(3);
+    dialer.want({{kMember, target()}}, 0);
+    std::map<qint64, DialId> inFlight;
+    qint64 lastMs = 0;
+    for (qint64 now = 0; now < 600'000; now += kTickMs) {
+        for (const Dial &dial : dialer.due(now)) {
+            QVERIFY(now == 0 || now - lastMs >= 200);
+            inFlight[lastMs = now] = dial.dial;
+        }
+        QCOMPARE_LT(now - lastMs, 500);
+        if (const auto ended = inFlight.extract(now - takesMs)) {
+            QVERIFY(!opens || dialer.opened(ended.mapped()) == kMember);
+            QVERIFY(dialer.closed(ended.mapped(), now, false, random) == kMember);
+        }
+    }
+}
+
+void TestDialer::onlyTheFirstDialThatOpensCounts()
+{
+    for (const std::size_t first : {0U, 1U}) {
+        Dialer dialer;
+        dialer.want({{kMember, target()}}, 0);
+        const std::array dials{dialer.due(0).at(0).dial, dialer.due(400).at(0).dial};
+        QVERIFY(dialer.opened(dials.at(first)) == kMember);
+        QVERIFY(!dialer.opened(dials.at(1 - first)));
+        QVERIFY(dialer.due(5000).empty());
+    }
 }
 
 void TestDialer::unwantedTargetLeavesNoFault()
@@ -105,7 +152,7 @@ void TestDialer::unwantedTargetLeavesNoFault()
     bench.play("want dial fail dial unwanted");
     QVERIFY(bench.dialer.isOutdated(1));
     bench.dialer.closed(bench.last.dial, bench.nowMs, false, bench.random, "timed out");
-    QCOMPARE(bench.dialer.faultOf(kMember), QByteArray());
+    QCOMPARE(bench.dialer.faultOf(kJoin), QByteArray());
     QVERIFY(bench.dialer.isOutdated(1));
 }
 
@@ -150,7 +197,8 @@ void TestDialer::everyTargetIsDialled()
             inFlight[dial.dial] = now;
             ++dials[dial.target.port];
         }
-        QVERIFY(inFlight.size() <= size_t{Dialer::kDialsMax});
+        QVERIFY(inFlight.size() <=
+                size_t{Dialer::kDialsMax * kDialTimeoutMs / Dialer::kPatienceMs});
     }
     QCOMPARE(dials.size(), wanted.size());
     for (const auto &[port, count] : dials)
@@ -174,11 +222,8 @@ void TestDialer::nextDialDependsOnThePast_data()
     row("failure after idle time", "want dial idle fail", 100, 600);
     row("answers to unknown dials", "want open-unknown close-unknown", 0, 0);
     row("hurry", dead + " hurry", 0, Dialer::kFirstRetryMs);
-    row("hurry one member", dead + " hurry-member", 0, Dialer::kFirstRetryMs);
-    for (const char *hurry : {"hurry", "hurry-member"})
-        row((QByteArray(hurry) + " during a dial").constData(),
-            "want dial " + QByteArray(hurry) + " open", Dialer::kForeignRetryMs,
-            Dialer::kForeignRetryMs);
+    row("hurry during a dial", "want dial hurry open", Dialer::kForeignRetryMs,
+        Dialer::kForeignRetryMs);
     row("broken link", dead + " dial open unwanted hour unwanted close want", 0, 500);
     row("other cluster", "want dial open foreign", 21'000, 39'000);
     row("other node", "want dial open want", Dialer::kForeignRetryMs, Dialer::kForeignRetryMs);

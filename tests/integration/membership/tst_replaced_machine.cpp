@@ -2,6 +2,7 @@
 #include "tests/support/cluster_fixture.h"
 
 #include <QDir>
+#include <QElapsedTimer>
 #include <QJsonArray>
 #include <QTest>
 
@@ -16,6 +17,7 @@ class TestReplacedMachine : public QObject
 
 private Q_SLOTS:
     void emptyNodeReplacesLostOne();
+    void emptyNodeWithoutJoinLetsRequestsWait();
 };
 
 void TestReplacedMachine::emptyNodeReplacesLostOne()
@@ -65,6 +67,24 @@ void TestReplacedMachine::emptyNodeReplacesLostOne()
     QCOMPARE(std::count_if(lines.begin(), lines.end(),
                            [&](const QByteArray &line) { return line.startsWith(series); }),
              1);
+}
+
+/// It may be a first node that has lost its disk. The simulator shows that members find it in time.
+void TestReplacedMachine::emptyNodeWithoutJoinLetsRequestsWait()
+{
+    test::Cluster cluster(1);
+    for (int start = 0; start < 2; ++start) {
+        QElapsedTimer sinceLaunch;
+        sinceLaunch.start();
+        QVERIFY(cluster.node(0).launch());
+        int status = 0;
+        QVERIFY(test::waitUntil(
+            [&] { return (status = cluster.rest(0).get("/key/lock?r=quorum").status) != 0; },
+            30'000));
+        QCOMPARE(status, 404);
+        QCOMPARE_GE(sinceLaunch.elapsed(), 1000);
+        QCOMPARE(cluster.node(0).terminate(), 0);
+    }
 }
 
 QTEST_GUILESS_MAIN(TestReplacedMachine)

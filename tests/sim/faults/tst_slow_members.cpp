@@ -264,7 +264,7 @@ void TestSlowMembers::slowMemberIsToldWhenTheClientIsAnswered()
     SimCluster cluster(9);
     QVERIFY(cluster.form(3));
     cluster.run(1000);
-    cluster.setSyncMs(2, 900);
+    cluster.setSyncMs(2, 1200); // Longer than its exclusion can take.
     timeOfWrite(cluster, 0);
     cluster.run(10);
     QVERIFY(cluster.view(2).isBehind);

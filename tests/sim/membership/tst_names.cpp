@@ -219,7 +219,8 @@ void TestNames::newClusterMayReuseAddressOfLostMember()
         }
         QCOMPARE(clusterCount(cluster), 2U);
         QCOMPARE(cluster.view(list[0]).clusterId, cluster.view(list[1]).clusterId);
-        QCOMPARE_LT(cluster.sent<Hello>(), 400);
+        // Each old member dials its lost one, less than four times a second.
+        QCOMPARE_LT(cluster.sent<Hello>(), 400 + (size - 1) * 60 * 4 * 2);
     }
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/state/dialer.h"
 #include "tests/sim/support/sim_questions.h"
 
 #include <QTest>
@@ -56,6 +57,7 @@ class TestReplacedNodes : public QObject
 private Q_SLOTS:
     void wipedNodeReplacesItsPredecessor();
     void firstNodeNeedsJoinAfterItsLoss();
+    void emptyFirstNodeIsFoundWithinItsWait();
     void predecessorIsNotReplacedWithinAMinute();
     void predecessorThatReturnsIsNotReplaced();
     void startsThatNeverJoinedAreForgotten_data();
@@ -380,6 +382,31 @@ void TestReplacedNodes::firstNodeNeedsJoinAfterItsLoss()
     cluster.start(0);
     QVERIFY(cluster.runUntil(20'000, [&] { return hasMembers(cluster, 3); }));
     QCOMPARE(valueOn(cluster, 0, "old"), "1");
+}
+
+/// Its clients wait for Dialer::kFirstWaitMs. Afterwards it must not serve as a cluster of its own.
+void TestReplacedNodes::emptyFirstNodeIsFoundWithinItsWait()
+{
+    for (quint64 seed = 1; seed <= 40; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(cluster.form(2 + static_cast<int>(seed % 2)));
+        for (int start = 0; start < 3; ++start) {
+            // Dials to a machine without power hang.
+            const bool losesPower = cluster.randomBelow(2) == 0;
+            losesPower ? cluster.powerOff(0) : cluster.crash(0);
+            if (start == 0)
+                cluster.wipe(0);
+            cluster.run((losesPower ? 6000 : 0) +
+                        cluster.randomBelow(2) * cluster.randomBelow(40'000));
+            cluster.start(0);
+            cluster.run(Dialer::kFirstWaitMs - kTickMs);
+            QVERIFY2(cluster.view(0).detail.contains("as JOIN"),
+                     QByteArray::number(seed).constData());
+            cluster.run(cluster.randomBelow(10'000));
+        }
+        const auto isRefusal = [](const QByteArray &line) { return line.contains(" 1: refused"); };
+        QCOMPARE_LE(std::ranges::count_if(cluster.log(), isRefusal), 6);
+    }
 }
 
 QTEST_APPLESS_MAIN(TestReplacedNodes)

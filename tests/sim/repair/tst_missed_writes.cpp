@@ -390,7 +390,7 @@ void TestMissedWrites::interruptedReplayContinues()
     QVERIFY(left > 0);
     cluster.run(30'000); // Both nodes close the link in this time.
     QVERIFY(cluster.hints(0, 2) >= left - 3);
-    cluster.healAll();
+    cluster.setCutBothWays(2, 0, false); // Node 1 would push the same records in its comparison.
     QVERIFY(cluster.runUntil(40'000,
                              [&] { return cluster.hints(0, 2) == 0 && cluster.recordsAgree(); }));
     // At most one batch is sent twice.
