@@ -90,6 +90,8 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     const auto added = asAdded(visit);
     added(25, m.knownLevel);
     added(26, m.featureLevel);
+    added(27, m.wallMs);
+    added(28, Text{m.whyFenced, kReasonTextMax});
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

@@ -79,9 +79,11 @@ dynakv_library(dynakv_core
 
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp
+        repair/fence.h repair/fence.cpp
         repair/purge_watermark.h repair/purge_watermark.cpp
         repair/purger.h repair/purger.cpp
         repair/retiring.h repair/retiring.cpp
+        repair/sickness.h repair/sickness.cpp
         repair/sync_responder.h repair/sync_responder.cpp
         repair/sync_session.h repair/sync_session.cpp
 

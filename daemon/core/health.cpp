@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/health.h"
 
+#include "daemon/core/repair/sickness.h"
 #include "shared/base/api/timestamp.h"
 
 #include <algorithm>
@@ -197,6 +198,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                        view.detail);
     if (row.state == MemberState::Left)
         return;
+    if (const QByteArray why = m_retiring.whyFenced(member.id, now.monoMs); !why.isEmpty())
+        return addProblem(row, ProblemKind::Down, "is retired, and stays fenced because " + why);
     if (row.state == MemberState::Down) {
         constexpr qint64 kLostMs = 60'000;
         const qint64 downMs = now.wallMs - row.sinceMs;
@@ -209,8 +212,9 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
         QByteArray advice;
         const bool hasMajority =
             m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
-        if (downMs >= kLostMs || member.id == m_node.retired() || m_retiring.isMemoryShort())
-            advice = "; " + m_retiring.describe(member.id, now.monoMs);
+        if (downMs >= kLostMs || member.id == m_node.retired() ||
+            m_retiring.isSpaceShort(member.id))
+            advice = "; " + m_retiring.describe(member.id, now);
         if (downMs >= kLostMs)
             advice += "; if it will not come back, run: dynakv forget " + row.address;
         else if (hasMajority && std::ranges::any_of(m_node.members.all(), replaces))
@@ -224,6 +228,12 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
         addOwnProblems(isReady, row, now);
     else
         addProblemsOfPeer(member, row, now);
+    if (member.id == m_retiring.sickMember() && m_retiring.isPurgeOverdue(now)) {
+        row.holdsPurgeBack = true;
+        addProblem(row, ProblemKind::HoldsPurgeBack,
+                   "holds the purge of deleted keys back, because " +
+                       sicknessOf(m_node, member.id) + "; " + m_retiring.describe(member.id, now));
+    }
     const qint64 memory = row.memoryUsedPermille.value_or(0);
     const qint64 disk = row.diskUsedPermille.value_or(0);
     if (memory > OwnMemory::kFullPermille && m_node.placement.isVoter(member.id))

@@ -31,7 +31,8 @@ namespace dynakv::core {
 /// - **The Layout** says which members have each partition: Placement.
 ///   Other members forward the requests for it. Mover changes the layout.
 /// - **A deleted key** leaves a tombstone, which is purged once no member can bring the value back:
-///   PurgeWatermark. If tombstones fill the memory, a dead member is left out: Retiring.
+///   PurgeWatermark. If tombstones fill the memory or the disks, a dead or sick member is left
+///   out: Retiring.
 ///
 /// Words that are not in the Dynamo paper:
 /// - **link**: a connection with another node.

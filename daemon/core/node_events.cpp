@@ -83,6 +83,9 @@ void Node::Impl::on(const Received &received)
     Link &link = at->second;
     const bool isGreeting = std::holds_alternative<Hello>(received.message) ||
                             std::holds_alternative<Refusal>(received.message);
+    if (const auto *table = std::get_if<Gossip>(&received.message);
+        table && link.theirs && link.sent.isFenced())
+        return heardAtFence(link, *table);
     if (!isGreeting && !link.isEstablished)
         return refuse(link, Refusal::Reason::Protocol, "a message came before the greeting");
     if (!isGreeting) {

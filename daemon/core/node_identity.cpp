@@ -177,6 +177,32 @@ bool Node::Impl::heardRetirement(const Link &link, const Retirement &told, quint
     return m_node.links.all().contains(id);
 }
 
+/// One of the two nodes on \a link is retired, so the link is never established. The Hellos have
+/// told that node why. Once it has stored that, it also gets the member table, see Fence.
+void Node::Impl::meetAtFence(Link &link)
+{
+    m_retiring.heardFenced(*link.theirs, m_now.monoMs);
+    if (link.theirs->isFenced())
+        m_dissemination.sendTable(link.id, turn());
+    if (m_node.isFenced())
+        m_retiring.fence().heard(*link.theirs, m_now);
+    if (!link.sent.isFenced())
+        dropLink(link.id, Redial::Soon, "it answers, but has not begun its repair");
+}
+
+/// The member \a table has followed a Hello on \a link, which has told that this node is fenced.
+void Node::Impl::heardAtFence(Link &link, const Gossip &table)
+{
+    const LinkId id = link.id;
+    m_retiring.fence().heard(table, m_now.monoMs);
+    applyGossip(link, table); // Members may have got new addresses.
+    for (const MemberRecord &member : table.members) {
+        if (isUp(member))
+            m_node.detector.vouched(member.id, m_now.monoMs);
+    }
+    dropLink(id, Redial::Soon, "this node is retired");
+}
+
 /// A retirement has begun or ended. Purging begins again, and needs new anti-entropy sessions.
 void Node::Impl::followRetirement()
 {

@@ -156,6 +156,8 @@ private:
     void repairAsMember();
     void beginRepair();
     [[nodiscard]] bool heardRetirement(const Link &link, const Retirement &told, quint64 watermark);
+    void meetAtFence(Link &link);
+    void heardAtFence(Link &link, const Gossip &table);
     void followRetirement();
     void becomeRefused(const QByteArray &why);
     void noteCaller(const Link &link);

@@ -113,6 +113,9 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.watermark = m_node.state.watermark;
     hello.knownLevel = m_node.config.knownLevel;
     hello.featureLevel = m_node.featureLevel;
+    hello.wallMs = m_now.wallMs;
+    if (m_node.isFenced())
+        hello.whyFenced = m_retiring.fence().obstacle(m_now.monoMs);
     hello.programVersion = m_node.config.programVersion;
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
@@ -200,8 +203,9 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     raiseLevel(hello.featureLevel);
     if (!heardRetirement(link, hello.retirement, hello.watermark))
         return;
-    if (hello.node == m_node.retired()) // This node's Hello has told it why.
-        return dropLink(link.id, Redial::Soon, "it answers, but has not begun its repair");
+    if (hello.node == m_node.retired() || hello.isFenced() || m_node.isFenced() ||
+        link.sent.isFenced())
+        return meetAtFence(link);
     if (settleDuplicate(link, hello))
         establish(link);
 }

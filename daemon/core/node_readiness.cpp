@@ -61,6 +61,12 @@ void Node::Impl::updateReadiness()
                                   "be stored; it goes on when there is space again"
                                 : "starting: storing its state");
     }
+    if (m_node.isFenced()) {
+        const QByteArray why = m_retiring.fence().obstacle(m_now.monoMs);
+        return setReadiness(Readiness::CatchingUp,
+                            why.isEmpty() ? "it was retired, and is about to be repaired"
+                                          : "it was retired, and stays fenced because " + why);
+    }
     if (!m_node.state.caughtUpOnce)
         return updateJoining();
     if (m_node.state.mayLack)
@@ -151,8 +157,7 @@ void Node::Impl::updateRepair()
 
 QByteArray Node::Impl::whyRepaired() const
 {
-    return m_node.state.wasRetired ? "it was retired while it was away"
-                                   : "its data file was damaged or cut";
+    return m_node.state.wasRetired ? "it was retired" : "its data file was damaged or cut";
 }
 
 void Node::Impl::logRepair()

@@ -65,6 +65,9 @@ void Node::Impl::beginSync()
             return known == m_node.history.end() ? 0 : known->second.compareBeganMs;
         });
         scheduleSync(m_purger.watermark().longestAgo(peers), 0);
+        // That is always the sick member, but its retirement needs sessions between the others.
+        if (std::erase(peers, m_retiring.sickMember()) > 0 && !peers.empty())
+            scheduleSync(m_purger.watermark().longestAgo(peers), 0);
     }
     scheduleCatchUp();
     scheduleNeeded();

@@ -52,7 +52,8 @@ QByteArray toText(ProblemKind kind)
                                       "too_few_disks",
                                       "connection_slow",
                                       "importing",
-                                      "token_expiring"};
+                                      "token_expiring",
+                                      "holds_purge_back"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -57,8 +57,9 @@ enum class ProblemKind : quint8 {
     ConnectionSlow,  ///< Its round trip to this node is too long for lists.
     Importing,       ///< It has run alone, and the cluster still lacks some of those keys.
     TokenExpiring,   ///< It has no bit, see Heartbeat::tokenWarning.
+    HoldsPurgeBack,  ///< It is sick, see sickness.h. It has no bit.
 };
-inline constexpr std::size_t kProblemKinds = 26;
+inline constexpr std::size_t kProblemKinds = 27;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

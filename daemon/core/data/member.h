@@ -84,7 +84,7 @@ inline bool isUp(const MemberRecord &member)
     return member.state == MemberState::Alive || member.state == MemberState::Suspect;
 }
 
-/// The decision to purge deleted keys without a dead member, see Retiring.
+/// The decision to purge deleted keys without a dead or sick member, see Retiring.
 struct Retirement
 {
     NodeId member = 0;   ///< 0: there was none yet.

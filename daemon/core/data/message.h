@@ -54,6 +54,11 @@ struct Hello
     quint64 watermark = 0;                   ///< See Holdings.
     FeatureLevel knownLevel = kFirstLevel;   ///< See NodeConfig.
     FeatureLevel featureLevel = kFirstLevel; ///< The level that the sender has stored.
+    qint64 wallMs = 0;                       ///< Unix time. Only a Fence uses it.
+    QByteArray whyFenced = {}; ///< See Fence::obstacle(). Empty: the sender is not fenced, or well.
+
+    /// Whether the sender has stored that it is retired itself, and keeps its fence.
+    [[nodiscard]] bool isFenced() const { return retirement.isOpen() && retirement.member == node; }
 
     bool operator==(const Hello &) const = default;
 };
@@ -86,7 +91,7 @@ struct Holdings
 struct Consent
 {
     NodeId member = 0; ///< 0: none.
-    qint64 downMs = 0; ///< How long the node has seen it down.
+    qint64 downMs = 0; ///< How long the node has seen it down or sick.
     bool operator==(const Consent &) const = default;
 };
 

@@ -26,7 +26,7 @@ struct NodeConfig
     qint64 memoryBytesMax = 0; ///< Memory limit of the table, 0: none.
     /// Minimum age of deleted keys and expired values before they are purged.
     qint64 purgeDelayMs = 300'000;
-    bool mayRetire = true;     ///< Whether this node agrees to retire a dead member, see Retiring.
+    bool mayRetire = true;     ///< Whether this node agrees to retire a member, see Retiring.
     qint64 promiseMs = 60'000; ///< How long a ballot is promised for its key, see Promises.
     QByteArray programVersion = {};
     quint64 bootId = 0;   ///< Random per process.

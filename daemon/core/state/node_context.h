@@ -66,12 +66,14 @@ struct NodeContext
         const auto found = history.find(member);
         return found == history.end() ? none : found->second;
     }
-    /// Returns the member that this node refuses because it is retired, or 0.
+    /// Returns the member that has no links because it is retired, or 0. It can be this node.
     [[nodiscard]] NodeId retired() const
     {
         const Retirement &last = state.retirement;
         return last.isOpen() && !members.hasLeft(last.member) ? last.member : 0;
     }
+    /// Whether this node is retired, and not yet well enough for its repair. See Fence.
+    [[nodiscard]] bool isFenced() const { return retired() == state.node && state.node != 0; }
     /// See PersistedState::refusedUpTo(). A node that gets \a partition still needs its old
     /// records.
     [[nodiscard]] quint64 refusedUpTo(quint8 partition) const

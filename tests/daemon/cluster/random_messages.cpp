@@ -248,7 +248,9 @@ core::Message RandomMessages::message(std::size_t index)
                            {number(), number(), number()},
                            number(),
                            static_cast<core::FeatureLevel>(number()),
-                           static_cast<core::FeatureLevel>(number())};
+                           static_cast<core::FeatureLevel>(number()),
+                           signedNumber(),
+                           host()};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no"};
     case 2:

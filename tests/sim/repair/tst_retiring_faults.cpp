@@ -131,8 +131,8 @@ private:
     qint64 m_sentMs = 0;
 };
 
-/// In each round, one member is away for long enough to be retired, and then returns. Other faults
-/// strike at random, and most often when the retirement begins and when it ends.
+/// In each round, one member is away or sick for long enough to be retired, and then returns. Other
+/// faults strike at random, and most often when the retirement begins and when it ends.
 class Run
 {
 public:
@@ -211,8 +211,14 @@ private:
 
     void leaveAndReturn(int node)
     {
+        const int kind = m_cluster.randomBelow(8);
+        if (kind >= 4) {
+            m_sickness = static_cast<Sickness>(kind - 4);
+            m_peer = (node + 1 + m_cluster.randomBelow(m_nodes - 1)) % m_nodes;
+            if (m_sickness == Sickness::Link && m_cluster.idOf(node) < m_cluster.idOf(m_peer))
+                std::swap(node, m_peer);
+        }
         m_away = node;
-        const int kind = m_cluster.randomBelow(4);
         if (kind == 0)
             m_cluster.crash(node);
         else if (kind == 1)
@@ -226,8 +232,17 @@ private:
         work(20'000, 10'000);
         endFaults();
         work(100'000, 0, [this] { return isRetired(); });
-        m_counts["retirement"] += isRetired() ? 1 : 0;
+        const bool wasRetired = isRetired();
+        const char *const names[] = {"retirement for a link", "retirement for a clock",
+                                     "retirement for a clock", "retirement for a disk"};
+        m_counts[m_sickness ? names[kind - 4] : "retirement"] += wasRetired ? 1 : 0;
+        m_counts["no retirement"] += wasRetired ? 0 : 1;
+        m_hasStruck = false;
         work(m_cluster.randomBelow(1500), 500);
+        if (m_sickness && m_cluster.randomBelow(3) == 0) {
+            m_cluster.crash(node);
+            m_cluster.start(node);
+        }
         if (m_cluster.randomBelow(4) != 0) { // Otherwise it returns before anything is purged.
             endFaults();
             const qint64 purged = m_cluster.purged();
@@ -235,8 +250,14 @@ private:
             m_counts["purge without a member"] +=
                 isRetired() && m_cluster.purged() > purged ? 1 : 0;
         }
+        // While the other end of its broken link is down, the member counts as well.
+        if (wasRetired && m_sickness && !(m_sickness == Sickness::Link && m_hasStruck) &&
+            !isRetired() && m_error.isEmpty())
+            m_error = "a member has ended its fence while it was sick";
         if (m_cluster.randomBelow(3) == 0)
             damage();
+        if (const auto sickness = std::exchange(m_sickness, {}))
+            m_cluster.setSick(node, *sickness, false, m_peer);
         m_away.reset();
         m_paused.reset();
         m_isCutOff = false;
@@ -267,6 +288,7 @@ private:
             {"slow disk", [&] { m_cluster.setSyncMs(node, 400); }},
         };
         ++m_counts[faults[kind].first];
+        m_hasStruck = true;
         faults[kind].second();
     }
 
@@ -289,13 +311,17 @@ private:
     void endFaults()
     {
         for (int node = 0; node < m_nodes; ++node) {
-            for (int other = 0; other < node; ++other)
-                m_cluster.setCutBothWays(node, other,
-                                         m_isCutOff && (node == m_away || other == m_away));
+            for (int other = 0; other < node; ++other) {
+                const bool isCut = m_isCutOff || (m_sickness == Sickness::Link &&
+                                                  (node == m_peer || other == m_peer));
+                m_cluster.setCutBothWays(node, other, isCut && (node == m_away || other == m_away));
+            }
             m_cluster.setSyncMs(node, 0);
             if (node != m_away && !m_cluster.isRunning(node))
                 m_cluster.start(node);
         }
+        if (m_sickness)
+            m_cluster.setSick(*m_away, *m_sickness, true, m_peer);
     }
 
     /// All members must serve again without an operator, and have the right value of each key.
@@ -330,6 +356,9 @@ private:
     std::optional<int> m_away;
     std::optional<int> m_paused;
     bool m_isCutOff = false;
+    std::optional<Sickness> m_sickness; ///< Of the member that is away.
+    int m_peer = 0;                     ///< The other end of its broken link.
+    bool m_hasStruck = false;
     QByteArray m_error;
 };
 
@@ -361,7 +390,8 @@ private Q_SLOTS:
             qInfo("%d times: %s", count, what.constData());
         QVERIFY2(errors.isEmpty(), errors.join('\n').constData());
         for (const char *what :
-             {"retirement", "purge without a member", "cut", "crash", "power cut",
+             {"retirement", "retirement for a link", "retirement for a clock",
+              "retirement for a disk", "purge without a member", "cut", "crash", "power cut",
               "damage of the retired member", "damage of another member", "read of a value",
               "read of a deleted key"})
             QVERIFY2(seeds < 20 || counts[what] > 0, what);

@@ -3,7 +3,12 @@
 
 #include "tests/sim/support/sim_questions.h"
 
+#include <numeric>
+
 namespace dynakv::sim {
+
+/// Faults with which a member runs, but holds the purge back.
+enum class Sickness : quint8 { Link, ClockBehind, ClockAhead, Disk };
 
 /// A cluster with three copies of each key, and so little memory that deleted keys can fill it.
 struct RetiringCluster : SimCluster
@@ -35,6 +40,26 @@ struct RetiringCluster : SimCluster
         for (int i = 0; i < 400; ++i)
             group.writes.push_back({"junk" + QByteArray::number(i), core::RecordKind::Tombstone});
         outcomesOf(node, group);
+    }
+    /// Returns the nodes in the order of their ids.
+    [[nodiscard]] std::vector<int> byId() const
+    {
+        std::vector<int> nodes(static_cast<std::size_t>(count()));
+        std::iota(nodes.begin(), nodes.end(), 0);
+        std::ranges::sort(nodes, {}, [this](int node) { return idOf(node); });
+        return nodes;
+    }
+    /// Makes \a node sick, or well again. A broken link is that with \a peer.
+    void setSick(int node, Sickness sickness, bool isSick, int peer)
+    {
+        if (sickness == Sickness::Link)
+            setCutBothWays(node, peer, isSick);
+        else if (sickness == Sickness::Disk)
+            setDiskFilled(node, isSick);
+        else
+            setWallOffset(node, !isSick                            ? 0
+                                : sickness == Sickness::ClockAhead ? 300'000
+                                                                   : -120'000);
     }
     /// Whether the disk of \a node says that \a member is retired.
     [[nodiscard]] bool hasRetired(int node, int member) const

@@ -400,8 +400,10 @@ void SimCluster::tick(int node, quint64 boot)
         m_nodes[at(node)].records->setTime(timeAt(m_nodes[at(node)]).wallMs);
         deliver(node, boot,
                 core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
+                            .whyFull = m_nodes[at(node)].isDiskFilled ? "the disk is full" : "",
                             .broken = m_nodes[at(node)].isDiskBroken ? "I/O error" : "",
                             .freeBytes = m_nodes[at(node)].diskFreeBytes,
+                            .refusesCopies = m_nodes[at(node)].isDiskFilled,
                             .heldBytes = m_nodes[at(node)].diskHeldBytes}});
         tick(node, boot);
     });

@@ -117,6 +117,11 @@ public:
     void setDiskBroken(int node, bool isBroken) { m_nodes[at(node)].isDiskBroken = isBroken; }
     /// While the disk is full, every write to it fails.
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
+    /// The same, and the node knows it before it writes: another program has filled the disk.
+    void setDiskFilled(int node, bool isFilled)
+    {
+        m_nodes[at(node)].isDiskFull = m_nodes[at(node)].isDiskFilled = isFilled;
+    }
     /// Even while its disk is full, \a node can store its state and deletes, and drop partitions.
     void keepSpaceForState(int node) { m_nodes[at(node)].hasSpaceForState = true; }
     /// Each write to the disk takes \a ms from now on. 0: 1 to 5 ms.
@@ -358,6 +363,7 @@ private:
         bool isPaused = false;
         bool isHostUp = true;
         bool isDiskFull = false;
+        bool isDiskFilled = false;
         bool isDiskBroken = false;
         bool hasSpaceForState = false;
         qint64 diskFreeBytes = -1;    ///< What the node is told. Writes do not change it.
