@@ -12,6 +12,7 @@ dynakv_library(dynakv_app
         addresses.h addresses.cpp
         cgroup_limit.cpp
         daemon_app.h daemon_app.cpp
+        doubtful_keys.h doubtful_keys.cpp
         file_commands.h file_commands.cpp
         file_export.cpp
         key_import.h key_import.cpp

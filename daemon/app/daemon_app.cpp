@@ -2,6 +2,7 @@
 #include "daemon/app/daemon_app.h"
 
 #include "daemon/app/addresses.h"
+#include "daemon/app/doubtful_keys.h"
 #include "daemon/app/file_commands.h"
 #include "daemon/app/logging.h"
 #include "daemon/app/origin_rule.h"
@@ -236,7 +237,11 @@ std::optional<StartFailure> DaemonApp::startNode()
                               m_meanLatencyUs,
                               m_isImporting,
                               m_options.redisPort,
-                              m_tokenWarning};
+                              m_tokenWarning,
+                              m_doubtfulFile};
+    };
+    config.saveDoubtful = [this](const std::vector<core::Record> &records) {
+        return saveDoubtfulKeys(base::realFileSystem(), m_options.dataDir, records);
     };
     config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;
@@ -501,8 +506,11 @@ void DaemonApp::reportStatus()
     measureLoad();
     {
         const QByteArray warning = m_rest->tokenWarning();
+        const QString doubtful = doubtfulKeysPath(m_options.dataDir);
+        const bool hasDoubtful = QFile::exists(doubtful);
         const std::scoped_lock lock(m_tokenMutex);
         m_tokenWarning = warning;
+        m_doubtfulFile = hasDoubtful ? doubtful.toUtf8() : QByteArray();
     }
     checkListenAddress();
     const auto view = m_node->clusterView();

@@ -78,6 +78,7 @@ private:
     std::atomic<quint32> m_meanLatencyUs = 0;
     std::mutex m_tokenMutex;
     QByteArray m_tokenWarning;          ///< See core::ApiState. m_tokenMutex guards it.
+    QByteArray m_doubtfulFile;          ///< See core::ApiState. The same mutex guards it.
     base::HistogramCounts m_requestsUs; ///< The request times at the last measureLoad().
     qint64 m_measuredMs = 0;            ///< Time of that call, by the monotonic clock.
     base::Endpoint m_listen;            ///< The host is an IP address.

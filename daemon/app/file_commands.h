@@ -5,6 +5,7 @@
 #include "daemon/core/data/member.h"
 #include "daemon/storage/commit.h"
 #include "shared/base/result.h"
+#include "shared/transfer/export_line.h"
 
 #include <QByteArrayList>
 #include <QStringList>
@@ -25,8 +26,12 @@ int runRecover(const FileOptions &options);
 int runSetAside(const FileOptions &options);
 
 /// Runs `dynakvd export FILE...`: exports the newest value of each key in files that no node uses,
-/// those of stopped members. Refuses a damaged file, and files that lack a partition.
+/// those of stopped members. Refuses a damaged file, and files that lack a partition. Leaves out
+/// the keys that only a member has which has missed their purge.
 int runExport(const FileOptions &options);
+
+/// Returns the live \a record as an export has it.
+transfer::ExportRecord exportRecordOf(const core::Record &record);
 
 /// Fails unless the files with \a states have all partitions. Returns warnings if writes may be
 /// missing anyway. \a timesMs says when each file was written. There must be at least one file.

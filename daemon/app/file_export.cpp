@@ -78,18 +78,34 @@ bool isPartitioned(const core::PersistedState &state)
            !std::ranges::all_of(state.layout.groups, isSmall);
 }
 
-transfer::ExportRecord recordOf(const core::Record &record)
+/// What the files say about the purges that some of them have missed.
+struct Purges
 {
-    return {record.key,
-            record.value,
-            record.contentType,
-            tagOf(record).toString(),
-            core::updatedAtMsOf(record),
-            record.expiresAtMs == 0 ? std::nullopt : std::optional(record.expiresAtMs)};
+    quint64 watermark = 0;           ///< The highest one of all files.
+    core::PartitionSet current = {}; ///< The partitions of the files that are not behind.
+
+    /// Whether the file with \a state can have values that the others have deleted and purged: that
+    /// of a retired member, or an old copy.
+    [[nodiscard]] bool isBehind(const core::PersistedState &state) const
+    {
+        return state.wasRetired || (state.heldUpTo != 0 && state.heldUpTo < watermark);
+    }
+};
+
+void reportDoubtful(qint64 leftOut, qint64 kept)
+{
+    if (leftOut > 0)
+        print(stderr, "dynakvd: doubtful keys left out: " + QByteArray::number(leftOut) +
+                          ". Only the file of a retired member or an outdated file has them, so "
+                          "they were probably deleted. --include-doubtful exports them\n");
+    if (kept > 0)
+        print(stderr, "dynakvd: warning: the export has " + base::api::countText(kept, "key") +
+                          " from the file of a retired member or an outdated file, which may have "
+                          "been deleted since\n");
 }
 
 base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const States &states,
-                                            const FileOptions &options)
+                                            const Purges &purges, const FileOptions &options)
 {
     constexpr qsizetype kFlushBytes = qsizetype{256} << 10;
     const qint64 wallMs = QDateTime::currentMSecsSinceEpoch();
@@ -101,22 +117,33 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
         return created.error();
     qsizetype bytes = 0;
     qint64 expired = 0;
-    const auto written = merged.read([&](const core::Record &record) -> base::Result<void> {
-        if (!record.key.startsWith(options.prefix) || base::api::isHidden(record.key))
-            return {};
-        expired += record.isExpired(wallMs) ? 1 : 0;
-        if (!record.isLive(wallMs))
-            return {};
-        bytes += storage::encodedSize(record);
-        if (auto added = file.add(recordOf(record)); !added || bytes < kFlushBytes)
-            return added;
-        bytes = 0;
-        return file.flush();
-    });
+    qint64 doubtfulLeftOut = 0;
+    qint64 doubtfulKept = 0;
+    const auto written =
+        merged.read([&](const core::Record &record, bool isOnlyBehind) -> base::Result<void> {
+            if (!record.key.startsWith(options.prefix) || base::api::isHidden(record.key))
+                return {};
+            expired += record.isExpired(wallMs) ? 1 : 0;
+            if (!record.isLive(wallMs))
+                return {};
+            if (isOnlyBehind && record.version.clock <= purges.watermark) {
+                const bool isKept =
+                    options.includesDoubtful || !purges.current[core::slotOf(record.key).partition];
+                ++(isKept ? doubtfulKept : doubtfulLeftOut);
+                if (!isKept)
+                    return {};
+            }
+            bytes += storage::encodedSize(record);
+            if (auto added = file.add(exportRecordOf(record)); !added || bytes < kFlushBytes)
+                return added;
+            bytes = 0;
+            return file.flush();
+        });
     if (expired > 0)
         print(stderr, "dynakvd: expired values left out: " + QByteArray::number(expired) +
                           "; the clock of this machine says " + base::api::toTimestamp(wallMs) +
                           '\n');
+    reportDoubtful(doubtfulLeftOut, doubtfulKept);
     return written ? file.finish() : written.error();
 }
 
@@ -128,14 +155,25 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
     storage::MergedFiles merged(base::realFileSystem());
     States states;
     std::vector<qint64> timesMs;
+    std::vector<std::pair<storage::MergedFiles::Checked, core::PartitionSet>> files;
+    Purges purges;
     for (const QString &path : *paths) {
-        const auto file = merged.check(path);
+        auto file = merged.check(path);
         if (!file)
             return file.error();
         timesMs.push_back(QFileInfo(path).lastModified().toMSecsSinceEpoch());
         warnIfRecovered(path, file->metas);
         const auto chosen = addState(states, file->metas, path);
-        if (const auto added = chosen ? merged.add(*file, *chosen) : chosen.error(); !added)
+        if (!chosen)
+            return chosen.error();
+        files.emplace_back(*std::move(file), *chosen);
+        purges.watermark = std::max(purges.watermark, states.back().watermark);
+    }
+    for (std::size_t i = 0; i < files.size(); ++i) {
+        const auto &[file, chosen] = files[i];
+        const bool isBehind = purges.isBehind(states[i]);
+        purges.current |= isBehind ? core::PartitionSet() : chosen;
+        if (const auto added = merged.add(file, chosen, isBehind); !added)
             return added.error();
     }
     const auto warnings = checkCoverage(states, timesMs);
@@ -148,10 +186,20 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
         print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
     for (const QByteArray &warning : warnings ? *warnings : QByteArrayList())
         print(stderr, "dynakvd: warning: " + warning + '\n');
-    return write(merged, states, options);
+    return write(merged, states, purges, options);
 }
 
 } // namespace
+
+transfer::ExportRecord exportRecordOf(const core::Record &record)
+{
+    return {record.key,
+            record.value,
+            record.contentType,
+            tagOf(record).toString(),
+            core::updatedAtMsOf(record),
+            record.expiresAtMs == 0 ? std::nullopt : std::optional(record.expiresAtMs)};
+}
 
 base::Result<QByteArrayList> checkCoverage(const States &states, const std::vector<qint64> &timesMs)
 {

@@ -129,7 +129,7 @@ void KeyImport::importFile(const QString &path)
     std::vector<core::WriteRequest> writes;
     qsizetype bytes = 0;
     transfer::FutureEntries futureEntries(QDateTime::currentMSecsSinceEpoch());
-    const auto take = [&](const core::Record &record) -> base::Result<void> {
+    const auto take = [&](const core::Record &record, bool) -> base::Result<void> {
         if (!record.isLive(QDateTime::currentMSecsSinceEpoch()))
             return {};
         writes.push_back(writeIfAbsent(record));

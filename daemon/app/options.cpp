@@ -130,11 +130,13 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
           "storage.db --output keys.ndjson",
           {{"file", Option::Words, into(file.inputs, parseDataFile), true},
            toggle("partial", file.allowsPartial, true),
+           toggle("include-doubtful", file.includesDoubtful, true),
            {"output", Option::Value, into(file.output, console::parseOutput)},
            {"prefix", Option::Value, into(file.prefix, parsePrefix)}}},
-         "FILE...|DIR [--prefix P] [--output NDJSON] [--partial]",
+         "FILE...|DIR [--prefix P] [--output NDJSON] [--partial] [--include-doubtful]",
          "write the newest value of each key in the files of stopped members as JSON lines, for "
-         "dynakv import. --partial accepts files that lack a part of the keys"},
+         "dynakv import. --partial accepts files that lack a part of the keys. --include-doubtful "
+         "also writes the old keys that only a retired member has"},
     };
 }
 

@@ -42,6 +42,7 @@ struct FileOptions
     bool allowsPartial = false;       ///< `export`: partitions may be missing.
     QString output = {};              ///< `export`: empty for standard output.
     QByteArray prefix = {};           ///< `export`: only keys that begin with it.
+    bool includesDoubtful = false;    ///< `export`: also keys that were probably deleted.
     bool operator==(const FileOptions &) const = default;
 };
 

@@ -144,6 +144,8 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(44, Text{m.tokenWarning, kReasonTextMax});
     const auto added = asAdded(visit);
     added(45, m.featureLevel);
+    added(46, m.wasRetired);
+    added(47, Text{m.doubtfulFile, kReasonTextMax});
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

@@ -57,6 +57,7 @@ NodeDriver::NodeDriver(NodeServiceConfig config, table::Table &table,
     , m_advertisedPort(config.advertisedPort)
     , m_state(std::move(config.state))
     , m_apiState(std::move(config.apiState))
+    , m_saveDoubtful(std::move(config.saveDoubtful))
     , m_transport([this](core::Event event) { enqueue(std::move(event)); },
                   std::move(config.linkKeys), config.backlogPool)
     , m_background(inbox)
@@ -173,8 +174,28 @@ void NodeDriver::applyEffects(core::Effects effects)
         std::visit([this](auto &each) { apply(each); }, effect);
 }
 
+/// Saves the doubtful values of \a append, and then applies the rest.
+void NodeDriver::saveDoubtful(core::Append append)
+{
+    ++m_pendingCompletions;
+    m_storage.runBetweenCommits([this, append = std::move(append)]() mutable {
+        const base::Result<void> saved = m_saveDoubtful(std::exchange(append.doubtful, {}));
+        m_inbox.post([this, saved, append = std::move(append)]() mutable {
+            --m_pendingCompletions;
+            if (saved)
+                return apply(append);
+            using Result = core::Committed::Result;
+            const bool isFull = saved.error().code == base::ErrorCode::NoSpace;
+            enqueue(core::Committed{append.ticket, isFull ? Result::NoSpace : Result::Failed,
+                                    core::Durability::Sync, saved.error().message});
+        });
+    });
+}
+
 void NodeDriver::apply(core::Append &append)
 {
+    if (!append.doubtful.empty())
+        return saveDoubtful(std::move(append));
     // Nearly all records that may use the reserve come from peers.
     const qsizetype peerBytes = append.mayUseReserve ? core::waitingBytesOf(append.records) : 0;
     m_peerBytes += peerBytes;

@@ -74,6 +74,7 @@ private:
     void apply(core::CloseLink &close) { m_transport.close(close.link); }
     void apply(core::Send &send) { m_transport.send(send.link, send.message, send.waitMs); }
     void apply(core::Append &append);
+    void saveDoubtful(core::Append append);
     void apply(core::SaveState &save);
     void apply(core::Resume &resume);
     void apply(core::Compute &compute);
@@ -104,6 +105,7 @@ private:
     const quint16 m_advertisedPort;
     core::PersistedState m_state; ///< Moved into the node by start().
     std::function<core::ApiState()> m_apiState;
+    SaveDoubtful m_saveDoubtful;
     Transport m_transport;
     std::unique_ptr<core::Node> m_node = {};
     QTimer m_tick;

@@ -30,6 +30,8 @@ class NodeDriver;
 /// Returns a random number other than 0.
 quint64 randomId();
 
+using SaveDoubtful = std::function<base::Result<void>(const std::vector<core::Record> &)>;
+
 struct NodeServiceConfig
 {
     core::NodeConfig node = {}; ///< Tests may set the cluster port to 0 to get a free one.
@@ -40,6 +42,10 @@ struct NodeServiceConfig
     BacklogPool backlogPool = {};
     /// The node thread calls this for each core::Tick.
     std::function<core::ApiState()> apiState = [] { return core::ApiState(); };
+    /// Saves core::Append::doubtful durably. The storage thread calls it.
+    SaveDoubtful saveDoubtful = [](const auto &) {
+        return base::Error{base::ErrorCode::Unsupported, "there is no file for doubtful keys"};
+    };
 };
 
 /// Runs core::Node on its own thread ("node"), with TCP links, a timer and the storage worker. The

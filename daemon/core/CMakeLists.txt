@@ -79,6 +79,7 @@ dynakv_library(dynakv_core
 
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp
+        repair/doubts.h repair/doubts.cpp
         repair/fence.h repair/fence.cpp
         repair/purge_watermark.h repair/purge_watermark.cpp
         repair/purger.h repair/purger.cpp

@@ -50,6 +50,15 @@ void addTokenWarning(MemberView &row, const QByteArray &warning)
                    "has clients with " + warning + "; give them a new token");
 }
 
+void addDoubtfulFile(MemberView &row, const QByteArray &path)
+{
+    if (!path.isEmpty())
+        addProblem(row, ProblemKind::DoubtfulKeys,
+                   "has saved keys that were either deleted while it was retired, or lost by the "
+                   "other members; import those that you need from " +
+                       path + ", and remove that file");
+}
+
 /// Returns whether the clock of a peer is \a offsetMs off, even if \a link has delayed heartbeats.
 bool isClockOffset(qint64 offsetMs, const Link *link)
 {
@@ -293,6 +302,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::CertificateExpiring,
                    "has a --tls-cert that " + m_api.certificateWarning);
     addTokenWarning(row, m_api.tokenWarning);
+    addDoubtfulFile(row, m_api.doubtfulFile);
     if (m_api.wasFull)
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
     if (m_api.isImporting)
@@ -419,6 +429,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::CompactionFailed, kNotCompacted);
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTokenWarning(row, link != nullptr ? link->last.tokenWarning : QByteArray());
+    addDoubtfulFile(row, link != nullptr ? link->last.doubtfulFile : QByteArray());
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Importing, kImporting);
     addTold(ProblemKind::Pausing, kPausing);

@@ -129,6 +129,7 @@ void Node::Impl::sendHeartbeats()
     beat.diskUsedPermille = m_node.disk.usedPermille();
     beat.diskFreeBytes = m_node.disk.freeBytes(beat.bytes);
     beat.mayLack = m_node.state.mayLack;
+    beat.wasRetired = m_node.state.wasRetired;
     beat.holdings = m_purger.holdings();
     beat.featureLevel = m_node.featureLevel;
     beat.retirement = m_retiring.stored();
@@ -145,6 +146,7 @@ void Node::Impl::sendHeartbeats()
     beat.meanLatencyUs = m_health.apiState().meanLatencyUs;
     beat.redisPort = m_health.apiState().redisPort;
     beat.tokenWarning = m_health.apiState().tokenWarning;
+    beat.doubtfulFile = m_health.apiState().doubtfulFile;
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);

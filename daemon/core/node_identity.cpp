@@ -145,13 +145,18 @@ void Node::Impl::repairAsMember()
 void Node::Impl::beginRepair()
 {
     logRepair();
-    m_catchUp.startOver();
     m_purger.reset();
+    compareAgain();
+    updateSelf();
+    updateReadiness();
+}
+
+void Node::Impl::compareAgain()
+{
+    m_catchUp.startOver();
     m_sync.abandon();
     for (const auto &[peer, link] : m_node.links.byPeer())
         scheduleSync(peer, 0);
-    updateSelf();
-    updateReadiness();
 }
 
 /// Takes the retirement that the peer on \a link has stored. Returns false if that has closed the
@@ -178,7 +183,7 @@ bool Node::Impl::heardRetirement(const Link &link, const Retirement &told, quint
 }
 
 /// One of the two nodes on \a link is retired, so the link is never established. The Hellos have
-/// told that node why. Once it has stored that, it also gets the member table, see Fence.
+/// told that node why. Once it knows, it also gets the member table, see Fence.
 void Node::Impl::meetAtFence(Link &link)
 {
     m_retiring.heardFenced(*link.theirs, m_now.monoMs);
@@ -213,10 +218,8 @@ void Node::Impl::followRetirement()
     if (const NodeId member = m_node.state.retirement.member; !m_node.links.isLinked(member))
         m_handoff.dropHints(member);
     // A damaged file may have lost the fence, so that this node has copied from the retired member.
-    if (m_node.state.mayLack && m_node.retired() != 0) {
-        m_catchUp.startOver();
-        m_sync.abandon();
-    }
+    if (m_node.state.mayLack && m_node.retired() != 0)
+        return compareAgain();
     for (const auto &[peer, link] : m_node.links.byPeer())
         scheduleSync(peer, 0);
 }

@@ -155,6 +155,7 @@ private:
     [[nodiscard]] bool heardWatermark(const Link &link, quint64 watermark);
     void repairAsMember();
     void beginRepair();
+    void compareAgain();
     [[nodiscard]] bool heardRetirement(const Link &link, const Retirement &told, quint64 watermark);
     void meetAtFence(Link &link);
     void heardAtFence(Link &link, const Gossip &table);
@@ -219,7 +220,8 @@ private:
     Replacement m_replacement{m_node};               ///< Lets a new node replace a lost machine.
     Revocations m_revocations{m_node, m_node.saver}; ///< Spreads the revoked tokens.
     FeatureLevels m_levels{m_node, m_node.saver, m_node.featureLevel};
-    CatchUp m_catchUp{m_node};             ///< Decides when this node serves.
+    CatchUp m_catchUp{m_node}; ///< Decides when this node serves.
+    Doubts m_doubts{m_node, m_catchUp};
     ClusterMemory m_clusterMemory{m_node}; ///< Refuses values when a member is full.
     HintedHandoff m_handoff{m_node};       ///< Sends members the writes that they missed.
     AntiEntropy m_sync{m_node, m_node.links,

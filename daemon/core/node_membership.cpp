@@ -92,6 +92,8 @@ void Node::Impl::applyForgetting(NodeId id)
         refuse(*link, Refusal::Reason::Forgotten,
                "this cluster was told to forget node " + toHex16(id));
     m_node.history.erase(id);
+    if (m_node.state.wasRetired) // Its doubts may have waited for that member.
+        compareAgain();
     m_isMoveDue = true;
 }
 

@@ -181,6 +181,11 @@ void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
         PersistedState &state = m_node.saver.edit();
         if (state.wasRetired)
             m_purger.purgeAgain(turn());
+        if (const int alone = state.wasRetired ? m_catchUp.partitionsHeldAlone() : 0; alone > 0)
+            warn("no other member is left for " + QByteArray::number(alone) +
+                 " of 256 partitions, so their keys that were deleted while this node was retired "
+                 "are back");
+        m_doubts.clear();
         state.caughtUpOnce = true;
         state.mayLack = state.wasRetired = false;
     }

@@ -108,6 +108,7 @@ void Node::Impl::beginSync()
     SyncSession::Terms terms = m_purger.syncTerms(m_now);
     terms.mustGive = terms.isRepairing || m_node.isGivingAway || m_mover.isGivingTo(peer);
     terms.isForReads = isForReads;
+    terms.doubts = m_node.state.wasRetired ? &m_doubts : nullptr;
     terms.onlyFetches = isReplaying && !terms.mustGive;
     m_sync.begin(*link, terms, turn());
 }

@@ -3,7 +3,7 @@ set(tests
     commands/tst_names_in_commands commands/tst_operations commands/tst_other_nodes commands/tst_quick_start
     commands/tst_standard_streams commands/tst_start_errors commands/tst_transfer commands/tst_watch_and_edit
     faults/tst_client_histories faults/tst_damaged_file faults/tst_fenced_node faults/tst_full_disk
-    faults/tst_full_nodes faults/tst_kill_loop
+    faults/tst_doubtful_keys faults/tst_full_nodes faults/tst_kill_loop
     http/tst_behind_proxies http/tst_curl http/tst_load_balancer
     keys/tst_batch_cluster keys/tst_counters keys/tst_key_history keys/tst_key_ranges keys/tst_keys_of_others
     keys/tst_purge_cluster keys/tst_replica_reads keys/tst_watch_cluster

@@ -53,7 +53,8 @@ QByteArray toText(ProblemKind kind)
                                       "connection_slow",
                                       "importing",
                                       "token_expiring",
-                                      "holds_purge_back"};
+                                      "holds_purge_back",
+                                      "doubtful_keys"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -58,8 +58,9 @@ enum class ProblemKind : quint8 {
     Importing,       ///< It has run alone, and the cluster still lacks some of those keys.
     TokenExpiring,   ///< It has no bit, see Heartbeat::tokenWarning.
     HoldsPurgeBack,  ///< It is sick, see sickness.h. It has no bit.
+    DoubtfulKeys,    ///< It has no bit, see Heartbeat::doubtfulFile.
 };
-inline constexpr std::size_t kProblemKinds = 27;
+inline constexpr std::size_t kProblemKinds = 28;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

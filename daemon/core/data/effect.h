@@ -49,6 +49,9 @@ struct Append
     std::optional<Durability> durability = {}; ///< If it differs from the one of the file.
     /// A partition whose records are removed instead. They do not return at the next start.
     std::optional<quint8> dropped = {};
+    /// Values that `records` delete, see Doubts. They are first saved to a file for the operator.
+    /// If that fails, so does the Append.
+    std::vector<Record> doubtful = {};
 };
 
 /// Continues background work in a later turn. Answered by Resumed once the driver has handled what

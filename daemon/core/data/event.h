@@ -40,6 +40,7 @@ struct ApiState
     quint16 redisPort = 0;              ///< 0: the node has no Redis port.
     /// Names the tokens in use that expire soon, for people. Empty: there is none.
     QByteArray tokenWarning = {};
+    QByteArray doubtfulFile = {}; ///< The path of the file with Append::doubtful, if it exists.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

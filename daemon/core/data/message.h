@@ -57,8 +57,11 @@ struct Hello
     qint64 wallMs = 0;                       ///< Unix time. Only a Fence uses it.
     QByteArray whyFenced = {}; ///< See Fence::obstacle(). Empty: the sender is not fenced, or well.
 
-    /// Whether the sender has stored that it is retired itself, and keeps its fence.
-    [[nodiscard]] bool isFenced() const { return retirement.isOpen() && retirement.member == node; }
+    /// Whether the sender knows that it is retired itself, and keeps its fence.
+    [[nodiscard]] bool isFenced() const
+    {
+        return !whyFenced.isEmpty() || (retirement.isOpen() && retirement.member == node);
+    }
 
     bool operator==(const Hello &) const = default;
 };
@@ -141,6 +144,8 @@ struct Heartbeat
     Consent consent = {};
     QByteArray tokenWarning = {};            ///< See ApiState.
     FeatureLevel featureLevel = kFirstLevel; ///< See Hello.
+    bool wasRetired = false;                 ///< See PersistedState.
+    QByteArray doubtfulFile = {};            ///< See ApiState.
     bool operator==(const Heartbeat &) const = default;
 };
 

@@ -144,7 +144,25 @@ bool CatchUp::mayAnswer(NodeId peer) const
     const MemberRecord *const other = m_node.members.find(peer);
     if (m_node.state.mayLack && m_node.state.caughtUpOnce && other != nullptr && isCounted(*other))
         return m_compared.contains(peer);
+    // Two retired members would wait for each other.
+    const Link *const link = m_node.links.to(peer);
+    if (m_node.state.wasRetired && !(link != nullptr && link->last.wasRetired)) {
+        const auto groups = othersByGroup([this](NodeId id) { return m_compared.contains(id); });
+        if (std::ranges::any_of(groups, [](const Others &each) { return each.among < each.all; }))
+            return false;
+    }
     return !mustPostpone(peer);
+}
+
+int CatchUp::partitionsHeldAlone() const
+{
+    const auto isOther = [this](NodeId id) {
+        return id != m_node.state.node && m_node.members.find(id) != nullptr;
+    };
+    return static_cast<int>(
+        std::ranges::count_if(m_node.placement.layout().groups, [&](const Group &group) {
+            return group.isVoter(m_node.state.node) && std::ranges::none_of(group.voters, isOther);
+        }));
 }
 
 QByteArray CatchUp::missingMembers() const

@@ -34,6 +34,7 @@ public:
     void markGone(NodeId member) { m_gone.insert(member); }
     void markBack(NodeId member) { m_gone.erase(member); }
 
+    [[nodiscard]] bool wasCompared(NodeId peer) const { return m_compared.contains(peer); }
     /// Whether \a peer was compared when it was caught up.
     [[nodiscard]] bool hasAsked(NodeId peer) const { return m_caughtUp.contains(peer); }
     /// Whether a voter of each partition of this node was compared when it was caught up.
@@ -56,8 +57,11 @@ public:
     /// repaired. Either may hold records that the purge has missed. Only an anti-entropy session
     /// with an intact member removes those, so the intact members come first.
     [[nodiscard]] bool mustPostpone(NodeId peer) const;
-    /// Whether \a peer may compare with this node, which would give it such records otherwise.
+    /// Whether \a peer may compare with this node, which would give it such records otherwise. A
+    /// retired node lets a damaged peer wait until it has judged its old records, see Doubts.
     [[nodiscard]] bool mayAnswer(NodeId peer) const;
+    /// Returns how many partitions of this node have no other voter that is still a member.
+    [[nodiscard]] int partitionsHeldAlone() const;
     /// Names the members that this node needs and does not reach, for an operator. Empty if it
     /// reaches enough.
     [[nodiscard]] QByteArray missingMembers() const;

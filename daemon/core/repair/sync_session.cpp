@@ -203,7 +203,14 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
     const Role role = m_node.placement.ownRole(partition.number);
     const bool mayLackDelete = role != Role::None && (m_terms.isRepairing || role < Role::Outgoing);
     const bool wasMissed = m_terms.isRepairing && clock <= m_theirWatermark;
-    if (mayLackDelete && (isOld || (wasMissed && !isUnknownThere)) && hasAllThere)
+    if (isOld && role != Role::None && m_terms.doubts != nullptr && m_theirs.mayLack) {
+        const Doubts::Verdict verdict =
+            m_terms.doubts->judge(m_terms.peer, partition.number, my.key);
+        if (verdict == Doubts::Verdict::Doubtful)
+            partition.renewed.emplace_back(my.key, true);
+        else if (verdict == Doubts::Verdict::Kept)
+            partition.given.push_back(my.key);
+    } else if (mayLackDelete && (isOld || (wasMissed && !isUnknownThere)) && hasAllThere)
         partition.renewed.emplace_back(my.key, isUnknownThere);
     else if (!isOld || role >= Role::Outgoing)
         partition.given.push_back(my.key);
@@ -218,6 +225,7 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
 void SyncSession::renew(Partition &partition, const Turn &turn)
 {
     std::vector<Record> renewed;
+    std::vector<Record> doubtful;
     qsizetype bytes = 0;
     while (!partition.renewed.empty() && bytes < kPushBytesTarget &&
            renewed.size() < kPushRecordsMax) {
@@ -236,6 +244,11 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
             partition.given.push_back(key);
         if (!isOld)
             continue;
+        // No intact member has the partition, so this may be the last copy of a live key.
+        if (isPurged && m_theirs.mayLack && record->isLive(turn.wallMs()) && !isHidden(key)) {
+            bytes += record->value.size();
+            doubtful.push_back(*record);
+        }
         const Version version = isPurged
                                     ? Version{record->version.clock, record->version.writer + 1}
                                     : Version{m_theirWatermark + 1, m_node.config.bootId};
@@ -252,7 +265,7 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
         renewed.push_back(*std::move(record));
     }
     partition.isFetched = false;
-    append(partition, std::move(renewed), turn);
+    append(partition, {.records = std::move(renewed), .doubtful = std::move(doubtful)}, turn);
 }
 
 void SyncSession::fetch(Partition &partition, const Turn &turn)
@@ -327,7 +340,7 @@ void SyncSession::store(Partitions::iterator at, std::vector<Record> records, co
     }
     m_totals.fetched += std::ssize(records);
     at->second.isFetched = true;
-    append(at->second, std::move(records), turn);
+    append(at->second, {.records = std::move(records)}, turn);
     proceed(at, turn);
 }
 
@@ -337,12 +350,14 @@ void SyncSession::noteUnstored(quint8 number)
         m_links.noteUnstored(m_link, m_node.ids);
 }
 
-void SyncSession::append(Partition &partition, std::vector<Record> records, const Turn &turn)
+void SyncSession::append(Partition &partition, Append effect, const Turn &turn)
 {
-    if (records.empty())
+    if (effect.records.empty())
         return;
-    m_appends.insert(await(partition, Step::Append));
-    turn.out.push_back(Append{partition.awaited, std::move(records), true});
+    effect.ticket = await(partition, Step::Append);
+    effect.mayUseReserve = true;
+    m_appends.insert(effect.ticket);
+    turn.out.push_back(std::move(effect));
 }
 
 bool SyncSession::committed(const Committed &event, const Turn &turn)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/state/node_context.h"
+#include "daemon/core/repair/doubts.h"
 
 #include <algorithm>
 #include <deque>
@@ -56,6 +56,7 @@ public:
         bool mustGive = false;
         bool isForReads = false;  ///< A lease or a request waits until this node has the records.
         bool onlyFetches = false; ///< The peer gets the records of this node later, or as hints.
+        Doubts *doubts = nullptr; ///< Set if it was retired. It outlives the session.
     };
     struct Totals
     {
@@ -130,7 +131,7 @@ private:
 
     Partitions::iterator take(quint64 id, Step step, const Turn &turn);
     quint64 await(Partition &partition, Step step);
-    void append(Partition &partition, std::vector<Record> records, const Turn &turn);
+    void append(Partition &partition, Append effect, const Turn &turn);
     void proceed(Partitions::iterator at, const Turn &turn);
     void openNext(const Turn &turn);
     void fetch(Partition &partition, const Turn &turn);

@@ -33,10 +33,12 @@ base::Result<MergedFiles::Checked> MergedFiles::check(const QString &path) const
     return checked;
 }
 
-base::Result<void> MergedFiles::add(const Checked &checked, const core::PartitionSet &chosen)
+base::Result<void> MergedFiles::add(const Checked &checked, const core::PartitionSet &chosen,
+                                    bool isBehind)
 {
+    table::Table &logs = isBehind ? m_logsBehind : m_logs;
     if (checked.hasPurge)
-        return readWhole(checked.path, chosen);
+        return readWhole(checked.path, chosen, logs);
     const QString &path = checked.path;
     const DropCounts &drops = checked.drops;
     auto opened = m_files.open(path, base::FileSystem::OpenMode::Read);
@@ -48,7 +50,7 @@ base::Result<void> MergedFiles::add(const Checked &checked, const core::Partitio
     if (superblock.indexOffset == 0) {
         FrameChain start = chainAtStart(superblock.identity, superblock.generation);
         start.nextSeq = superblock.logSeq;
-        return readLog(window, start, chosen, drops);
+        return readLog(window, start, chosen, drops, logs);
     }
     BaseLoader loader(m_files, path, window, superblock);
     const auto logStart = loader.readIndex();
@@ -56,20 +58,21 @@ base::Result<void> MergedFiles::add(const Checked &checked, const core::Partitio
         return logStart.error();
     for (std::size_t i = 0; i < chosen.size(); ++i) {
         if (chosen[i] && drops[i] == 0)
-            m_runs.push_back(
-                {static_cast<quint8>(i), file, loader.chainOf(i), loader.index().endOf(i)});
+            m_runs.push_back({static_cast<quint8>(i), isBehind, file, loader.chainOf(i),
+                              loader.index().endOf(i)});
     }
-    return readLog(window, *logStart, chosen, drops);
+    return readLog(window, *logStart, chosen, drops, logs);
 }
 
 /// A purge in the log also applies to the base, so all records of such a file go through memory.
-base::Result<void> MergedFiles::readWhole(const QString &path, const core::PartitionSet &chosen)
+base::Result<void> MergedFiles::readWhole(const QString &path, const core::PartitionSet &chosen,
+                                          table::Table &logs)
 {
     table::Table whole;
     if (const auto report = walkFile(m_files, path, OnDamage::Stop, sinkInto(whole)); !report)
         return report.error();
-    const auto take = [this](const core::RecordView &record) {
-        m_logs.apply(record);
+    const auto take = [&logs](const core::RecordView &record) {
+        logs.apply(record);
         return true;
     };
     for (std::size_t i = 0; i < chosen.size(); ++i) {
@@ -81,16 +84,18 @@ base::Result<void> MergedFiles::readWhole(const QString &path, const core::Parti
     return {};
 }
 
-/// All logs share one table. So a drop cannot empty it, and the records before a drop are skipped.
+/// Several logs share one table. So a drop cannot empty it, and the records before a drop are
+/// skipped.
 base::Result<void> MergedFiles::readLog(FileWindow &window, const FrameChain &start,
-                                        const core::PartitionSet &chosen, DropCounts dropsAhead)
+                                        const core::PartitionSet &chosen, DropCounts dropsAhead,
+                                        table::Table &logs)
 {
     EntrySink sink;
     sink.drop = [&dropsAhead](quint8 partition) { --dropsAhead[partition]; };
-    sink.record = [&, this](const core::RecordView &record) {
+    sink.record = [&](const core::RecordView &record) {
         const quint8 partition = core::slotOf(record.key).partition;
         if (chosen[partition] && dropsAhead[partition] == 0)
-            m_logs.apply(record);
+            logs.apply(record);
     };
     for (FrameReader reader(window, start); reader.chain().offset < window.fileBytes();) {
         const auto frame = reader.next();
@@ -106,10 +111,11 @@ base::Result<void> MergedFiles::refill(Run &run, const QByteArray &after) const
 {
     if (!run.file) {
         table::Bound bound = {after, true};
-        m_logs.visitSlice(run.partition, bound, [&run](const core::RecordView &record) {
-            run.entries.push_back({{record.key.toByteArray(), core::stampOf(record)}});
-            return true;
-        });
+        (run.isBehind ? m_logsBehind : m_logs)
+            .visitSlice(run.partition, bound, [&run](const core::RecordView &record) {
+                run.entries.push_back({{record.key.toByteArray(), core::stampOf(record)}});
+                return true;
+            });
     } else if (run.chain.offset < run.end) {
         // The window ends with the frame. Otherwise it would read far ahead.
         qint64 offset = run.chain.offset + kFrameHeaderBytes;
@@ -136,7 +142,7 @@ base::Result<void> MergedFiles::refill(Run &run, const QByteArray &after) const
 base::Result<core::Record> MergedFiles::recordOf(const Run &run, const Entry &entry) const
 {
     if (!run.file)
-        return m_logs.find(entry.key).value_or(core::Record());
+        return (run.isBehind ? m_logsBehind : m_logs).find(entry.key).value_or(core::Record());
     const auto bytes = run.file->readAt(entry.offset, entry.bytes);
     if (!bytes)
         return bytes.error();
@@ -160,24 +166,28 @@ base::Result<void> MergedFiles::read(const Visitor &visit)
             queue.push(&run);
         return filled;
     };
-    for (int partition = 0; partition < core::kPartitionCount; ++partition)
-        m_runs.push_back({static_cast<quint8>(partition)});
+    for (int partition = 0; partition < core::kPartitionCount; ++partition) {
+        for (const bool isBehind : {false, true})
+            m_runs.push_back({static_cast<quint8>(partition), isBehind});
+    }
     for (Run &run : m_runs) {
         if (const auto queued = enqueue(run); !queued)
             return queued;
     }
     while (!queue.empty()) {
-        Run &run = *queue.top();
-        queue.pop();
-        if (const Entry &entry = run.entries.back(); entry.key != lastKey) {
-            lastKey = entry.key;
-            const auto record = recordOf(run, entry);
-            if (const auto visited = record ? visit(*record) : record.error(); !visited)
-                return visited;
+        lastKey = queue.top()->entries.back().key;
+        const auto record = recordOf(*queue.top(), queue.top()->entries.back());
+        bool isOnlyBehind = true;
+        while (!queue.empty() && queue.top()->entries.back().key == lastKey) {
+            Run &run = *queue.top();
+            queue.pop();
+            isOnlyBehind = isOnlyBehind && run.isBehind;
+            run.entries.pop_back();
+            if (const auto queued = enqueue(run); !queued)
+                return queued;
         }
-        run.entries.pop_back();
-        if (const auto queued = enqueue(run); !queued)
-            return queued;
+        if (const auto visited = record ? visit(*record, isOnlyBehind) : record.error(); !visited)
+            return visited;
     }
     return {};
 }

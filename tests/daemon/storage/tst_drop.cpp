@@ -242,7 +242,7 @@ private Q_SLOTS:
         for (const auto &[path, bytes] : image.files)
             QVERIFY(merged.add(merged.check(path).value(), chosen));
         std::vector<core::Record> records;
-        QVERIFY(merged.read([&](const core::Record &record) {
+        QVERIFY(merged.read([&](const core::Record &record, bool) {
             records.push_back(record);
             return base::Result<void>();
         }));
@@ -271,7 +271,7 @@ private Q_SLOTS:
         MergedFiles merged(disk);
         QVERIFY(merged.add(merged.check(QStringLiteral("/early")).value(), ~core::PartitionSet()));
         std::vector<core::Record> records;
-        QVERIFY(merged.read([&](const core::Record &record) {
+        QVERIFY(merged.read([&](const core::Record &record, bool) {
             records.push_back(record);
             return base::Result<void>();
         }));

@@ -281,7 +281,87 @@ private Q_SLOTS:
             QVERIFY(!isReady(cluster, 1)); // It waits for the retired member.
             cluster.start(kDead);
             QVERIFY(recovers(cluster));
+            QVERIFY(cluster.doubtful(kDead).empty()); // An intact member has decided.
         }
+    }
+
+    void deletedKeyStaysDeletedBesideTwoDamagedMembers()
+    {
+        for (quint64 seed = 1; seed <= 20; ++seed) {
+            RetiringCluster cluster(seed);
+            QVERIFY(beginWithKeys(cluster));
+            for (const char *key : {"lost by 0", "lost by 1", "lost by both"})
+                QVERIFY(succeeds(cluster, cluster.put(0, key, "v", kAll)));
+            cluster.crash(kDead);
+            QVERIFY(purgesWithoutDead(cluster));
+            cluster.crashAll();
+            for (const int node : {0, 1}) {
+                cluster.loseKey(node, "lost by " + QByteArray::number(node));
+                cluster.loseKey(node, "lost by both");
+            }
+            int returns = 0;
+            cluster.onStore([&](const Record &record) {
+                returns += record.key == "deleted" && record.kind == RecordKind::Value ? 1 : 0;
+            });
+            cluster.startAll();
+            // The repair is interrupted at some point.
+            cluster.run(cluster.randomBelow(3000));
+            cluster.crash(cluster.randomBelow(3));
+            cluster.startAll();
+            QVERIFY(recovers(cluster));
+            QCOMPARE(returns, 0);
+            QCOMPARE(valueOn(cluster, 0, "lost by 0"), "v");
+            QCOMPARE(valueOn(cluster, 1, "lost by 1"), "v");
+            QVERIFY(cluster.doubtful(kDead) ==
+                    (std::map<QByteArray, QByteArray>{{"deleted", "v"}, {"lost by both", "v"}}));
+        }
+    }
+
+    /// The retired member has compared with one damaged member, and waits for the other.
+    void doubtsAreDecidedWhenTheLastVoterIsForgotten()
+    {
+        RetiringCluster cluster(1);
+        QVERIFY(beginWithKeys(cluster));
+        cluster.crash(kDead);
+        QVERIFY(purgesWithoutDead(cluster));
+        cluster.crashAll();
+        for (const int node : {0, 1})
+            cluster.truncateDisk(node, cluster.diskWrites(node));
+        cluster.setDelay([](int from, int, const Message &message) {
+            const bool isLost = from == 1 && std::holds_alternative<RootsReply>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        cluster.startAll();
+        cluster.run(40'000);
+        cluster.crash(1);
+        cluster.run(10'000);
+        OperatorRequest forgetting{OperatorRequest::Kind::Forget, cluster.idOf(1)};
+        forgetting.isForced = true;
+        QCOMPARE(cluster.operate(0, forgetting).status, OperatorStatus::Done);
+        QVERIFY(recovers(cluster));
+        QVERIFY(cluster.doubtful(kDead).contains("deleted"));
+    }
+
+    void retiredMemberKeepsItsKeysIfNoOtherMemberIsLeft()
+    {
+        RetiringCluster cluster(1);
+        QVERIFY(beginWithKeys(cluster));
+        cluster.crash(kDead);
+        QVERIFY(purgesWithoutDead(cluster));
+        cluster.setCutBothWays(1, kDead, true);
+        cluster.start(kDead);
+        cluster.run(5000);
+        cluster.crash(0);
+        cluster.crash(1);
+        cluster.run(10'000);
+        OperatorRequest forgetting{OperatorRequest::Kind::Forget};
+        forgetting.isForced = true;
+        QCOMPARE(cluster.operate(kDead, forgetting).status, OperatorStatus::Done);
+        QVERIFY(becomesReady(cluster, kDead, 5000));
+        QCOMPARE(valueOn(cluster, kDead, "deleted"), "v");
+        QVERIFY(std::ranges::any_of(cluster.log(), [](const QByteArray &line) {
+            return line.contains("no other member is left for 256 of 256 partitions");
+        }));
     }
 
     void retiredMemberCanBeForgottenAndReplaced()

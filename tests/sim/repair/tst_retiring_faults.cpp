@@ -160,7 +160,8 @@ public:
     {
         if (!m_cluster.begin(m_nodes))
             return "the cluster did not form";
-        for (int round = 0; round < 3 && m_error.isEmpty(); ++round) {
+        for (int round = 0; round < 3 && m_error.isEmpty() && m_cluster.violation().isEmpty();
+             ++round) {
             work(15'000, 0);
             leaveAndReturn(randomNode());
             recover();
@@ -256,6 +257,8 @@ private:
             m_error = "a member has ended its fence while it was sick";
         if (m_cluster.randomBelow(3) == 0)
             damage();
+        else if (m_cluster.randomBelow(3) == 0)
+            damageAllOthers();
         if (const auto sickness = std::exchange(m_sickness, {}))
             m_cluster.setSick(node, *sickness, false, m_peer);
         m_away.reset();
@@ -305,6 +308,20 @@ private:
             m_cluster.start(node);
             work(m_cluster.randomBelow(2) * m_cluster.randomBelow(20'000), 0);
         }
+    }
+
+    /// A power cut tears the last write of all other members. They lose nothing, but cannot know.
+    void damageAllOthers()
+    {
+        for (int node = 0; node < m_nodes; ++node) {
+            if (node == m_away)
+                continue;
+            if (m_cluster.isRunning(node))
+                m_cluster.crash(node);
+            m_cluster.truncateDisk(node, m_cluster.diskWrites(node));
+            m_cluster.start(node);
+        }
+        ++m_counts["damage of all other members"];
     }
 
     /// Ends all faults, except that of the member that is away.
@@ -392,8 +409,8 @@ private Q_SLOTS:
         for (const char *what :
              {"retirement", "retirement for a link", "retirement for a clock",
               "retirement for a disk", "purge without a member", "cut", "crash", "power cut",
-              "damage of the retired member", "damage of another member", "read of a value",
-              "read of a deleted key"})
+              "damage of the retired member", "damage of another member",
+              "damage of all other members", "read of a value", "read of a deleted key"})
             QVERIFY2(seeds < 20 || counts[what] > 0, what);
     }
 };

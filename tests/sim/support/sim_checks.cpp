@@ -6,6 +6,16 @@
 
 namespace dynakv::sim {
 
+void SimCluster::noteWhatToRepair(Machine &machine)
+{
+    machine.toRepair.clear();
+    for (const Machine &other : m_nodes) {
+        // A copy of this node's own directory does not count.
+        if (machine.disk.mayLack && other.node && other.disk.node != machine.disk.node)
+            machine.toRepair.emplace(std::pair(other.index, other.boot), *other.records);
+    }
+}
+
 void SimCluster::checkRepair(Machine &machine)
 {
     if (machine.toRepair.empty() || machine.node->readiness() != core::Readiness::Ready)

@@ -97,12 +97,7 @@ void SimCluster::start(int node)
     const core::RecordSource &source = machine.store ? machine.store->source() : *machine.records;
     machine.node = std::make_unique<core::Node>(machine.config, machine.disk, source);
     machine.diskFreeMs = m_nowMs;
-    machine.toRepair.clear();
-    for (const Machine &other : m_nodes) {
-        // A copy of this node's own directory does not count.
-        if (state.mayLack && other.node && other.disk.node != state.node)
-            machine.toRepair.emplace(std::pair(other.index, other.boot), *other.records);
-    }
+    noteWhatToRepair(machine);
     note("start " + QByteArray::number(node));
     applyEffects(machine, machine.node->start(timeAt(machine), machine.records->newestClock()));
     tick(node, machine.boot);

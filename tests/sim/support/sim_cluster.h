@@ -181,6 +181,13 @@ public:
     void storeLocally(int node, const core::Record &record);
     /// Rewrites the file of a node, so that it holds only what the table holds.
     void compact(int node);
+    /// Makes a stopped node's disk lose all records of \a key, as a bad block does.
+    void loseKey(int node, const QByteArray &key);
+    /// Returns the values that \a node has saved as doubtful, by key.
+    [[nodiscard]] const std::map<QByteArray, QByteArray> &doubtful(int node) const
+    {
+        return m_nodes[at(node)].doubtful;
+    }
     /// Number of writes in the disk's journal.
     [[nodiscard]] size_t diskWrites(int node) const { return m_nodes[at(node)].journal.size(); }
     /// Keeps only the first \a writes of a stopped node's disk. The next start knows that data may
@@ -347,9 +354,11 @@ private:
         core::PersistedState disk = {};                      ///< State on the disk.
         std::map<QByteArray, core::Record> diskRecords = {}; ///< Records on the disk.
         std::map<QByteArray, core::Version> handedOver = {}; ///< Dropped with their partition.
-        std::vector<DiskWrite> journal = {};                 ///< All writes to the disk, in order.
-        /// If this process started with missing data: the records that every other running machine
-        /// held then, by its index and boot. This node needs them before it is ready.
+        std::map<QByteArray, QByteArray> doubtful = {};
+        std::vector<DiskWrite> journal = {}; ///< All writes to the disk, in order.
+        /// If this process started with missing data, or has ended its fence: the records that
+        /// every other running machine held then, by its index and boot. This node needs them
+        /// before it is ready.
         std::map<std::pair<int, quint64>, testing::MapRecords> toRepair = {};
         std::unique_ptr<testing::MapRecords> records = {};
         /// If set, the node uses this store, and `records` holds what it should contain.
@@ -402,6 +411,7 @@ private:
     void countFalseDowns(const Machine &machine);
     [[nodiscard]] bool partitionsAgree(const core::Layout &layout) const;
     void setAside(Machine &machine);
+    void noteWhatToRepair(Machine &machine);
     void checkRepair(Machine &machine);
     void dial(Machine &machine, const core::Dial &dial);
     void connect(int from, int to, const QByteArray &farHost, core::LinkOpened opened);

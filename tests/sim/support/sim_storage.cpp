@@ -82,6 +82,15 @@ void SimCluster::truncateDisk(int node, size_t writes)
     fillStore(machine);
 }
 
+void SimCluster::loseKey(int node, const QByteArray &key)
+{
+    for (DiskWrite &write : m_nodes[at(node)].journal) {
+        if (auto *const records = std::get_if<std::vector<core::Record>>(&write))
+            std::erase_if(*records, [&key](const core::Record &each) { return each.key == key; });
+    }
+    truncateDisk(node, diskWrites(node));
+}
+
 void SimCluster::compact(int node)
 {
     Machine &machine = m_nodes[at(node)];
@@ -200,6 +209,8 @@ void SimCluster::append(Machine &machine, core::Append append)
             deliver(node, boot, core::Committed{append.ticket, core::Committed::Result::NoSpace});
             return;
         }
+        for (const core::Record &record : append.doubtful)
+            on.doubtful[record.key] = record.value;
         for (const core::Record &record : append.records)
             apply(on, record);
         if (append.dropped)
@@ -279,8 +290,12 @@ void SimCluster::save(Machine &machine, core::SaveState save)
                  const bool isFull = on.isDiskFull && !on.hasSpaceForState;
                  if (!isFull && on.store)
                      on.store->save(save.state);
+                 const bool endsFence = save.state.wasRetired && !save.state.retirement.isOpen() &&
+                                        save.state.retirement != on.disk.retirement;
                  if (!isFull)
                      writeDisk(on, std::move(save.state));
+                 if (!isFull && endsFence)
+                     noteWhatToRepair(on);
                  deliver(node, boot, core::StateSaved{save.revision, !isFull, isFull});
              });
 }
