@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 import greedy
 from load import Failure, Load, RestClient
-from hosts import PORT, start_cluster, wait_until
+from hosts import PORT, ip, start_cluster, wait_until
 from servers import DynaKVHost
 
 SETTLE_S = 3  # Duration of the load before and after an event.
@@ -190,8 +190,23 @@ def statuses_of_deleted_keys(host):
     return statuses
 
 
-def stay_dead(cluster):
+def kill_for_long(cluster):
+    cluster.victim.stop()
+    return cluster.victim.start
+
+
+def break_one_link(cluster):
+    """Cuts the victim off from one peer."""
+    rule = f"from {cluster.hosts[1].address} to {cluster.victim.address} blackhole"
+    ip([f"rule add {rule}"])
+    return lambda: ip([f"rule del {rule}"])
+
+
+def long_fault(cluster, strike, event, return_event):
+    """The victim fails while keys expire, and has to be retired. `strike` returns a function that ends the fault."""
     cluster.start(*SMALL_MEMORY)
+    # Of the two ends of a broken link, the one with the greater id is retired.
+    cluster.hosts.sort(key=lambda host: json.loads(host.ask("GET", "/v1/cluster"))["node_id"])
     first, victim = cluster.hosts[0], cluster.victim
     for path in DELETED_KEYS:
         wait_until(lambda: first.ask("POST", f"{path}?add=1"), f"{path} is stored")
@@ -200,19 +215,21 @@ def stay_dead(cluster):
     share = measure_filled_share(cluster.hosts)
     if share > 0.5:
         cluster.problems.append("the budget allows the keys at most half of the free memory")
-    victim.stop()
+    recover = strike(cluster)
     time.sleep(SETTLE_S)
-    cluster.load.take_results([])  # The event `kill` measures the moment of the failure.
+    cluster.load.take_results([])  # The events `kill` and `cut` measure the moment of a failure.
     for path in DELETED_KEYS:
         wait_until(lambda: first.ask("DELETE", path), f"{path} is deleted")
     time.sleep(DEAD_S)
     if any(time.monotonic() - writer.due > LAG_MAX_S for writer in writers):
         cluster.problems.append("the clients could not keep the rate of the expiring keys")
-    yield cluster.finish("one node stays dead", LONG_FAULT, cluster.survivors,
+    if b"is retired" not in first.ask("GET", "/v1/cluster") or victim.ask("GET", "/readyz") is not None:
+        cluster.problems.append("the node is not retired, or still says that it is ready")
+    yield cluster.finish(event, LONG_FAULT, cluster.survivors,
                          f"the expiring keys filled {share:.0%} of the free memory while all nodes were up")
 
     cluster.load.start()
-    victim.start()
+    recover()
     returned = set()
 
     def serves_again(host):
@@ -224,7 +241,7 @@ def stay_dead(cluster):
         wait_until(lambda: serves_again(host), f"{host.name} serves and every key has all its copies")
     if returned:
         cluster.problems.append(f"{len(returned)} of {len(DELETED_KEYS)} deleted keys returned")
-    yield cluster.finish("the dead node returns", LONG_FAULT, cluster.survivors)
+    yield cluster.finish(return_event, LONG_FAULT, cluster.survivors)
 
 
 def spike(cluster):
@@ -261,7 +278,9 @@ EVENTS = {
     "kill": short_fault("one node killed", DynaKVHost.kill),
     "freeze": short_fault("one node frozen", DynaKVHost.pause),
     "cut": short_fault("one node cut off", DynaKVHost.cut),
-    "dead": stay_dead,
+    "dead": lambda cluster: long_fault(cluster, kill_for_long, "one node stays dead", "the dead node returns"),
+    "sick": lambda cluster: long_fault(cluster, break_one_link, "one node is sick while keys expire",
+                                       "the sick node recovers"),
     "spike": spike,
     "scripts": beside("slow scripts", greedy.slow_scripts),
     "merges": beside("large merges", greedy.large_merges),

@@ -20,7 +20,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "bench"))
 from publishing import replace_block, table_head, table_line
 
 SIZES = [3, 5]
-COLUMNS = {"event": 21, "nodes": 5, "requests": 8, "errors": 6, "most of one client": 18, "longest wait": 12,
+COLUMNS = {"event": 34, "nodes": 5, "requests": 8, "errors": 6, "most of one client": 18, "longest wait": 12,
            "budget": 24, "result": 6}
 # The labels of the events in the two tables of docs/benchmarks.md.
 FAULT_LABELS = {
@@ -32,6 +32,8 @@ FAULT_LABELS = {
     "one node cut off": "one node cut off",
     "one node stays dead": f"one node stays dead for {DEAD_S} s",
     "the dead node returns": "it returns",
+    "one node is sick while keys expire": f"one node is sick while keys expire, for {DEAD_S} s",
+    "the sick node recovers": "it recovers",
 }
 OVERLOAD_LABELS = {
     "a spike of additions": "send additions at three times the peak rate",

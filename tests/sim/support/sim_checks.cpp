@@ -50,7 +50,7 @@ void SimCluster::checkRepair(Machine &machine)
                 !held && later && core::stampOf(record) < core::stampOf(*later) &&
                 core::isPurgeable(*later, bound))
                 continue; // Replaced there since the start, by a record that is purged here.
-            if (giver.disk.retirement.member == giver.disk.node &&
+            if ((giver.disk.retirement.member == giver.disk.node || giver.beganRetired) &&
                 giver.records->stampOf(key) != core::stampOf(record) &&
                 (!held || giver.records->stampOf(key) < core::stampOf(record)))
                 continue; // A retired member has given up a record that only it had.

@@ -97,6 +97,7 @@ void SimCluster::start(int node)
     const core::RecordSource &source = machine.store ? machine.store->source() : *machine.records;
     machine.node = std::make_unique<core::Node>(machine.config, machine.disk, source);
     machine.diskFreeMs = m_nowMs;
+    machine.beganRetired = state.wasRetired;
     noteWhatToRepair(machine);
     note("start " + QByteArray::number(node));
     applyEffects(machine, machine.node->start(timeAt(machine), machine.records->newestClock()));

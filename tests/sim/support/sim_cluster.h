@@ -370,6 +370,7 @@ private:
         core::ClusterView published = {};
         quint64 boot = 0; ///< Number of starts and stops. Events for an older one are dropped.
         bool isPaused = false;
+        bool beganRetired = false; ///< This process has started with the repair of a retirement.
         bool isHostUp = true;
         bool isDiskFull = false;
         bool isDiskFilled = false;
