@@ -147,6 +147,7 @@ void TestUpdates::largeValuesEndTheRound()
     QVERIFY(succeeds(cluster, cluster.put(0, "k", R"({"a":")" + QByteArray(600'000, 'x') + "\"}")));
     WriteRequest merge{.key = "k", .value = R"({"n":1})"};
     dynakv::updates::makeMerge(merge, 1 << 20, 0);
+    cluster.neverInterruptUpdates();
     std::set<quint64> rounds;
     for (const std::size_t write : beginRound(cluster, std::vector(6, merge))) {
         QVERIFY(succeeds(cluster, write));

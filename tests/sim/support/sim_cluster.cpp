@@ -446,7 +446,7 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
                 deliver(node, boot, core::Resumed{ticket});
             });
         } else if (const auto *compute = std::get_if<core::Compute>(&effect)) {
-            compute->work([this] { return m_random.below(8) != 0; });
+            compute->work([this] { return m_random.below(8) != 0 || !m_interruptsUpdates; });
             schedule(m_computeMs(compute->effort),
                      [this, node = machine.index, boot = machine.boot, ticket = compute->ticket] {
                          deliver(node, boot, core::Computed{ticket});

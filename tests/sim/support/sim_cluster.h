@@ -135,6 +135,8 @@ public:
     void setDelay(Delay delay) { m_delay = std::move(delay); }
     /// Sets how long update functions take that do not run on the node thread.
     void setComputeMs(std::function<qint64(core::Effort)> msOf) { m_computeMs = std::move(msOf); }
+    /// Without this, the time for update functions is sometimes over between two of them.
+    void neverInterruptUpdates() { m_interruptsUpdates = false; }
     /// How often a send queue overflowed.
     [[nodiscard]] int overflows() const { return m_overflows; }
     /// Resets every link between two nodes. Messages in flight are lost, and both nodes notice.
@@ -454,6 +456,7 @@ private:
     int m_copies = 7;
     int m_overflows = 0;
     std::function<qint64(core::Effort)> m_computeMs = [](core::Effort) { return 1; };
+    bool m_interruptsUpdates = true;
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;
     int m_gatherMs = 0;
