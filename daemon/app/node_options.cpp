@@ -284,7 +284,8 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
             into(options.purgeAfterS, number(1, 30 * 24 * 3600, "number of seconds")),
             "keep the records of deleted and expired keys for at least this time", "300"),
         row("no-retiring", Switch, "", into(options.neverRetires, parseSwitch),
-            "never purge those records without a dead member, even if they fill the memory"),
+            "never purge those records without a dead or sick member, even if they fill the "
+            "memory"),
         row("max-connections", Value, "N", into(options.connectionsMax, number(1, kConnectionsMax)),
             "the limit of client connections. At the limit, idle ones are closed",
             QByteArray::number(kConnectionsDefault)),

@@ -33,6 +33,8 @@ PAGES = {
     "docs/operations.md": {"dynakv use": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret"},
     "docs/backups.md": {"": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret;"
                             "dynakv use 10.0.0.1:6660"},
+    "docs/monitoring.md": {"": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret;"
+                               "dynakv use 10.0.0.1:6660"},
     "docs/security.md": {
         "dynakv use": "machine; start 1 2 3; healthy",
         "--tls-cert": "stop 1 2 3; export CURL_CA_BUNDLE=fullchain.pem",
@@ -43,6 +45,8 @@ PAGES = {
         "df -h": "start 2; healthy; dynakv put kept yes; dynakv backup cluster.backup;"
                  "fallocate -l 390m /var/lib/ballast; await 'not ready' 'dynakv health || true'",
         "--wait": "rm /var/lib/ballast",
+        "doubtful-keys": '''echo '{"key":"config/a","value":1}' >/var/lib/dynakv/doubtful-keys.ndjson;'''
+                         "await doubtful-keys.ndjson 'dynakv status || true'",
         "forget down": "lose_third; rm -r /var/lib/dynakv",
         "set-aside": "lose_third; dynakv forget down --yes --node 10.0.0.1:6660; start 3;"
                      "await set-aside 'dynakv health || true'",

@@ -105,7 +105,10 @@ void TestClusterReport::overviewShowsLayout()
              "         b:1   212            x\n"
              "         c:1   100 (leaving)  -\n"
              "moves    Moving 9 of 256 partitions. Waiting for b:1.\n"
+             "level    1\n"
              "health   good\n");
+    status.members[1].knownLevel = 2;
+    QVERIFY(cli::overview(status).contains("level    1; for level 2, upgrade a:1, c:1\n"));
 }
 
 QTEST_APPLESS_MAIN(TestClusterReport)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Upgrades three nodes one by one to a newer program, and then back to the old one, while clients
+# Upgrades two of three nodes to a newer program, takes that back, and then upgrades all, while clients
 # write with w=quorum through all nodes. The nodes keep their data directories.
 #
 # At the end, all nodes must have the same data. Each key must have its last acknowledged value, or
@@ -116,10 +116,10 @@ check_still() {
         [[ $(read_all $node gone 50 | awk '$2 != 0' | wc -l) == 0 ]] || fail "$1: a deleted key is back on node $node"
     done
 }
-# roll PROGRAM NAME: replaces the program of each node, one after the other.
+# roll PROGRAM NAME NODE...: replaces the program of each node, one after the other.
 roll() {
     local node
-    for node in 0 1 2; do
+    for node in "${@:3}"; do
         kill "-$signal" "${nodes[node]}"
         wait "${nodes[node]}" || [[ $signal != TERM ]] || fail "node $node did not stop normally"
         sleep 1 # Let the clients write without this node.
@@ -162,14 +162,10 @@ for writer in 0 1 2; do
     write_on $writer &
     writers+=($!)
 done
-roll "$new" new || fail "the upgrade failed"
+roll "$new" new 0 1 || fail "the upgrade of two nodes failed"
+roll "$old" old 1 0 || fail "going back before the last upgrade failed"
+roll "$new" new 0 1 2 || fail "the upgrade failed"
 echo "from $("$old" --version) to $("$new" --version): done"
-if roll "$old" old; then
-    echo "and back: done"
-else
-    tail -n 2 "$work"/log-0
-    fail "the downgrade failed"
-fi
 touch "$work/stop"
 wait "${writers[@]}"
 writers=()
