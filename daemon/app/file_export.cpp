@@ -144,7 +144,12 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
                           "; the clock of this machine says " + base::api::toTimestamp(wallMs) +
                           '\n');
     reportDoubtful(doubtfulLeftOut, doubtfulKept);
-    return written ? file.finish() : written.error();
+    // A restore must not take such a file for the whole cluster.
+    core::PartitionSet unread = ~core::PartitionSet();
+    for (const core::PersistedState &state : states)
+        unread &= state.isOut() ? core::PartitionSet() : ~partitionsIn(state);
+    const auto count = static_cast<qint64>(unread.count());
+    return written ? file.finish({count, count}) : written.error();
 }
 
 base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)

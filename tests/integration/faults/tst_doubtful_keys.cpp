@@ -102,6 +102,19 @@ private Q_SLOTS:
         QVERIFY2(alone.err.contains("warning: the export has 2 keys"), alone.err.constData());
     }
 
+    void partialExportSaysWhatItLacks()
+    {
+        Cluster cluster(3);
+        QVERIFY(prepare(cluster, false));
+        QVERIFY(!exportOf(cluster, {0}).out.contains("unread"));
+        change(cluster.node(0), {}, [](core::PersistedState &state) {
+            std::erase(state.layout.groups[7].voters, state.node);
+        });
+        QVERIFY(exportOf(cluster, {0}).code != 0);
+        QVERIFY(
+            exportOf(cluster, {0}, {QStringLiteral("--partial")}).out.contains("\"unread\":1}"));
+    }
+
     void memberSavesThemToFileThatStatusNames()
     {
         Cluster cluster(3);
