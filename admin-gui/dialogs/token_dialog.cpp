@@ -21,8 +21,11 @@
 
 namespace dynakv::admin {
 
-static QString displayPrefixes(const std::vector<QByteArray> &prefixes)
+static QString displayPrefixes(const security::Rights &rights,
+                               const std::vector<QByteArray> &prefixes)
 {
+    if (rights.isUnlimited)
+        return TokenDialog::tr("Unlimited");
     QStringList texts;
     for (const QByteArray &prefix : prefixes)
         texts += displayKey(prefix + '*');
@@ -208,11 +211,12 @@ void TokenDialog::refresh()
                                     : isValid && rights->mayRead(key) ? tr("Read only")
                                                                       : tr("No access");
                 new QTreeWidgetItem(
-                    m_list, {id, rights ? displayPrefixes(rights->readPrefixes) : QString(),
-                             rights ? displayPrefixes(rights->writePrefixes) : QString(),
-                             rights ? displayTime(rights->untilSeconds * 1000) : tr("Revoked"),
-                             key.isEmpty() ? QString() : may,
-                             rights ? displayKey(rights->name) : QString()});
+                    m_list,
+                    {id, rights ? displayPrefixes(*rights, rights->readPrefixes) : QString(),
+                     rights ? displayPrefixes(*rights, rights->writePrefixes) : QString(),
+                     rights ? displayTime(rights->untilSeconds * 1000) : tr("Revoked"),
+                     key.isEmpty() ? QString() : may,
+                     rights ? displayKey(rights->name) : QString()});
             }
         });
 }

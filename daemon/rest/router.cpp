@@ -121,7 +121,7 @@ std::optional<QByteArray> whyForbidden(const Route &route, const HttpRequest &re
         return std::nullopt;
     if (route.permission == Permission::Everything)
         return "The token lacks the right to operate the cluster. That needs the secret, or a "
-               "token without --read, --write and --monitor.";
+               "token that was made with --unlimited.";
     if (route.permission == Permission::Monitoring)
         return "The token lacks the right to monitor the cluster (--monitor).";
     if (route.permission == Permission::Backup)

@@ -202,7 +202,7 @@ run node1 "$daemon" 0.0.0.0:6660
 check "node1 starts a cluster and is healthy" ready_within node1 15
 run node2 "$daemon" 0.0.0.0:6660 node1:6660
 check "node2 joins it and is healthy" ready_within node2 15
-check "dynakv finds the secret" in_node node1 /usr/bin/dynakv token /var/lib/dynakv/test.access
+check "dynakv finds the secret" in_node node1 /usr/bin/dynakv token /var/lib/dynakv/test.access --write-all
 access=${root_of[node1]}/var/lib/dynakv/test.access
 both="[\"${address[node1]}:6660\",\"${address[node2]}:6660\"]"
 check "node1 lists both nodes with reachable addresses" serves_within 15 node1 /membership "$both"

@@ -121,7 +121,7 @@ check "its configuration belongs to root" equals "$(stat -c '%U %G %a' /etc/dyna
 check "its secret is private" equals "$(stat -c '%U %G %a' /etc/dynakv/cluster.secret)" "root dynakv 640"
 check "root needs no options" dynakv status
 check "refuses a request without a token" equals "$(curl -sk -m 5 -o /dev/null -w '%{http_code}' https://127.0.0.1:6660/key/before)" 401
-check "creates a token" dynakv token "$access"
+check "creates a token" dynakv token "$access" --write-all
 check "accepts a write" ask -f -X PUT -d '{"value":"kept"}' https://127.0.0.1:6660/key/before
 secret=$(sha256sum /etc/dynakv/cluster.secret)
 check "returns the value" equals "$(value before)" '{"value":"kept"}'

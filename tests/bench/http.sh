@@ -145,7 +145,7 @@ get() {
 start_protected() {
     rm -rf secret token "$work/data-tls"
     "$dynakv" secret secret >/dev/null
-    "$dynakv" token token --access-file secret >/dev/null
+    "$dynakv" token token --write-all --access-file secret >/dev/null
     start 0 "$dynakvd" "127.0.0.1:$base" --data-dir "$work/data-tls" --log-level warning --http-threads 1 \
         --cluster-secret-file secret
     answers -k "https://127.0.0.1:$base/readyz"

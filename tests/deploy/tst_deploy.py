@@ -112,7 +112,7 @@ class Deploy(real_nodes.NodeTest):
         panels = json.loads(install("grafana.json"))["panels"]
         queries += [target["expr"] for panel in panels for target in panel["targets"]]
         queries = [each.replace("$job", "dynakv").replace("$__rate_interval", "1m") for each in queries]
-        self.dynakv("token", "app.access")
+        self.dynakv("token", "app.access", "--write-all")
         redis = self.connect_to_redis("app.access")
 
         def queries_without_data():
@@ -130,7 +130,7 @@ class Deploy(real_nodes.NodeTest):
         past = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": "-85d",
                 "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
         with unittest.mock.patch.dict(os.environ, past):
-            self.dynakv("token", "shop.access", "--expires", "90d")
+            self.dynakv("token", "shop.access", "--read-all", "--expires", "90d")
         self.connect_to_redis("shop.access").call("GET", "k")
         wait_for(lambda: [alert["name"] for alert in query('ALERTS{alertname="DynaKVTokenExpires"}')], ["shop"])
         wait_for(lambda: bool(query('dynakv_cluster_problems{code="token_expiring"} > 0')))
@@ -153,7 +153,7 @@ class Deploy(real_nodes.NodeTest):
 
     def test_lost_majority_and_failed_requests_are_critical(self):
         nodes = self.start_monitored_cluster()
-        self.dynakv("token", "app.access")
+        self.dynakv("token", "app.access", "--write-all")
 
         def critical_alerts():
             return {name for name, severity in firing_alerts().items() if severity == "critical"}
@@ -180,7 +180,7 @@ class Deploy(real_nodes.NodeTest):
         shell("cp cluster.secret old.secret && dynakv secret new.secret && cat new.secret >>cluster.secret")
         nodes = self.start_cluster()
         shell("cat new.secret old.secret >cluster.secret")
-        self.dynakv("token", "app.access")
+        self.dynakv("token", "app.access", "--write-all")
         shell(re.search("#   (.* authority.pem)", pathlib.Path(name).read_text())[1])
         shell("openssl req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout - 2>/dev/null >proxy.pem")
         self.start(*command)

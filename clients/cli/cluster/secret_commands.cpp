@@ -153,12 +153,19 @@ QByteArray redisHelp(const QByteArray &file, const security::Rights &rights,
 ExitCode runToken(Session &session, TokenOptions options)
 {
     constexpr qsizetype tokenBytesMax = 4096; // Nodes accept header fields of 8 KiB.
+    security::Rights &rights = options.rights;
+    const bool isLimited =
+        rights.canMonitor || !rights.readPrefixes.empty() || !rights.writePrefixes.empty();
+    if (!isLimited && !rights.isUnlimited)
+        return fail(ExitCode::Usage, "name the rights of the token: --read PREFIX, --write PREFIX, "
+                                     "--read-all, --write-all, --monitor, or --unlimited for "
+                                     "everything");
+    if (isLimited && rights.isUnlimited)
+        return fail(ExitCode::Usage,
+                    "--unlimited allows everything; remove either it or the other rights");
     const auto &secrets = secretsOf(session);
     if (secrets.empty())
         return ExitCode::Usage;
-    security::Rights &rights = options.rights;
-    rights.isUnlimited =
-        !rights.canMonitor && rights.readPrefixes.empty() && rights.writePrefixes.empty();
     if (rights.name.isEmpty())
         rights.name = security::tokenNameFor(options.file);
     rights.id = QRandomGenerator::system()->generate64() | 1;
@@ -294,8 +301,8 @@ Command tokenCommand()
         .topic = Topic::Security,
         .summary = "make a file that lets a program or a colleague use a protected cluster",
         .details =
-            "Without an option for reading, writing or monitoring, the token allows everything. "
-            "Keep the\nfile as safe as a password. `dynakv revoke` ends a token early.",
+            "The token gets only the rights that you name. Keep the file as safe as a password.\n"
+            "`dynakv revoke` ends a token early.",
         .options = {newFileOption(options->file),
                     {.name = "read",
                      .form = Option::List,
@@ -317,6 +324,8 @@ Command tokenCommand()
                      .help = "allow reading and changing all keys"},
                     toggle("monitor", rights.canMonitor,
                            "allow reading metrics, statistics and the list of jobs"),
+                    toggle("unlimited", rights.isUnlimited,
+                           "allow everything: all keys, monitoring, and operating the cluster"),
                     option("name", "NAME", into(rights.name, parseTokenName),
                            "who uses it, for the history and the audit log (default: the name of "
                            "FILE without its extension)"),
@@ -325,7 +334,7 @@ Command tokenCommand()
         .examples = {{"token ci.access --read config/ --write config/ci/",
                       "for a program that needs some keys only"},
                      {"token prometheus.access --monitor --expires 365d", "for monitoring"},
-                     {"token admin.access --expires 8h", "for everything, today"}},
+                     {"token admin.access --unlimited --expires 8h", "for everything, today"}},
         .synonyms = {"header", "credentials", "user", "account", "certificate", "ca"},
         .run = [options](Session &session) { return runToken(session, *options); }};
 }

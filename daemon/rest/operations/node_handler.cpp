@@ -123,7 +123,7 @@ HttpResponse startPage(const HttpRequest &request, const ApiContext &context)
                 "dynakv put greeting hello\ndynakv get greeting\n";
     } else {
         page += " Its cluster is protected.<h2>Next steps</h2><p>Ask the operator for an access "
-                "file. <code>dynakv token my.access</code> makes one."
+                "file. <code>dynakv token my.access --write PREFIX</code> makes one."
                 "<pre>dynakv use HOST:PORT --access-file my.access\n";
     }
     page += "dynakv status</pre><p>HOST:PORT is the address of this page. To browse and edit "

@@ -267,7 +267,7 @@ void TestBackupRestore::settingsAndRevokedTokensComeBack()
         cluster->node(0).protect();
         QVERIFY(cluster->start());
     }
-    for (const QByteArray line : {"token lost.access", "revoke lost.access", "copies 5",
+    for (const QByteArray line : {"token lost.access --read-all", "revoke lost.access", "copies 5",
                                   "history --keep 7 c/", "backup all"})
         QVERIFY(ends(run(old.node(0), line + " --access-file secret"), 0, ""));
     QCOMPARE(run(next.node(0), "list --access-file lost.access").code, 0);
@@ -302,7 +302,7 @@ void TestBackupRestore::commandsOutlastRollingRestartAndKill()
     for (int index = 0; index < 3; ++index)
         cluster.node(index).protect();
     QVERIFY(cluster.start());
-    QCOMPARE(run(cluster.node(0), "token app.access --access-file rolling").code, 0);
+    QCOMPARE(run(cluster.node(0), "token app.access --unlimited --access-file rolling").code, 0);
     const auto allWork = [this] {
         for (const char *line :
              {"put k 1", "add n", "get k", "list", "delete k", "backup during"}) {

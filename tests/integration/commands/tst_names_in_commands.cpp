@@ -26,7 +26,8 @@ QByteArray makeAccessFile(const QTemporaryDir &directory, const QString &host)
     secret.close();
     QFile access(directory.filePath(QStringLiteral("t.access")));
     access.remove();
-    const QString line = QStringLiteral("token t.access --access-file secret --node %1:6660");
+    const QString line =
+        QStringLiteral("token t.access --read-all --access-file secret --node %1:6660");
     const test::ExitResult made =
         test::runClient(QProcess::splitCommand(line.arg(host)), directory.path());
     return made.code == 0 && access.open(QIODevice::ReadOnly) ? access.readAll() : made.err;

@@ -113,7 +113,8 @@ void TestCorrectedClock::tokenExpiresByClockOfCluster()
     QVERIFY(isReady ? cluster.start() : cluster.node(0).start({"127.0.0.1:1"}));
     QVERIFY(base::writeFile(base::realFileSystem(), m_directory.filePath(QStringLiteral("secret")),
                             test::kTestSecret));
-    const QString line = QStringLiteral("token t.access --expires 1h --access-file secret --node ");
+    const QString line =
+        QStringLiteral("token t.access --write-all --expires 1h --access-file secret --node ");
     const test::ExitResult made =
         test::runClient((line + QLatin1String(cluster.node(0).address().toString())).split(u' '),
                         m_directory.path(), fastClock());

@@ -221,12 +221,12 @@ void TestClusterSecret::accessFileWorksWithCurlAndFromPipe()
     QVERIFY(cluster.rest(0).putValue("k", "1"));
     const QString secret = save("secret", test::kTestSecret);
     const QString node = QString::fromLatin1(cluster.node(0).address().toString());
-    QCOMPARE(
-        test::runClient({QStringLiteral("token"), QStringLiteral("a.access"),
-                         QStringLiteral("--node"), node, QStringLiteral("--access-file"), secret},
-                        m_directory.path())
-            .code,
-        0);
+    QCOMPARE(test::runClient({QStringLiteral("token"), QStringLiteral("a.access"),
+                              QStringLiteral("--write-all"), QStringLiteral("--node"), node,
+                              QStringLiteral("--access-file"), secret},
+                             m_directory.path())
+                 .code,
+             0);
     QProcess curl;
     curl.setWorkingDirectory(m_directory.path());
     curl.start(QStringLiteral("curl"),
@@ -326,10 +326,20 @@ void TestClusterSecret::tokenIsLimited()
             (forbidden + (' ' + QByteArray::number(refused.code)) + ' ' + refused.err).constData());
     }
     // A token cannot create other tokens. A new token never overwrites a file.
-    QCOMPARE(run("token b.access", token).code, 2);
-    QCOMPARE(run("token secret", secret).code, 3);
-    QCOMPARE(run("token limited.access", secret).code, 3);
+    QCOMPARE(run("token b.access --read a/", token).code, 2);
+    QCOMPARE(run("token secret --read a/", secret).code, 3);
+    QCOMPARE(run("token limited.access --read a/", secret).code, 3);
     QCOMPARE(run("get b", secret).out, QByteArray("1"));
+
+    // A token gets only the rights that are named. An empty prefix comes from an unset variable.
+    for (const char *rights : {"", " --expires 1h", " --write=", " --unlimited --read a/"}) {
+        QCOMPARE(run("token new.access" + QByteArray(rights), secret).code, 2);
+        QVERIFY(!QFile::exists(m_directory.filePath(QStringLiteral("new.access"))));
+    }
+    QCOMPARE(run("token keys.access --write-all --monitor", secret).code, 0);
+    QVERIFY(run("compact", QStringLiteral("keys.access")).err.contains("--unlimited"));
+    QCOMPARE(run("token admin.access --unlimited", secret).code, 0);
+    QCOMPARE(run("compact", QStringLiteral("admin.access")).code, 0);
 }
 
 void TestClusterSecret::accessFileNamesTheNodes()
@@ -344,8 +354,8 @@ void TestClusterSecret::accessFileNamesTheNodes()
                                m_directory.path());
     };
     save("secret", test::kTestSecret);
-    const ExitResult made =
-        run("token all.access --access-file secret --node " + cluster.node(0).address().toString());
+    const ExitResult made = run("token all.access --read-all --access-file secret --node " +
+                                cluster.node(0).address().toString());
     QVERIFY2(made.code == 0, made.err.constData());
     QCOMPARE(run("get k --access-file all.access").out, "1");
     cluster.node(0).killHard(); // The file has the addresses of both nodes.
@@ -393,7 +403,7 @@ void TestClusterSecret::joiningNodeBringsItsRevokedTokens()
         cluster.node(node).protect();
         QVERIFY(cluster.node(node).start() && cluster.waitForMembers({node}));
     }
-    QCOMPARE(runAt(cluster.node(1), "token alone.access").code, 0);
+    QCOMPARE(runAt(cluster.node(1), "token alone.access --unlimited").code, 0);
     QCOMPARE(runAt(cluster.node(1), "revoke alone.access").code, 0);
     QFile file(m_directory.filePath(QStringLiteral("alone.access")));
     QVERIFY(file.open(QIODevice::ReadOnly));
@@ -424,8 +434,8 @@ void TestClusterSecret::revokedTokenIsRefused()
         return file.open(QIODevice::ReadOnly) ? file.readLine().trimmed().split(' ').last()
                                               : QByteArray();
     };
-    QCOMPARE(run({QStringLiteral("token"), QStringLiteral("lost.access")}).code, 0);
-    QCOMPARE(run({QStringLiteral("token"), QStringLiteral("kept.access")}).code, 0);
+    QCOMPARE(run(QProcess::splitCommand(u"token lost.access --unlimited")).code, 0);
+    QCOMPARE(run(QProcess::splitCommand(u"token kept.access --unlimited")).code, 0);
     const RestProbe lost(cluster.node(1).address(), tokenIn("lost.access"));
     const RestProbe kept(cluster.node(1).address(), tokenIn("kept.access"));
     QCOMPARE(lost.get("/v1/keys").status, 200);
@@ -444,7 +454,7 @@ void TestClusterSecret::revokedTokenIsRefused()
     cluster.node(1).killHard();
     // Revoke this token by its id, as if its file was lost.
     const QByteArray id =
-        run({QStringLiteral("token"), QStringLiteral("other.access")}).out.split(' ')[2];
+        run(QProcess::splitCommand(u"token other.access --unlimited")).out.split(' ')[2];
     const ExitResult half = run({QStringLiteral("revoke"), QString::fromLatin1(id)});
     QVERIFY2(half.code == 0 && half.err.contains(cluster.node(1).address().toString()),
              half.err.constData());
@@ -458,7 +468,7 @@ void TestClusterSecret::revokedTokenIsRefused()
     QCOMPARE(run({QStringLiteral("revoke"), QStringLiteral("secret")}).code, 2);
 
     // A token that seems to have expired is revoked too, because a clock can be wrong.
-    QCOMPARE(run(QProcess::splitCommand(u"token old.access --expires 1s")).code, 0);
+    QCOMPARE(run(QProcess::splitCommand(u"token old.access --read-all --expires 1s")).code, 0);
     const RestProbe old(cluster.node(0).address(), tokenIn("old.access"));
     QVERIFY(test::waitUntil([&] { return old.get("/").status == 401; }, 30'000));
     QCOMPARE(run({QStringLiteral("revoke"), QStringLiteral("old.access")}).code, 0);

@@ -150,7 +150,7 @@ class ProtectedCluster(ClientTests, real_nodes.NodeTest):
         self.assert_error(limited.pipeline([["SELECT", 1], ["SET", "own:a", 1]])[-1], b"NOPERM")
 
     def test_database_is_key_prefix(self):
-        admin = self.connect(self.token("admin"))
+        admin = self.connect(self.token("admin", "--unlimited"))
         self.dynakv("put", "config/color", "red")
         self.dynakv("put", "redis/3/color", "blue")
         self.assertEqual(admin.pipeline([["SELECT", 3], ["GET", "color"], ["INCRBY", "visits", 7]]),
@@ -167,7 +167,8 @@ class ProtectedCluster(ClientTests, real_nodes.NodeTest):
 
     def test_expired_token_loses_its_connection(self):
         for seconds in 2, 10, 60:  # On a busy machine, a token can expire before its first use.
-            password, connection = self.token(f"short{seconds}", "--expires", f"{seconds}s"), self.connect()
+            password = self.token(f"short{seconds}", "--write-all", "--expires", f"{seconds}s")
+            connection = self.connect()
             if connection.call("AUTH", password) == OK:
                 break
         self.assertRaises((ConnectionError, ssl.SSLError), connection.read)
