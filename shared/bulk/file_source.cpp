@@ -18,8 +18,12 @@ Source fileSource(const QString &path, const QByteArray &prefix, transfer::Impor
             if (!record)
                 return done(failedPage(record.error().message));
             page.isLast = !*record;
-            if (*record && (*record)->key.startsWith(prefix) &&
-                !base::api::isHidden((*record)->key))
+            if (!*record || !(*record)->key.startsWith(prefix) ||
+                base::api::isHidden((*record)->key))
+                continue;
+            if (const QByteArray &why = file->value()->whyLeftOut(); !why.isEmpty())
+                page.leftOut.emplace_back((*record)->key, why);
+            else
                 page.add(changeOf(**std::move(record), file->value()->line()));
         }
         const transfer::ExportSequence &read = file->value()->exportSoFar();

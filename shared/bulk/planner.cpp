@@ -40,6 +40,7 @@ struct Planner::Collection
     std::map<QByteArray, Change> changes = {};
     qint64 keys = 0;
     qint64 same = 0;
+    std::vector<std::pair<QByteArray, QByteArray>> leftAlone = {};
 };
 
 void Page::add(Change change)
@@ -104,6 +105,8 @@ void Planner::compare(const std::shared_ptr<Comparison> &comparison)
 {
     std::vector<Change *> asked;
     std::vector<QByteArray> keys;
+    for (const auto &[key, why] : comparison->page.leftOut)
+        spare(key);
     for (Change &change : comparison->page.changes) {
         if (change.key.isEmpty() || change.key.size() > base::limits::kKeyBytesMax) {
             change.fault = "a key has 1 to 1024 bytes";
@@ -224,10 +227,11 @@ void Planner::collect(const std::shared_ptr<Collection> &collection)
             else if (!change.hasExpired(collection->nowMs))
                 collection->changes.insert_or_assign(change.key, change);
         }
+        std::ranges::copy(page.value->leftOut, std::back_inserter(collection->leftAlone));
         collection->progressed(collection->keys);
         if (!page.value->isLast)
             return collect(collection);
-        Plan plan{.same = collection->same};
+        Plan plan{.same = collection->same, .leftAlone = std::move(collection->leftAlone)};
         for (auto &[key, change] : collection->changes)
             plan.changes.push_back(std::move(change));
         collection->done({std::move(plan)});

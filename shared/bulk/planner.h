@@ -20,6 +20,8 @@ struct Page
     qsizetype bytes = 0; ///< The size of the wanted values.
     /// Only in the last page of an export or a backup: see transfer::restoredPrefix().
     std::optional<QByteArray> restoredPrefix = {};
+    /// The keys of a source that must not be copied, each with the reason. They are not pruned.
+    std::vector<std::pair<QByteArray, QByteArray>> leftOut = {};
 
     void add(Change change);
     /// A source ends its page when this is true.

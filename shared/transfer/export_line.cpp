@@ -254,6 +254,36 @@ ExportRecord readUntyped(MemberReader &reader, const QByteArray &key)
     return {key, json.value_or(bytes), json ? "" : "application/octet-stream"};
 }
 
+/// Returns whether etcd has printed a number other than 0 for \a name. Its HTTP gateway quotes
+/// numbers.
+bool hasNumber(const MemberReader &reader, QByteArrayView name)
+{
+    return std::ranges::any_of(reader.source(name), [](char c) { return c >= '1' && c <= '9'; });
+}
+
+OtherRecord readEtcd(MemberReader &reader)
+{
+    return {.record = readUntyped(reader, reader.bytes("key")),
+            .whyLeftOut = hasNumber(reader, "lease")
+                              ? "it has a lease in etcd, and would never expire here"
+                              : "",
+            .isOfEtcd = true,
+            .hasValue = reader.has("value")};
+}
+
+/// An export of Consul has no sessions. But its clients mark locks and semaphores with these flags.
+OtherRecord readConsul(MemberReader &reader, quint64 flags)
+{
+    constexpr quint64 kLockFlags = 0x2ddc'cbc0'58a5'0c18;
+    constexpr quint64 kSemaphoreFlags = 0xe0f6'9a2b'aa41'4de0;
+    const bool isLock = flags == kLockFlags || flags == kSemaphoreFlags;
+    return {.record = readUntyped(reader, reader.text("key")),
+            .whyLeftOut = isLock ? "its flags mark it as a lock or a semaphore of Consul, which "
+                                   "would never be released here"
+                                 : "",
+            .hasFlags = flags != 0 && !isLock};
+}
+
 QByteArray textOf(const ExportHeader &header)
 {
     base::api::JsonWriter json;
@@ -371,20 +401,24 @@ Result<ExportLine> parseExportLine(QByteArrayView line)
     return parsed;
 }
 
-Result<OtherRecord> parseOtherRecord(QByteArrayView object, bool isConsul)
+Result<std::optional<OtherRecord>> parseOtherRecord(QByteArrayView object, bool isConsul)
 {
     const auto members = text::parseJsonObject(object);
     if (!members)
         return invalid(members.error().message);
     MemberReader reader(*members);
     bool isConsulFlags = false; // Consul's flags are a number of 64 bits.
-    (void)reader.source("flags").toULongLong(&isConsulFlags);
+    const quint64 flags = reader.source("flags").toULongLong(&isConsulFlags);
     OtherRecord parsed;
     if (reader.has("mod_revision")) {
-        parsed.record = readUntyped(reader, reader.bytes("key"));
-        parsed.hasLease = reader.has("lease");
+        parsed = readEtcd(reader);
+    } else if (reader.source("header").startsWith('{') && !reader.has("key")) {
+        if (hasNumber(reader, "count"))
+            return invalid("it is incomplete, because etcd has only counted the keys; remove "
+                           "--count-only");
+        return std::optional<OtherRecord>();
     } else if (isConsul || isConsulFlags) {
-        parsed.record = readUntyped(reader, reader.text("key"));
+        parsed = readConsul(reader, flags);
     } else {
         if (!reader.has("key") && !reader.has("key_b64"))
             return invalid("it has no 'key'; use --format object for an object of keys and values, "
@@ -393,7 +427,7 @@ Result<OtherRecord> parseOtherRecord(QByteArrayView object, bool isConsul)
     }
     if (!reader.ok())
         return reader.error();
-    return parsed;
+    return std::optional(std::move(parsed));
 }
 
 } // namespace dynakv::transfer

@@ -90,7 +90,11 @@ struct ExportTrailer
 struct OtherRecord
 {
     ExportRecord record = {}; ///< The record has no version if the file has none.
-    bool hasLease = false;    ///< It expires in etcd, but its JSON does not say when.
+    /// Why the key would change its meaning here, as a clause. Empty if it can be imported.
+    QByteArray whyLeftOut = {};
+    bool isOfEtcd = false;
+    bool hasValue = true;  ///< etcd prints no empty value, and none at all with --keys-only.
+    bool hasFlags = false; ///< Consul has a number for the key, which DynaKV does not store.
 };
 
 using ExportLine = std::variant<ExportHeader, ExportRecord, ExportTrailer>;
@@ -106,7 +110,9 @@ base::Result<ExportLine> parseExportLine(QByteArrayView line);
 /// Parses an object with the members of a record, of which only the key and the value are needed,
 /// or an entry that `consul kv export` or `etcdctl get -w json` has printed. The key of such an
 /// entry can have any length, because those stores have other limits.
-/// With \a isConsul, each object is an entry of Consul, also without `flags`.
-base::Result<OtherRecord> parseOtherRecord(QByteArrayView object, bool isConsul = false);
+/// With \a isConsul, each object is an entry of Consul, also without `flags`. Returns nothing for
+/// the answer of etcd that it has found no key.
+base::Result<std::optional<OtherRecord>> parseOtherRecord(QByteArrayView object,
+                                                          bool isConsul = false);
 
 } // namespace dynakv::transfer

@@ -106,6 +106,9 @@ Result<std::optional<ExportRecord>> ImportSource::next()
         if (!*object && isCut)
             return {ErrorCode::Invalid,
                     place(m_export.lines() + 1) + "it is missing, because the file is cut"};
+        if (!*object && m_isOfEtcd && !m_hasValue)
+            return {ErrorCode::Invalid,
+                    place(line()) + "no key of etcd has a value; remove --keys-only"};
         if (!*object)
             return std::optional<ExportRecord>();
         auto record = parse(**object);
@@ -144,13 +147,17 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
         auto *const record = std::get_if<ExportRecord>(&*taken);
         return record ? std::optional(std::move(*record)) : std::nullopt;
     }
-    if (object.startsWith("{\"header\":")) // The answer of etcd if it found no key.
-        return std::optional<ExportRecord>();
     auto other = parseOtherRecord(object, m_format == ImportFormat::Consul);
     if (!other)
         return {other.error().code, place(line()) + other.error().message};
-    m_leases += other->hasLease;
-    return std::optional(std::move(other->record));
+    if (!*other)
+        return std::optional<ExportRecord>();
+    OtherRecord &found = **other;
+    m_whyLeftOut = found.whyLeftOut;
+    m_flagged += found.hasFlags ? 1 : 0;
+    m_isOfEtcd |= found.isOfEtcd;
+    m_hasValue |= found.hasValue;
+    return std::optional(std::move(found.record));
 }
 
 bool isExportFile(const QString &path)

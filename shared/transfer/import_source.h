@@ -30,8 +30,9 @@ public:
     explicit ImportSource(JsonObjects::Source source, ImportFormat format = ImportFormat::Records);
 
     /// Returns the next record, or nothing at the end. Invalid if the file is cut or a record is
-    /// malformed, Corrupt if the trailer of an export does not match. These errors begin with the
-    /// line number. Also Corrupt if gzip data is truncated or damaged.
+    /// malformed, or if etcd has left out keys or all values. Corrupt if the trailer of an export
+    /// does not match. These errors begin with the line number. Also Corrupt if gzip data is
+    /// truncated or damaged.
     base::Result<std::optional<ExportRecord>> next();
     /// Returns whether next() has to read more bytes.
     [[nodiscard]] bool mayBlock() { return m_members.empty() && m_objects.mayBlock(); }
@@ -41,8 +42,12 @@ public:
     [[nodiscard]] qint64 records() const { return m_records; } ///< Returned so far.
     /// Has no lines unless the file is an export.
     [[nodiscard]] const ExportSequence &exportSoFar() const { return m_export; }
-    /// Records that expire in etcd, but not after the import.
-    [[nodiscard]] qint64 leases() const { return m_leases; }
+    /// Returns why the last record must not be imported, as a clause. Empty if it may be.
+    [[nodiscard]] const QByteArray &whyLeftOut() const { return m_whyLeftOut; }
+    /// Returns the number of records so far that have lost their flags of Consul.
+    [[nodiscard]] qint64 flagged() const { return m_flagged; }
+    /// Returns whether only the end of the file says if it is complete. Call it after next().
+    [[nodiscard]] bool isJudgedByEnd() const { return m_export.hasHeader() || m_isOfEtcd; }
     /// Returns the SHA-256 of the records so far. Call it only once, at the end.
     [[nodiscard]] QByteArray sha256() const { return m_hash.result().toHex(); }
 
@@ -55,7 +60,10 @@ private:
     ExportSequence m_export = {};            ///< Only used if the file is an export.
     QCryptographicHash m_hash{QCryptographicHash::Sha256};
     qint64 m_records = 0;
-    qint64 m_leases = 0;
+    QByteArray m_whyLeftOut = {};
+    qint64 m_flagged = 0;
+    bool m_isOfEtcd = false;
+    bool m_hasValue = false; ///< One record of another program has had a value.
 };
 
 /// The result of checking a whole file.

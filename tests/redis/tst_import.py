@@ -217,6 +217,21 @@ class Import(real_nodes.NodeTest):
         self.run_import(0, URL, "--overwrite")
         self.assertAlmostEqual(self.node.call("PEXPIRETIME", "a").value, IN_2100_MS, delta=600000)
 
+    def test_replica_without_its_primary_is_refused(self):
+        self.start_servers()
+        run_all(self.node, [["MSET", "credit", 3, "order", "paid"]])
+        run_all(self.redis, [["SET", "credit", 10], ["REPLICAOF", REDIS, 1]])
+        self.assertIn("lost its primary", self.run_import(4, URL, "--overwrite"))
+        self.assertEqual(run_all(self.node, [["GET", "credit"]]), [b"3"])
+
+    def test_hash_with_expiring_field_is_left_behind(self):
+        self.start_servers()
+        run_all(self.redis, [["HSET", name, "a", 1, "b", 2] for name in ("lasting", "expiring")])
+        if self.redis.call("HEXPIRE", "expiring", 86400, "FIELDS", 1, "b").is_error():
+            self.skipTest("fields expire from Redis 7.4 on")
+        self.assertIn("redis/0/expiring: a field has an expiry", self.run_import(1, URL, "--overwrite"))
+        self.assertEqual(self.names(), {b"lasting"})
+
     def test_redis_cluster_is_refused(self):
         self.start_servers("--cluster-enabled", "yes")
         self.assertIn("Redis Cluster", self.run_import(4, URL, "--overwrite"))

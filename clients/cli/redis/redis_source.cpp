@@ -26,6 +26,53 @@ qint64 redisTimeMs(const RedisReply &time)
     return qint64{time.text().toUInt()} * 1000 + time.items.value(1).toUInt() / 1000;
 }
 
+/// Returns the value of the line \a name in a reply to INFO. Empty if there is none.
+QByteArray infoField(const QByteArray &info, const QByteArray &name)
+{
+    for (const QByteArray &line : info.split('\n')) {
+        if (line.startsWith(name + ':'))
+            return line.sliced(name.size() + 1).trimmed();
+    }
+    return {};
+}
+
+/// Returns why the keys of the server with this \a info are not current or not complete, or null.
+const char *whyUnfit(const QByteArray &info)
+{
+    if (infoField(info, "cluster_enabled") == "1" || info.contains("_mode:cluster"))
+        return "it is part of a Redis Cluster, which cannot be imported; copy the keys to a single "
+               "Redis first";
+    if (info.contains("_mode:sentinel"))
+        return "it is a Sentinel; use the address of its master";
+    const QByteArray link = infoField(info, "master_link_status");
+    if (infoField(info, "master_sync_in_progress") == "1")
+        return "it is a replica that is still copying its primary; wait, or import from the "
+               "primary";
+    if (!link.isEmpty() && link != "up")
+        return "it is a replica that has lost its primary, so its data may be old; import from the "
+               "primary";
+    if (infoField(info, "loading") == "1" || infoField(info, "async_loading") == "1")
+        return "it is still loading its data; try again later";
+    return nullptr;
+}
+
+/// Returns a text that changes when another process answers, or a replica follows another primary.
+/// A primary also changes its replication id when it gets its first replica, so that is left out.
+QByteArray originIn(const QByteArray &info)
+{
+    const bool isReplica = !infoField(info, "master_link_status").isEmpty();
+    return infoField(info, "run_id") + (isReplica ? infoField(info, "master_replid") : "");
+}
+
+/// Returns the command that asks when the fields in \a hash expire, which is a reply to HGETALL.
+QByteArrayList fieldTtlCommand(const QByteArray &name, const RedisReply &hash)
+{
+    QByteArrayList command{"HTTL", name, "FIELDS", QByteArray::number(hash.items.size() / 2)};
+    for (qsizetype i = 0; i < hash.items.size(); i += 2)
+        command.append(hash.items[i]);
+    return command;
+}
+
 /// Returns nothing if \a items do not fit \a kind.
 std::optional<QByteArray> collectionJson(text::Collection::Kind kind, const QByteArrayList &items)
 {
@@ -113,25 +160,36 @@ base::Result<void> RedisSource::open(const std::function<qint64()> &clusterTime)
     const qint64 offsetMs = clusterTime() - redisTimeMs(*time);
     m_clockShiftMs = qAbs(offsetMs) > kClockSlackMs ? offsetMs : 0;
     m_hasExpireTime = call({"PEXPIRETIME", "dynakv"}).ok();
+    const auto probe =
+        m_ask({{"HTTL", "dynakv", "FIELDS", "1", "a"}}, RedisReplyReader::kLineBytesMax);
+    if (!probe)
+        return probe.error();
+    // A server that knows the command can refuse this key, with NOPERM or WRONGTYPE.
+    m_hasFieldExpiry = !probe->front().text().startsWith("ERR");
     return {};
 }
 
-base::Result<void> RedisSource::findDatabases()
+base::Result<QByteArray> RedisSource::checkedInfo()
 {
     const auto info = call({"INFO"});
     if (!info)
         return info.error();
-    if (info->text().contains("\ncluster_enabled:1"))
-        return {base::ErrorCode::Unsupported,
-                "it is part of a Redis Cluster, which cannot be imported; copy the keys to a "
-                "single Redis first"};
-    if (info->text().contains("_mode:sentinel"))
-        return {base::ErrorCode::Unsupported, "it is a Sentinel; use the address of its master"};
+    if (const char *const why = whyUnfit(info->text()))
+        return {base::ErrorCode::Unsupported, why};
+    return info->text();
+}
+
+base::Result<void> RedisSource::findDatabases()
+{
+    const auto info = checkedInfo();
+    if (!info)
+        return info.error();
+    m_origin = originIn(*info);
     static const QRegularExpression line(QStringLiteral("\\ndb(\\d{1,9}):keys="));
     if (m_options.database) {
         m_databases = {*m_options.database};
     } else {
-        for (const auto &match : line.globalMatch(QString::fromLatin1(info->text())))
+        for (const auto &match : line.globalMatch(QString::fromLatin1(*info)))
             m_databases.push_back(match.captured(1).toInt());
     }
     std::erase_if(m_databases,
@@ -149,8 +207,16 @@ base::Result<bulk::Page> RedisSource::next()
         }
     }
     auto page = readValues();
-    if (page)
-        page->isLast = m_pending.empty() && !m_cursor && m_databases.empty();
+    if (!page)
+        return page;
+    // The check follows the reads, so that it covers them.
+    const auto info = checkedInfo();
+    if (!info)
+        return info.error();
+    if (originIn(*info) != m_origin)
+        return {base::ErrorCode::Unsupported,
+                "it was restarted, or has changed its role or its primary, during the import"};
+    page->isLast = m_pending.empty() && !m_cursor && m_databases.empty();
     return page;
 }
 
@@ -281,15 +347,30 @@ base::Result<bulk::Page> RedisSource::readValues()
             commands.push_back({"TIME"});
     }
     // A reply can be longer than the JSON, because Redis writes the score 0.1 with 17 digits.
-    const auto replies =
-        m_ask(commands, 4 * m_options.valueBytesMax + RedisReplyReader::kLineBytesMax);
+    const qint64 replyBytesMax = 4 * m_options.valueBytesMax + RedisReplyReader::kLineBytesMax;
+    const auto replies = m_ask(commands, replyBytesMax);
     if (!replies)
         return replies.error();
     bulk::Page page;
+    std::vector<std::pair<Key, client::Value>> hashes;
+    std::vector<QByteArrayList> ttlCommands;
     for (std::size_t i = 0; i < keys.size(); ++i) {
         const std::size_t count = commands.size() / keys.size();
-        if (auto value = valueOf(keys[i], std::span(*replies).subspan(i * count, count)))
+        const auto own = std::span(*replies).subspan(i * count, count);
+        auto value = valueOf(keys[i], own);
+        if (value && m_hasFieldExpiry && keys[i].type->kind == text::Collection::Kind::Hash) {
+            hashes.emplace_back(keys[i], *std::move(value));
+            ttlCommands.push_back(fieldTtlCommand(keys[i].name, own[0]));
+        } else if (value) {
             page.add({prefixOf(m_database) + keys[i].name, std::move(value)});
+        }
+    }
+    const auto ttls = m_ask(ttlCommands, replyBytesMax);
+    if (!ttls)
+        return ttls.error();
+    for (std::size_t i = 0; auto &[key, value] : hashes) {
+        if (hasLastingFields(key, (*ttls)[i++]))
+            page.add({prefixOf(m_database) + key.name, std::move(value)});
     }
     return page;
 }
@@ -327,6 +408,17 @@ std::optional<client::Value> RedisSource::valueOf(const Key &key,
         value.expiresAtMs = std::clamp<qint64>(atMs + m_clockShiftMs, 1, kLatestExpiryMs);
     }
     return value;
+}
+
+bool RedisSource::hasLastingFields(const Key &key, const RedisReply &ttls)
+{
+    if (ttls.isError())
+        return leaveFailed(key, ttls);
+    if (std::ranges::any_of(ttls.items, [](const QByteArray &ttl) { return !ttl.startsWith('-'); }))
+        return leave(key, "a field has an expiry, and would never expire here");
+    // A field that is gone may just have expired.
+    return (!ttls.items.isEmpty() && ttls.items.count("-1") == ttls.items.size()) ||
+           leave(key, "a field was deleted or has expired during the import");
 }
 
 bool RedisSource::leave(const Key &key, const QByteArray &why)

@@ -34,9 +34,10 @@ public:
     RedisSource(Ask ask, Options options, Leave leave);
 
     /// Finds the databases. \a clusterTime returns the Unix time of the cluster in ms. Fails with
-    /// Unsupported for a Redis Cluster or a Sentinel.
+    /// Unsupported if the server says that its data is not current or not complete.
     base::Result<void> open(const std::function<qint64()> &clusterTime);
-    /// Returns the next page. It can be empty, even if more pages follow.
+    /// Returns the next page. It can be empty, even if more pages follow. Fails if the server would
+    /// be refused by now, or has begun to serve other data.
     base::Result<bulk::Page> next();
 
     /// Returns whether \a key of the cluster belongs to a database that is imported.
@@ -61,6 +62,8 @@ private:
 
     /// Sends one command, and fails if its reply is an error.
     base::Result<RedisReply> call(const QByteArrayList &command);
+    /// Returns the reply to INFO, unless it says that the server cannot be imported.
+    base::Result<QByteArray> checkedInfo();
     base::Result<void> findDatabases();
     base::Result<void> scan();
     /// Sends the command of each pending key, and drops the keys for which \a keeps returns false.
@@ -72,6 +75,8 @@ private:
     base::Result<bulk::Page> readValues();
     /// \a replies are those of one key in readValues(). Returns nothing if it cannot be copied.
     std::optional<client::Value> valueOf(const Key &key, std::span<const RedisReply> replies);
+    /// Returns whether no field expires, by the reply to HTTL. Otherwise it reports \a key.
+    bool hasLastingFields(const Key &key, const RedisReply &ttls);
     /// These report a key that cannot be copied, and return false.
     bool leave(const Key &key, const QByteArray &why);
     bool leaveTooLarge(const Key &key);
@@ -85,6 +90,8 @@ private:
     std::optional<QByteArray> m_cursor; ///< Nothing between two databases.
     Keys m_pending;                     ///< The scanned keys whose values are not read yet.
     bool m_hasExpireTime = false;       ///< The server knows PEXPIRETIME, which came in Redis 7.
+    bool m_hasFieldExpiry = false;      ///< The server knows HTTL, which came in Redis 7.4.
+    QByteArray m_origin;                ///< Says whose data the server had at the start.
     qint64 m_clockShiftMs = 0;
 };
 

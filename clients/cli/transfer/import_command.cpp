@@ -165,8 +165,11 @@ Command importCommand()
             "The file comes from `export`, `consul kv export` or `etcdctl get --prefix -w json`, "
             "or has lines\n"
             "such as {\"key\": \"a\", \"value\": 1}. It is checked completely before anything is "
-            "written. Standard\n"
-            "input is checked while it is imported. Both can be compressed with gzip.\n"
+            "written. On standard\n"
+            "input, such lines and those of Consul are checked while they are imported. The input "
+            "can be\n"
+            "compressed with gzip. Keys that would lose their lease or expiry are left out, with "
+            "exit code 1.\n"
             "A URL names a Redis: redis[s]://[USER@]HOST[:PORT][/DATABASE]. Put its password into\n"
             "REDISCLI_AUTH. The key NAME of database N becomes redis/N/NAME.",
         .options =

@@ -58,6 +58,8 @@ transfer::JsonObjects::Source standardInput()
 Importer::Importer(Session &session, const TransferOptions &options)
     : TransferCommand(options, options.isBackup ? "restored" : "imported")
     , m_session(session)
+    , m_input(standardInput())
+    , m_checksFirst(options.isBackup)
 {
 }
 
@@ -185,13 +187,45 @@ Result<std::unique_ptr<transfer::ImportSource>> Importer::openSource()
     using transfer::ImportSource;
     if (!isStandardInput())
         return ImportSource::open(base::realFileSystem(), options().file, options().format);
+    const auto input = [this](qint64 bytesMax) { return m_input(bytesMax); };
     if (isStream())
-        return std::make_unique<ImportSource>(standardInput(), options().format);
+        return std::make_unique<ImportSource>(input, options().format);
     if (m_spool)
         return std::make_unique<ImportSource>(m_spool->replay(), options().format);
     if (const auto opened = m_spool.emplace().open(); !opened)
         return opened.error();
-    return std::make_unique<ImportSource>(m_spool->recording(standardInput()), options().format);
+    return std::make_unique<ImportSource>(m_spool->recording(input), options().format);
+}
+
+bool Importer::isStreamJudgedByEnd()
+{
+    QByteArray start;
+    transfer::ImportSource source(
+        [&](qint64 bytesMax) {
+            auto piece = m_input(bytesMax);
+            if (piece)
+                start += *piece;
+            return piece;
+        },
+        options().format);
+    (void)source.next(); // The next reader reports an error.
+    m_input = [start, rest = m_input](qint64 bytesMax) mutable -> Result<QByteArray> {
+        const QByteArray piece = start.left(bytesMax);
+        start.remove(0, piece.size());
+        return piece.isEmpty() ? rest(bytesMax) : piece;
+    };
+    return source.isJudgedByEnd();
+}
+
+bool Importer::leavesOut(const QByteArray &key)
+{
+    const QByteArray &why = m_source->whyLeftOut();
+    if (why.isEmpty())
+        return false;
+    m_planner->spare(key);
+    if (++m_leftOut <= kRefusalsLogged || options().isDryRun)
+        print(withFileName(key.left(200) + " is left out, because " + why));
+    return true;
 }
 
 /// Returns why a file with \a coverage is refused. If it is not, warns of what it may lack.
@@ -242,7 +276,8 @@ bool Importer::check()
     }
     if (!options().isForced) {
         end(ExitCode::BadData,
-            withFileName(why + "; nothing was written; --force imports the " + before));
+            withFileName(why + "; nothing was written; --force" +
+                         (isStandardInput() ? " with a FILE" : "") + " imports the " + before));
         return false;
     }
     print(withFileName(why + "; importing the " + before + " and skipping the rest"));
@@ -301,7 +336,7 @@ Result<void> Importer::openAfter(qint64 records)
             return {skipped.error().code, withFileName(skipped.error().message)};
         if (!*skipped)
             return {ErrorCode::Invalid, withFileName("it became shorter during the import")};
-        if (!isWanted((*skipped)->key))
+        if (!isWanted((*skipped)->key) || leavesOut((*skipped)->key))
             continue;
         m_planner->spare((*skipped)->key);
         // The new version of an entry depends on the one before it.
@@ -356,6 +391,13 @@ void Importer::begin(const base::api::ClusterStatus &status)
         m_writer->stop("stopped");
         pump();
     });
+    if (isStream() && isStreamJudgedByEnd()) {
+        m_checksFirst = true;
+        if (!check())
+            return;
+        if (const auto opened = openAfter(0); !opened)
+            return end(opened.error());
+    }
     pump();
 }
 
@@ -373,11 +415,8 @@ client::Result<bulk::Page> Importer::readPage()
                 m_stopCode = console::fileExitCode(record.error().code);
             m_readError = withFileName(record.error().message);
         } else if (!*record) {
-            if (isStream()) // Only its end says how it was made.
-                m_readError = checkCoverage(m_source->exportSoFar().coverage());
-            page.isLast = m_readError.isEmpty();
-            m_stopCode = page.isLast ? m_stopCode : ExitCode::BadData;
-        } else if (isWanted((*record)->key)) {
+            page.isLast = true;
+        } else if (isWanted((*record)->key) && !leavesOut((*record)->key)) {
             (*record)->key = m_futureEntries.rewrite(std::move((*record)->key));
             page.add(bulk::changeOf(**std::move(record), m_source->line()));
         } else {
@@ -428,7 +467,10 @@ void Importer::finishDryRun()
     if (!m_writer->stopReason().isEmpty())
         return end(m_stopCode, m_writer->stopReason() + "; nothing was written");
     cli::print(m_shown.text());
-    end(m_shown.isEmpty() ? ExitCode::Done : ExitCode::Differs, {});
+    end(m_leftOut > 0       ? ExitCode::SomeRefused
+        : m_shown.isEmpty() ? ExitCode::Done
+                            : ExitCode::Differs,
+        {});
 }
 
 void Importer::pump()
@@ -495,9 +537,9 @@ void Importer::finish()
         if (const auto removed = m_progressFile->remove(); !removed)
             print(removed.error().message);
     }
-    if (m_source->leases() > 0)
-        print(withFileName(countText(m_source->leases(), "key") +
-                           " had a lease in etcd and will not expire here"));
+    if (m_source->flagged() > 0)
+        print(withFileName("the flags of " + countText(m_source->flagged(), "key") +
+                           " were left out, because DynaKV stores only values"));
     const WriteCounts &counts = m_writer->counts();
     if (counts.entries > 0)
         print(withFileName("restored " + countText(counts.entries, "version") + " of the history"));
@@ -512,12 +554,13 @@ void Importer::finish()
     const auto ifAny = [&](qint64 count, const char *what) {
         return count > 0 ? number(count) + what : QByteArray();
     };
-    end(exitCodeOf(counts),
+    end(m_leftOut > 0 ? ExitCode::SomeRefused : exitCodeOf(counts),
         withFileName(verb() + ": " + number(counts.written) + " written, " +
                      ifAny(counts.deleted, " deleted, ") + ifAny(counts.same, " unchanged, ") +
                      number(counts.existing) + " skipped existing, " + number(counts.expired) +
-                     " skipped expired, " + number(counts.failed) + " failed, in " +
-                     QByteArray::number(seconds, 'f', 1) + " s"));
+                     " skipped expired, " + ifAny(m_leftOut, " left out, ") +
+                     number(counts.failed) + " failed, in " + QByteArray::number(seconds, 'f', 1) +
+                     " s"));
 }
 
 void Importer::finishStopped()

@@ -12,7 +12,8 @@ namespace dynakv::cli {
 
 /// Runs `dynakv import` and `restore`: checks the whole file, then writes the records that differ
 /// as new versions. Saves its progress in a file next to it, for --resume. `import` checks standard
-/// input while it writes. `restore` checks it first, and then writes from a temporary copy.
+/// input while it writes, unless only its end says whether it is complete. Such input, and that of
+/// `restore`, is checked first, and then written from a temporary copy.
 class Importer final : public TransferCommand
 {
 public:
@@ -23,7 +24,7 @@ public:
 private:
     [[nodiscard]] bool isStandardInput() const { return options().file == QLatin1String("-"); }
     /// Returns whether the records are written while they arrive.
-    [[nodiscard]] bool isStream() const { return isStandardInput() && !options().isBackup; }
+    [[nodiscard]] bool isStream() const { return isStandardInput() && !m_checksFirst; }
     /// Returns \a text with the name of the file in front.
     [[nodiscard]] QByteArray withFileName(const QByteArray &text) const;
     [[nodiscard]] QByteArray verb() const { return options().isBackup ? "restored" : "imported"; }
@@ -34,9 +35,13 @@ private:
         return std::min(m_writer->done(), m_source->records());
     }
     [[nodiscard]] bool isWanted(const QByteArray &key) const;
-    /// Opens the input from its start. Only a restore can open standard input a second time.
+    /// Opens the input from its start. A stream cannot be opened a second time.
     base::Result<std::unique_ptr<transfer::ImportSource>> openSource();
     bool check();
+    /// Reads the start of a stream, and leaves it for the next reader.
+    bool isStreamJudgedByEnd();
+    /// Reports \a key, which the source has just returned, if it must not be imported.
+    bool leavesOut(const QByteArray &key);
     QByteArray checkCoverage(const transfer::Coverage &coverage);
     bool mayWrite();
     bool mayPrune();
@@ -59,8 +64,10 @@ private:
     void finishStopped();
 
     Session &m_session;
+    transfer::JsonObjects::Source m_input;      ///< What is left of standard input.
+    bool m_checksFirst;                         ///< Standard input is checked before it is written.
     std::optional<transfer::ImportPlan> m_plan; ///< Nothing for a stream.
-    std::optional<transfer::Spool> m_spool;     ///< The copy of standard input, for a restore.
+    std::optional<transfer::Spool> m_spool; ///< The copy of standard input, if it is checked first.
     std::unique_ptr<transfer::ImportSource> m_source;
     transfer::FutureEntries m_futureEntries;
     QByteArray m_readError = {}; ///< It follows the records of the last page.
@@ -77,6 +84,7 @@ private:
     ExitCode m_stopCode = ExitCode::Stopped;
     bool m_isRead = false; ///< The planner has yielded its last page.
     qint64 m_refusals = 0;
+    qint64 m_leftOut = 0; ///< The records that would change their meaning here.
 };
 
 } // namespace dynakv::cli

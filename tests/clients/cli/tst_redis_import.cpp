@@ -24,11 +24,20 @@ struct ScriptedRedis
         {"HLEN", ":1\r\n"},
         {"MEMORY", ":80\r\n"},
         {"HGETALL", "*2\r\n+f\r\n+v\r\n"},
+        {"HTTL", "*1\r\n:-1\r\n"},
         {"PEXPIRETIME", ":1060000\r\n"},
         {"PTTL", ":60000\r\n"},
     };
     QByteArrayList received = {};
     QByteArray whyLeft = {};
+    QByteArray laterInfo = {}; ///< If set, the reply to INFO after the start.
+    QByteArray error = {};
+
+    static QByteArray infoWith(const QByteArray &lines)
+    {
+        const QByteArray text = "# Server\r\n" + lines + "\r\ndb0:keys=1,";
+        return '$' + QByteArray::number(text.size()) + "\r\n" + text + "\r\n";
+    }
 
     std::vector<bulk::Change> readPage(qint64 clusterTimeMs = 1'000'000)
     {
@@ -44,8 +53,12 @@ struct ScriptedRedis
         };
         cli::RedisSource source(
             ask, {}, [this](const QByteArray &, const QByteArray &why) { whyLeft = why; });
-        source.open([=] { return clusterTimeMs; }).value();
-        return source.next()->changes;
+        const auto opened = source.open([=] { return clusterTimeMs; });
+        if (!laterInfo.isEmpty())
+            replies["INFO"] = laterInfo;
+        const auto page = opened ? source.next() : opened.error();
+        error = page ? QByteArray() : page.error().message;
+        return page ? page->changes : std::vector<bulk::Change>();
     }
 };
 
@@ -63,6 +76,10 @@ private Q_SLOTS:
     void badReplyIsRefused();
     void keyThatChangesIsNotCopied_data();
     void keyThatChangesIsNotCopied();
+    void unfitServerIsRefusedAtAnyTime_data();
+    void unfitServerIsRefusedAtAnyTime();
+    void otherDataEndsTheImport();
+    void serverWithoutFieldExpiryIsNotAsked();
     void hugeValueIsNotRequested();
     void expiryFollowsTheClockOfTheCluster();
 };
@@ -144,6 +161,9 @@ void TestRedisImport::keyThatChangesIsNotCopied_data()
     row("TYPE", "+ReJSON-RL", true);
     row("HLEN", "-WRONGTYPE", true);
     row("HGETALL", "-WRONGTYPE", true);
+    row("HTTL", "*1\r\n:0", true);
+    row("HTTL", "*1\r\n:-2", true);
+    row("HTTL", "-NOPERM", true);
 }
 
 void TestRedisImport::keyThatChangesIsNotCopied()
@@ -154,7 +174,61 @@ void TestRedisImport::keyThatChangesIsNotCopied()
     ScriptedRedis redis;
     redis.replies[command.toUtf8()] = reply.toUtf8() + "\r\n";
     QVERIFY(redis.readPage().empty());
+    QCOMPARE(redis.error, "");
     QCOMPARE(!redis.whyLeft.isEmpty(), isReported);
+}
+
+void TestRedisImport::unfitServerIsRefusedAtAnyTime_data()
+{
+    QTest::addColumn<QString>("info");
+    QTest::addColumn<QString>("error");
+    const auto row = [](const char *info, const char *error) {
+        QTest::newRow(info) << info << error;
+    };
+    row("master_link_status:down", "lost its primary");
+    row("master_sync_in_progress:1", "still copying");
+    row("loading:1", "still loading");
+    row("async_loading:1", "still loading");
+    row("cluster_enabled:1", "Redis Cluster");
+    row("server_mode:cluster", "Redis Cluster");
+    row("redis_mode:sentinel", "Sentinel");
+}
+
+void TestRedisImport::unfitServerIsRefusedAtAnyTime()
+{
+    QFETCH(QString, info);
+    QFETCH(QString, error);
+    for (const bool isAtStart : {true, false}) {
+        ScriptedRedis redis;
+        (isAtStart ? redis.replies["INFO"] : redis.laterInfo) = redis.infoWith(info.toUtf8());
+        QVERIFY(redis.readPage().empty());
+        QVERIFY2(redis.error.contains(error.toUtf8()), redis.error.constData());
+        QCOMPARE(redis.received.contains("SCAN"), !isAtStart);
+    }
+}
+
+void TestRedisImport::otherDataEndsTheImport()
+{
+    const auto isCopied = [](const QByteArray &first, const QByteArray &later) {
+        ScriptedRedis redis;
+        redis.replies["INFO"] = redis.infoWith(first);
+        redis.laterInfo = redis.infoWith(later);
+        return !redis.readPage().empty();
+    };
+    const QByteArray replica = "master_link_status:up\r\nmaster_replid:";
+    QVERIFY(isCopied(replica + 'a', replica + 'a'));
+    QVERIFY(isCopied("master_replid:a", "master_replid:b"));
+    QVERIFY(!isCopied(replica + 'a', replica + 'b'));
+    QVERIFY(!isCopied(replica + 'a', "master_replid:b"));
+    QVERIFY(!isCopied("run_id:a", "run_id:b"));
+}
+
+void TestRedisImport::serverWithoutFieldExpiryIsNotAsked()
+{
+    ScriptedRedis redis;
+    redis.replies["HTTL"] = "-ERR unknown command 'HTTL'\r\n";
+    QCOMPARE(redis.readPage().size(), 1U);
+    QCOMPARE(redis.received.count("HTTL"), 1);
 }
 
 void TestRedisImport::hugeValueIsNotRequested()
@@ -164,7 +238,7 @@ void TestRedisImport::hugeValueIsNotRequested()
         redis.replies[command] = ":5000000\r\n";
         QVERIFY(redis.readPage().empty());
         QVERIFY(redis.whyLeft.contains("larger"));
-        QCOMPARE(redis.received.last(), QByteArray(command));
+        QCOMPARE(redis.received.last(2), (QByteArrayList{command, "INFO"}));
     }
 }
 

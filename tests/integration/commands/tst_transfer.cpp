@@ -86,6 +86,8 @@ private Q_SLOTS:
     void exportCanBeLimitedToPrefix();
     void truncatedFileIsRefused();
     void filesOfOtherProgramsAreImported();
+    void leasedKeyIsLeftOutAndNotPruned();
+    void incompleteStreamWritesNothing();
     void importDoesNotWaitForMoreInput();
     void importResumesAfterKill();
     void exportResumesAfterInterruption();
@@ -301,15 +303,14 @@ void TestTransfer::filesOfOtherProgramsAreImported()
 
     writeFile(path("g"), R"({"header":{"revision":4},"kvs":[)"
                          R"({"key":"YQ==","mod_revision":3,"version":2,"value":"aGVsbG8="},)"
-                         R"({"key":"/w==","mod_revision":4,"version":1,"value":"AP8=","lease":5}],)"
+                         R"({"key":"/w==","mod_revision":4,"version":1,"value":"AP8="}],)"
                          R"("count":2})");
     const auto etcd =
         test::startClient(texts({"import", "-", "--node", address(*m_to), "--only-missing"}),
                           m_directory->path(), path("g"));
     QVERIFY(etcd->waitForFinished(60'000));
     const QByteArray told = etcd->readAllStandardError();
-    QVERIFY2(etcd->exitCode() == 0 && told.contains("1 written, 1 skipped existing") &&
-                 told.contains("1 key had a lease"),
+    QVERIFY2(etcd->exitCode() == 0 && told.contains("1 written, 1 skipped existing"),
              told.constData());
     QCOMPARE(to.get(targetOf("\xff") + "&raw").body, QByteArray("\0\xff", 2));
 
@@ -328,6 +329,43 @@ void TestTransfer::filesOfOtherProgramsAreImported()
     const ExitResult part = import(exported.split('\n').at(2) + '\n');
     QVERIFY2(part.code == 0, part.err.constData());
     QCOMPARE(to.value("q:1"), QByteArray("1"));
+}
+
+void TestTransfer::leasedKeyIsLeftOutAndNotPruned()
+{
+    const RestProbe to = m_to->rest(0);
+    QVERIFY(to.putValue("ab", "\"mine\"") && to.putValue("ad", "1"));
+    writeFile(path("f"), R"({"kvs":[{"key":"YQ==","mod_revision":3,"value":"MQ==","lease":7},)"
+                         R"({"key":"YWI=","mod_revision":3,"value":"MQ==","lease":7},)"
+                         R"({"key":"YWM=","mod_revision":3,"value":"MQ=="}]})");
+    QByteArrayList line{"import",      "f",        "--node", address(*m_to),
+                        "--overwrite", "--prefix", "a",      "--prune"};
+    QCOMPARE(run(line + QByteArrayList{"--dry-run"}).code, 1);
+    const ExitResult ended = run(line + QByteArrayList{"--yes"});
+    QVERIFY2(ended.code == 1 && ended.err.contains("ab is left out, because it has a lease") &&
+                 ended.err.contains("1 written, 1 deleted") && ended.err.contains("2 left out"),
+             ended.err.constData());
+    QCOMPARE(to.get("/key/a").status, 404);
+    QCOMPARE(to.value("ab"), "\"mine\"");
+}
+
+void TestTransfer::incompleteStreamWritesNothing()
+{
+    QVERIFY(m_to->rest(0).putValue("a", "\"mine\""));
+    const QByteArrayList inputs{
+        R"({"kvs":[{"key":"YQ==","mod_revision":3}],"count":1})",
+        R"({"kvs":[{"key":"YQ==","mod_revision":3,"value":"MQ=="}],"more":true,"count":2})",
+        R"({"header":{"revision":4},"count":2})", madeExport(3).chopped(20)};
+    for (const QByteArray &input : inputs) {
+        writeFile(path("f"), input);
+        const auto import =
+            test::startClient(texts({"import", "-", "--node", address(*m_to), "--overwrite"}),
+                              m_directory->path(), path("f"));
+        QVERIFY(import->waitForFinished(60'000));
+        QVERIFY2(import->exitCode() == 65, import->readAllStandardError().constData());
+        QCOMPARE(m_to->rest(0).value("a"), "\"mine\"");
+        QCOMPARE(keyCount(*m_to), 1);
+    }
 }
 
 void TestTransfer::importDoesNotWaitForMoreInput()

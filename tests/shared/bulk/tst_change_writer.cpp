@@ -207,7 +207,7 @@ void TestChangeWriter::ttlOfPlainLineIsSent()
     QVERIFY(line);
     FakeNode node(takenWhole);
     const auto writer = makeWriter(node.endpoint());
-    writer->add(bulk::changeOf(line->record, 0));
+    writer->add(bulk::changeOf(line->value().record, 0));
     QVERIFY(idles(*writer));
     QVERIFY(node.seen().at(0).body.contains("\"ttl\":5,"));
 }

@@ -61,7 +61,7 @@ private Q_SLOTS:
     void gzipIsRead();
     void truncatedOrDamagedGzipIsAnError();
     void gzipComesInBoundedPieces();
-    void leasesAreCounted();
+    void leasesAndLocksAreLeftOut();
     void longLineNeedsLittleMemory();
 };
 
@@ -153,6 +153,13 @@ void TestImportSource::errorsNameTheLine_data()
         "line 1: it has both");
     row("etcd has more", R"({"kvs":[{"key":"YQ==","mod_revision":3}], "more": true, "count": 2})",
         "line 1: it is incomplete, because etcd has more");
+    row("etcd with --keys-only",
+        R"({"kvs":[{"key":"YQ==","mod_revision":3},{"key":"Yg==","mod_revision":4}],"count":2})",
+        "line 1: no key of etcd has a value");
+    row("etcd with --count-only", R"({"header":{"revision":4},"count":3})",
+        "line 1: it is incomplete, because etcd has only counted");
+    row("a count of etcd's gateway", R"({ "count": "3", "header": {"revision": "4"} })",
+        "line 1: it is incomplete, because etcd has only counted");
     row("no JSON value", good + R"({"key":"b","value":nan})", "line 3: a value is expected");
     row("no base64", "[\n{\"key\":\"a\",\"flags\":0,\"value\":\"?\"}]",
         "line 2: its member 'value'");
@@ -174,7 +181,7 @@ void TestImportSource::cutFileIsNeverComplete()
 {
     for (const char *text :
          {"[{\"key\":\"a\",\"value\":1},{\"key\":\"b\",\"value\":{\"c\":[]}}]",
-          R"({"header":{"revision":4},"kvs":[{"key":"YQ==","mod_revision":3}],"count":1})"}) {
+          R"({"header":{"revision":4},"kvs":[{"key":"YQ==","mod_revision":3,"value":"MQ=="}]})"}) {
         const QByteArray whole(text);
         QVERIFY(!readAll(whole).startsWith("line "));
         for (qsizetype length = 0; length < whole.size(); ++length)
@@ -241,14 +248,21 @@ void TestImportSource::gzipComesInBoundedPieces()
     QVERIFY(source(kPieceBytes)->isEmpty());
 }
 
-void TestImportSource::leasesAreCounted()
+void TestImportSource::leasesAndLocksAreLeftOut()
 {
-    ImportSource source = sourceOf(R"({"kvs":[{"key":"YQ==","mod_revision":3,"lease":1},)"
-                                   R"({"key":"Yg==","mod_revision":3}]})");
-    const auto plan = transfer::planImport(source);
-    QVERIFY(plan && !plan->damage);
-    QCOMPARE(plan->records, 2);
-    QCOMPARE(source.leases(), 1);
+    ImportSource source = sourceOf(R"({"kvs":[{"key":"YQ==","mod_revision":3,"lease":10},)"
+                                   R"({"key":"Yg==","mod_revision":3,"value":"MQ=="},)"
+                                   R"({"key":"Yw==","mod_revision":"3","lease":"75"},)"
+                                   R"({"key":"ZA==","mod_revision":3,"lease":0}]})"
+                                   R"([{"key":"e","flags":3304740253564472344,"value":""},)"
+                                   R"({"key":"f","flags":42,"value":""},)"
+                                   R"({"key":"g","flags":16210313421097356768,"value":""},)"
+                                   R"({"key":"h","flags":0,"value":""}])");
+    QByteArray leftOut;
+    for (auto record = source.next(); record && *record; record = source.next())
+        leftOut += source.whyLeftOut().isEmpty() ? "-" : (*record)->key;
+    QCOMPARE(leftOut, "a-c-e-g-");
+    QCOMPARE(source.flagged(), 1);
 }
 
 void TestImportSource::longLineNeedsLittleMemory()
