@@ -50,11 +50,14 @@ qint64 cgroupLimitBytes(const ReadFile &readFile)
             continue;
         const QByteArray controllers = line.sliced(first + 1, second - first - 1);
         const QByteArray path = line.sliced(second + 1);
-        if (controllers.isEmpty())
-            least = lesserLimit(least, leastAlong("/sys/fs/cgroup", path, "memory.max", readFile));
-        else if (controllers.split(',').contains("memory"))
+        if (controllers.isEmpty()) {
+            // Above `memory.high`, the system all but stops a process.
+            for (const char *file : {"memory.max", "memory.high"})
+                least = lesserLimit(least, leastAlong("/sys/fs/cgroup", path, file, readFile));
+        } else if (controllers.split(',').contains("memory")) {
             least = lesserLimit(least, leastAlong("/sys/fs/cgroup/memory", path,
                                                   "memory.limit_in_bytes", readFile));
+        }
     }
     return least;
 }

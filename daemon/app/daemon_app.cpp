@@ -325,7 +325,8 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.server.firstWaitMs = m_mayBeLostMember ? int{core::Dialer::kFirstWaitMs} : 0;
     // One token gets half of the budget, and the largest batch must fit into that with its answer.
     config.server.memory = std::make_shared<base::MemoryBudget>(
-        std::clamp(3 * m_bufferBytesMax, qsizetype{96} << 20, base::MemoryBudget::kBytesMax));
+        std::clamp(3 * m_bufferBytesMax, qsizetype{96} << 20, base::MemoryBudget::kBytesMax),
+        [] { return spareMemoryBytes().value_or(base::MemoryBudget::kBytesMax); });
     config.server.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
     config.server.hosts.names = m_options.allowedHosts;
     config.server.hosts.origins = m_options.allowedOrigins;
@@ -503,6 +504,9 @@ void DaemonApp::measureLoad()
 
 void DaemonApp::reportStatus()
 {
+    // The free memory of the heap counts as used, and so keeps the budget of the clients small.
+    if (const auto spare = spareMemoryBytes(); spare && *spare < base::MemoryBudget::kBytesMax)
+        returnFreeMemory();
     measureLoad();
     {
         const QByteArray warning = m_rest->tokenWarning();

@@ -34,6 +34,10 @@ void prepareProcess();
 /// or job if that is lower. On Linux, half of `ulimit -d` and `-v` counts too. 0 if it is unknown.
 qint64 machineMemoryBytes();
 
+/// Returns how much more memory this process can use now, by the nearest of those limits. Nothing
+/// if it is unknown. Thread: any.
+std::optional<qint64> spareMemoryBytes();
+
 /// Returns the free memory of the heap to the system, where the heap does not do that by itself.
 /// Other threads may have to wait for the heap, about 0.1 ms for each MiB.
 void returnFreeMemory();
@@ -45,8 +49,9 @@ rest::ProcessStats processStats();
 using ReadFile = std::function<QByteArray(const QByteArray &path)>;
 
 /// Returns the lowest memory limit of this process's control groups, from its own group up to the
-/// root, or 0 if there is none. Reads `memory.max` (cgroup version 2) and `memory.limit_in_bytes`
-/// (version 1). A container may not see its own group; then the mounted root has the limit.
+/// root, or 0 if there is none. Reads `memory.max` and `memory.high` (cgroup version 2) and
+/// `memory.limit_in_bytes` (version 1). A container may not see its own group; then the mounted
+/// root has the limit.
 qint64 cgroupLimitBytes(const ReadFile &readFile);
 
 } // namespace dynakv::app

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstring>
+#include <limits>
 
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -23,6 +24,28 @@ QByteArray contentOf(const QByteArray &path)
     constexpr qint64 kBytesMax = qint64{64} << 10;
     QFile file(QString::fromLocal8Bit(path));
     return file.open(QIODevice::ReadOnly) ? file.read(kBytesMax) : QByteArray();
+}
+
+struct MemoryLimits
+{
+    static constexpr qint64 kNone = std::numeric_limits<qint64>::max();
+
+    qint64 resident = kNone;  ///< The memory of the machine, or the limit of a control group.
+    qint64 data = kNone;      ///< `ulimit -d`
+    qint64 addresses = kNone; ///< `ulimit -v`
+};
+
+MemoryLimits memoryLimits()
+{
+    const auto orNone = [](qint64 bytes) { return bytes > 0 ? bytes : MemoryLimits::kNone; };
+    const auto limitOf = [&orNone](auto resource) {
+        rlimit limit = {};
+        const bool isSet = getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+        return orNone(isSet ? static_cast<qint64>(limit.rlim_cur) : 0);
+    };
+    const qint64 machine = qint64{sysconf(_SC_PHYS_PAGES)} * sysconf(_SC_PAGESIZE);
+    return {std::min(orNone(machine), orNone(cgroupLimitBytes(contentOf))), limitOf(RLIMIT_DATA),
+            limitOf(RLIMIT_AS)};
 }
 
 /// Returns the Unix time at which the machine started, or 0 if it is unknown.
@@ -83,19 +106,25 @@ bool isStderrJournal()
 
 qint64 machineMemoryBytes()
 {
-    const qint64 pages = sysconf(_SC_PHYS_PAGES);
-    const qint64 pageBytes = sysconf(_SC_PAGESIZE);
-    const qint64 machine = pages > 0 && pageBytes > 0 ? pages * pageBytes : 0;
-    const auto lower = [](qint64 one, qint64 other) {
-        return one == 0 || other == 0 ? one + other : std::min(one, other);
+    const MemoryLimits limits = memoryLimits();
+    // The last two also count memory that is only reserved, such as the stacks of threads.
+    const qint64 bytes = std::min({limits.resident, limits.data / 2, limits.addresses / 2});
+    return bytes < MemoryLimits::kNone / 2 ? bytes : 0;
+}
+
+std::optional<qint64> spareMemoryBytes()
+{
+    static const MemoryLimits limits = memoryLimits();
+    // In pages: the address space, the resident memory, three others, and data with stack
+    // (proc(5)).
+    const QList<QByteArray> pages = contentOf("/proc/self/statm").split(' ');
+    if (pages.size() < 6)
+        return std::nullopt;
+    const auto bytesAt = [&pages](int at) {
+        return pages[at].toLongLong() * sysconf(_SC_PAGESIZE);
     };
-    qint64 bytes = lower(machine, cgroupLimitBytes(contentOf));
-    for (const auto resource : {RLIMIT_DATA, RLIMIT_AS}) {
-        // These limits also count memory that is only reserved, such as the stacks of threads.
-        if (rlimit limit = {}; getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
-            bytes = lower(bytes, static_cast<qint64>(limit.rlim_cur / 2));
-    }
-    return bytes;
+    return std::min(
+        {limits.addresses - bytesAt(0), limits.resident - bytesAt(1), limits.data - bytesAt(5)});
 }
 
 rest::ProcessStats processStats()

@@ -40,6 +40,12 @@ qint64 machineMemoryBytes()
 #endif
 }
 
+/// These systems swap, and set no limit that would end the process.
+std::optional<qint64> spareMemoryBytes()
+{
+    return std::nullopt;
+}
+
 rest::ProcessStats processStats()
 {
     rest::ProcessStats stats;

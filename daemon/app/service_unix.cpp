@@ -48,6 +48,10 @@ void prepareProcess()
     constexpr int kLargeBytes = 1 << 20;
     ::mallopt(M_MMAP_THRESHOLD, kLargeBytes);
     ::mallopt(M_TRIM_THRESHOLD, kLargeBytes);
+    // Each thread would get a heap of its own, which takes 64 MiB of `ulimit -v` even if it is
+    // empty.
+    if (rlimit space = {}; ::getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY)
+        ::mallopt(M_ARENA_MAX, 1 + static_cast<int>(std::min<rlim_t>(space.rlim_cur >> 30, 64)));
 #endif
     console::forbidCoreDumps();
     rlim_t target = 65536;

@@ -67,6 +67,14 @@ qint64 machineMemoryBytes()
     return machine == 0 ? job : job == 0 ? machine : std::min(machine, job);
 }
 
+/// A job limits the committed memory, which processStats() reports as virtual.
+std::optional<qint64> spareMemoryBytes()
+{
+    static const qint64 limit = machineMemoryBytes();
+    const auto committed = processStats().virtualBytes;
+    return limit != 0 && committed ? std::optional(limit - *committed) : std::nullopt;
+}
+
 rest::ProcessStats processStats()
 {
     constexpr double kUnixEpochSeconds = 11'644'473'600; // From 1601, where a FILETIME begins.

@@ -23,6 +23,7 @@ dynakv_library(dynakv_core
         data/record.h data/record.cpp
         data/record_source.h
         data/request_limit.h
+        data/request_memory.h
         data/requests.h data/requests.cpp
         data/time.h
         data/turn.h

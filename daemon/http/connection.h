@@ -52,6 +52,8 @@ public:
     /// Answers the current request. Call it once for each request, now or later.
     /// Returns the status that the client gets: 503 if a large response has no space.
     int answer(HttpResponse response);
+    /// Stops counting the body of the current request, because the service counts it from now on.
+    void releaseBody() { holdInput(0, 0); }
 
     // For a response with a body in parts.
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then

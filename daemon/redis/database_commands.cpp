@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/database_commands.h"
 
+#include "daemon/core/data/request_memory.h"
 #include "daemon/redis/glob.h"
 #include "daemon/redis/handlers.h"
 #include "shared/base/monotonic_clock.h"
@@ -193,14 +194,17 @@ void flushNextPage(Flush job, Session &session)
             job.prefixes.pop_back();
         if (page.keys.empty())
             return flushNextPage(job, session);
-        job.hasBegun = true;
         std::vector<core::WriteRequest> deletes;
         for (const core::ListedKey &row : page.keys) {
             deletes.push_back({.key = row.key,
                                .kind = core::RecordKind::Tombstone,
                                .concern = {core::WriteConcern::Kind::Quorum}});
         }
-        session.store.write(std::move(deletes), [job, &session](const auto &errors) {
+        const auto memory = session.store.newReservation();
+        if (!memory->take(core::memoryOfDeletes(deletes)))
+            return endFlush(job, job.hasBegun ? causeOf(kNoSpace) : kNoSpace, session);
+        job.hasBegun = true;
+        session.store.write(std::move(deletes), [job, memory, &session](const auto &errors) {
             const auto failed = std::ranges::find_if_not(errors, &QByteArray::isEmpty);
             if (failed == errors.end())
                 flushNextPage(job, session);

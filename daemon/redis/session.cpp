@@ -19,7 +19,7 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     , id(++shared.lastClientId)
     , m_log(log)
     , m_pipeline(store, output, connection, m_log)
-    , m_memory(shared.memory)
+    , m_memory(store.commandMemory())
 {
     // A read can see a write that is under way, and the next one can miss it. Then the client
     // computes its transaction from a value that EXEC does not check.

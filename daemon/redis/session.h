@@ -130,7 +130,7 @@ private:
     CommandLog m_log;
     CommandTrace m_trace = {}; ///< The trace of the last command.
     Pipeline m_pipeline;
-    base::Reservation m_memory; ///< The reservation for commandBytes().
+    base::Reservation &m_memory; ///< The reservation for commandBytes().
     QByteArray m_reply = {};
     Args m_held = {}; ///< A command that waits until the pipeline is idle.
     /// The memory of the last command. Its handler keeps it during a pause.

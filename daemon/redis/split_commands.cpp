@@ -24,12 +24,12 @@ void joinCounts(std::span<const QByteArray> parts, Reply &reply)
 }
 
 /// The last step of RENAME. A client that has changed the old key meanwhile keeps it.
-void deleteOldKey(const core::Record &old, Session &session)
+void deleteOldKey(const QByteArray &key, const QByteArray &state, Session &session)
 {
-    Program program = session.taskFor(old.key, true).program;
+    Program program = session.taskFor(key, true).program;
     program.isTransaction = true;
-    program.watched = KeyContext::stateOf(&old);
-    appendCommand(program.commands, {"del", nameOf(old.key).toByteArray()});
+    program.watched = state;
+    appendCommand(program.commands, {"del", nameOf(key).toByteArray()});
     session.store.update(program, [&session](const Store::Replies &got, const QByteArray &error) {
         const auto replies = splitReplies(got.replies);
         if (!error.isEmpty())
@@ -106,15 +106,20 @@ void handlers::moveKey(Args &args, Session &session)
             if (!error.isEmpty() || !found.record)
                 return fail(error.isEmpty() ? kNoSuchKey : error);
             const core::Record &old = *found.record;
+            // The value stays in memory until the write has ended.
+            const auto memory = session.store.newReservation();
+            if (!memory->take(old.value.size()))
+                return fail(kNoSpace);
             const core::WriteRequest copy{.key = to,
                                           .value = old.value,
                                           .contentType = old.contentType,
                                           .concern = {core::WriteConcern::Kind::Quorum},
                                           .expiresAtMs = old.expiresAtMs};
             session.store.write({copy},
-                                [fail, old, &session](const std::vector<QByteArray> &errors) {
+                                [fail, memory, from = old.key, state = KeyContext::stateOf(&old),
+                                 &session](const std::vector<QByteArray> &errors) {
                                     if (errors.front().isEmpty())
-                                        deleteOldKey(old, session);
+                                        deleteOldKey(from, state, session);
                                     else
                                         fail(errors.front());
                                 });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/store.h"
 
+#include "daemon/core/data/request_memory.h"
 #include "daemon/table/table.h"
 
 #include <QRandomGenerator>
@@ -13,7 +14,7 @@ constexpr const char *kStale = "this node reaches no majority, and may lack rece
 } // namespace
 
 Store::Store(Context &context, Post post)
-    : m_line(std::make_shared<Line>(Line{context, std::move(post), this}))
+    : m_line(new Line{context, std::move(post), this})
     , m_client(QRandomGenerator::global()->generate64())
 {
     refresh();
@@ -34,11 +35,21 @@ void Store::later(std::function<void()> task)
     });
 }
 
+std::shared_ptr<base::Reservation> Store::newReservation() const
+{
+    return std::make_shared<base::Reservation>(m_line->context.memory, author.token);
+}
+
 template <typename Request>
 void Store::submit(Request request, auto then)
 {
-    auto done = [line = m_line, then = std::move(then)](typename Request::Outcome outcome) mutable {
-        line->post([line, then = std::move(then), outcome = std::move(outcome)]() mutable {
+    constexpr bool isListing = std::same_as<Request, core::ListingRequest>;
+    auto done = [line = m_line, memory = isListing ? newReservation() : nullptr,
+                 then = std::move(then)](typename Request::Outcome outcome) mutable {
+        if constexpr (isListing)
+            core::countPage(outcome, *memory);
+        line->post([line, memory = std::move(memory), then = std::move(then),
+                    outcome = std::move(outcome)]() mutable {
             if (line->store != nullptr)
                 then(outcome);
         });
@@ -91,9 +102,16 @@ qsizetype Store::valueBytesHere(const QByteArray &key) const
 
 void Store::read(const QByteArray &key, Then<Found> then)
 {
-    if (auto found = readAlone(key))
-        return later([found = *std::move(found), then = std::move(then)] { then(found, {}); });
-    readFromMembers({.key = key}, std::move(then));
+    if (!m_view->readsAlone(key, m_monoMs))
+        return readFromMembers({.key = key}, std::move(then));
+    // The value is copied in the task. Otherwise each connection that waits would hold one.
+    later([this, key, then = std::move(then)] {
+        refresh();
+        if (const auto found = readAlone(key))
+            then(*found, {});
+        else
+            readFromMembers({.key = key}, then);
+    });
 }
 
 void Store::readQuorum(const QByteArray &key, Then<Found> then)
@@ -103,7 +121,7 @@ void Store::readQuorum(const QByteArray &key, Then<Found> then)
 
 void Store::readFromMembers(core::ReadRequest request, Then<Found> then)
 {
-    const auto memory = std::make_shared<base::Reservation>(m_line->context.memory, author.token);
+    const auto memory = newReservation();
     const QByteArray key = request.key;
     request.memory = memory;
     submit(std::move(request),
@@ -135,16 +153,15 @@ void Store::update(const Program &program, Then<Replies> then)
 
 void Store::list(core::ListQuery query, Then<core::Listing> then)
 {
-    refresh();
-    query.wallMs = m_wallMs;
-    if (m_view->listsAlone(m_monoMs)) {
-        return later(
-            [page = m_line->context.table.list(query), then = std::move(then)] { then(page, {}); });
-    }
-    listFromMembers({std::move(query)},
-                    [then = std::move(then)](const auto &page, const auto &error) {
-                        then(page.listing, error);
-                    });
+    // The page is made in the task, as the value in read().
+    later([this, query = std::move(query), then = std::move(then)]() mutable {
+        refresh();
+        query.wallMs = m_wallMs;
+        if (m_view->listsAlone(m_monoMs))
+            return then(m_line->context.table.list(query), {});
+        listFromMembers({std::move(query)},
+                        [then](const auto &page, const auto &error) { then(page.listing, error); });
+    });
 }
 
 void Store::listValues(core::ListQuery query, Then<core::ListedPage> then)

@@ -68,6 +68,11 @@ public:
     /// Stores plain writes together. There must be at least one. Gives the error of each.
     void write(std::vector<core::WriteRequest> writes,
                std::function<void(const std::vector<QByteArray> &errors)> then);
+    /// Returns the reservation for the connection's commands. It lasts until their requests have
+    /// ended, also if the client has left.
+    [[nodiscard]] base::Reservation &commandMemory() const { return m_line->commandMemory; }
+    /// Returns an empty reservation that the client's token pays for.
+    [[nodiscard]] std::shared_ptr<base::Reservation> newReservation() const;
     /// Runs \a task after the other connections have had their turn.
     void later(std::function<void()> task);
 
@@ -78,6 +83,7 @@ private:
         Context &context;
         const Post post;
         Store *store = nullptr; ///< Null after its end. Only the connection's thread uses it.
+        base::Reservation commandMemory{context.memory};
     };
 
     template <typename Request>

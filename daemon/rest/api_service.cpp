@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/api_service.h"
 
+#include "daemon/core/data/request_memory.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/router.h"
 #include "daemon/storage/file_keeper.h"
@@ -64,6 +65,7 @@ void ApiService::serve(const HttpRequest &request, std::optional<std::size_t> ru
     const base::RequestScope scope(request.requestId);
     HandlerResult result = answerBy(route, request, m_context);
     RequestTrace trace{route, request.method, client.caller(), request.requestId, arrivedUs};
+    trace.token = request.rights ? request.rights->id : 0;
     m_log.arrived(request, result.batchKeys, trace);
     if (route && (isAudited(*route, result) || result.writesHistory))
         trace.audit =
@@ -107,6 +109,15 @@ template <typename Request>
 void ApiService::submit(Pending<Request> pending, http::Connection &client, RequestTrace trace)
 {
     using Outcome = typename Request::Outcome;
+    const auto memory = std::make_shared<base::Reservation>(m_context.memory, trace.token);
+    // A write keeps its value in memory also if its client leaves.
+    if constexpr (std::same_as<Request, core::WriteRequest>) {
+        client.releaseBody();
+        memory->count(bytesOf(pending.request));
+    } else if constexpr (std::same_as<Request, core::WriteGroup>) {
+        client.releaseBody();
+        memory->count(bytesOf(pending.request.writes));
+    }
     m_context.metrics->waitingRequests.add();
     if (!trace.audit.isEmpty())
         m_openOperations.append(trace.audit);
@@ -122,8 +133,11 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
         }
     };
     // Another thread calls this, and only carries `finish` back to this thread.
-    auto done = [path = m_returnPath, finish = std::move(finish)](Outcome outcome) mutable {
-        path->post([finish = std::move(finish), outcome = std::move(outcome)] { finish(outcome); });
+    auto done = [path = m_returnPath, memory, finish = std::move(finish)](Outcome outcome) mutable {
+        if constexpr (std::same_as<Request, core::ListingRequest>)
+            core::countPage(outcome, *memory);
+        path->post([memory = std::move(memory), finish = std::move(finish),
+                    outcome = std::move(outcome)] { finish(outcome); });
     };
     if constexpr (std::same_as<Request, FileWork>)
         runOnThread(m_fileThread, pending.request, std::move(done));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/handler_checks.h"
 
+#include "daemon/core/data/request_memory.h"
 #include "daemon/core/data/hybrid_clock.h"
 #include "daemon/rest/http_names.h"
 #include "shared/base/api/key_text.h"
@@ -118,6 +119,20 @@ HandlerResult whenCurrent(const ApiContext &context, std::function<HandlerResult
     if (isCurrent(context))
         return answer(true);
     return Pending<core::WaitForWrites>{{}, std::move(answer)};
+}
+
+HandlerResult withMemory(Pending<core::WriteGroup> deletes, const ApiContext &context)
+{
+    const std::vector<core::WriteRequest> &writes = deletes.request.writes;
+    const auto memory =
+        std::make_shared<base::Reservation>(context.memory, writes.front().author.token);
+    if (!memory->take(core::memoryOfDeletes(writes)))
+        return unavailableResponse("overload",
+                                   "Too many large requests are under way; nothing was changed.");
+    deletes.toResponse = [memory, then = std::move(deletes.toResponse)](const auto &outcomes) {
+        return then(outcomes);
+    };
+    return deletes;
 }
 
 HttpResponse notListedResponse(const core::ListingOutcome &outcome,

@@ -44,6 +44,8 @@ std::optional<HttpResponse> refusedUntilCaughtUp(const ApiContext &context);
 /// Calls \a then. A node without a lease first compares with a majority. Answers 503 if that fails,
 /// or if this node has not caught up.
 HandlerResult whenCurrent(const ApiContext &context, std::function<HandlerResult()> then);
+/// Returns \a deletes with their memory reserved until they are answered, or 503 if there is none.
+HandlerResult withMemory(Pending<core::WriteGroup> deletes, const ApiContext &context);
 /// Returns 503 for a listing without a page.
 HttpResponse notListedResponse(const core::ListingOutcome &outcome,
                                const core::ClusterView &cluster);

@@ -3,6 +3,7 @@
 
 #include <QHash>
 
+#include <functional>
 #include <memory>
 #include <mutex>
 
@@ -14,14 +15,22 @@ namespace dynakv::base {
 /// No token gets more than half of the budget. All clients without a token count as one, so each of
 /// their reservations also gets an equal share of the other half.
 ///
+/// A node copies what it handles, and its heap has gaps. So the budget is never larger than the
+/// memory that the process has left.
+///
 /// Thread: any.
 class MemoryBudget
 {
 public:
     static constexpr qsizetype kBytesMax = qsizetype{256} << 20;
+    /// So much remains if the process has no memory left, so that some large requests still pass.
+    static constexpr qsizetype kBytesMin = qsizetype{16} << 20;
+    /// Returns how much more memory the process may use now. Any thread calls it.
+    using Spare = std::function<qint64()>;
 
-    explicit MemoryBudget(qsizetype bytesMax = kBytesMax)
+    explicit MemoryBudget(qsizetype bytesMax = kBytesMax, Spare spareBytes = {})
         : m_bytesMax(bytesMax)
+        , m_spareBytes(std::move(spareBytes))
     {
     }
 
@@ -35,6 +44,7 @@ private:
     bool change(quint64 token, qsizetype fromBytes, qsizetype toBytes, bool isForced);
 
     const qsizetype m_bytesMax;
+    const Spare m_spareBytes; ///< Empty if it is not known.
     mutable std::mutex m_mutex;
     qsizetype m_usedBytes = 0;
     qsizetype m_reservations = 0; ///< The number of those that count any bytes.

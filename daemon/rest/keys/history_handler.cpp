@@ -267,7 +267,7 @@ HandlerResult Erasure::erase(const std::vector<QByteArray> &keys,
                         &context](const core::WriteGroup::Outcome &outcomes) {
         return erasedResponse(named, entries, last, outcomes, context);
     };
-    return group;
+    return withMemory(std::move(group), context);
 }
 
 } // namespace

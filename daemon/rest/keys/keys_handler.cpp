@@ -283,7 +283,7 @@ HandlerResult firstStep(const table::Listing &listing, PrefixDeletions::Order or
     group.toResponse = [&context, order, hasMore = listing.hasMore](const auto &outcomes) {
         return firstStepResponse(outcomes, order, hasMore, context);
     };
-    return group;
+    return withMemory(std::move(group), context);
 }
 
 } // namespace

@@ -19,6 +19,7 @@ struct RequestTrace
     qint64 startUs = 0;
     http::AccessLog::Keys keys = {};
     QByteArray audit = {}; ///< The line for http::AuditLog::operated(). Empty: not an operation.
+    quint64 token = 0;     ///< The id of the token that pays for the memory of the request.
 };
 
 /// Reports the requests of the REST API to the metrics and to the access log.

@@ -37,6 +37,11 @@ void TestCgroupLimit::lowestParentLimitApplies_data()
     row("nonsense", {{own, "x\n::\n:::\n5\n0::\n"}}, 0);
     row("version 2, no limit", {{own, "0::/a/b\n"}, {"/sys/fs/cgroup/a/b/memory.max", "max\n"}}, 0);
     row("version 2, own", {{own, "0::/a/b\n"}, {"/sys/fs/cgroup/a/b/memory.max", "4096\n"}}, 4096);
+    row("version 2, slowed down earlier",
+        {{own, "0::/a\n"},
+         {"/sys/fs/cgroup/a/memory.max", "4096\n"},
+         {"/sys/fs/cgroup/a/memory.high", "2048\n"}},
+        2048);
     row("version 2, the slice has less",
         {{own, "0::/a/b\n"},
          {"/sys/fs/cgroup/a/b/memory.max", "4096\n"},

@@ -48,6 +48,19 @@ private Q_SLOTS:
         QVERIFY(other.reserve(25 * kStep));
     }
 
+    void budgetShrinksToSpareMemory()
+    {
+        constexpr qsizetype kMiB = qsizetype{1} << 20;
+        qint64 spareBytes = 1000 * kMiB;
+        const auto budget = std::make_shared<MemoryBudget>(96 * kMiB, [&] { return spareBytes; });
+        const auto fits = [&](qsizetype bytes) { return Reservation(budget, 1).reserve(bytes); };
+        QVERIFY(fits(48 * kMiB) && !fits(49 * kMiB));
+        spareBytes = 40 * kMiB;
+        QVERIFY(fits(20 * kMiB) && !fits(21 * kMiB));
+        spareBytes = -kMiB;
+        QVERIFY(fits(8 * kMiB) && !fits(9 * kMiB));
+    }
+
     void memoryInUseCountsBeyondTheLimit()
     {
         Reservation buffer(m_budget, 1);
