@@ -45,8 +45,11 @@ dynakv_slow_tests(ALWAYS tst_behind_proxies tst_host_names)
 
 find_program(DYNAKV_PYTHON python3)
 if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
+    if(NOT DYNAKV_SANITIZE) # A sanitizer needs additional memory.
+        set(memory_script faults/tst_memory_limits)
+    endif()
     foreach(script IN ITEMS commands/tst_config_from_git commands/tst_load_and_tokens commands/tst_safety_policy
-            commands/tst_stored_data http/tst_web_pages)
+            commands/tst_stored_data http/tst_web_pages ${memory_script})
         get_filename_component(name ${script} NAME)
         add_test(NAME ${name} COMMAND "${DYNAKV_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${script}.py")
         set_tests_properties(${name} PROPERTIES
