@@ -11,10 +11,10 @@
 #include "shared/client/result_reader.h"
 
 #include <QCheckBox>
+#include <QHash>
 #include <QHeaderView>
 #include <QLabel>
 #include <QPushButton>
-#include <QSet>
 #include <QToolButton>
 #include <QTreeWidget>
 
@@ -206,13 +206,12 @@ void HistoryPanel::showRows()
     const bool wantsDeleted = m_query.isPrefix && m_onlyDeleted->isChecked();
     QSignalBlocker blocker(m_list);
     QTreeWidgetItem *chosen = nullptr;
-    QSet<QByteArray> seen;
+    QHash<QByteArray, const client::HistoryEntry *> newerOf;
     int rows = 0;
     for (std::size_t i = 0; i < m_entries.size() && rows < kHistoryRowsMax; ++i) {
         const client::HistoryEntry &entry = m_entries[i];
-        const bool isNewest = !seen.contains(entry.key);
-        seen.insert(entry.key);
-        if (wantsDeleted && !(isNewest && entry.isDelete))
+        const client::HistoryEntry *const newer = std::exchange(newerOf[entry.key], &entry);
+        if (wantsDeleted && (newer != nullptr || !entry.isDelete))
             continue;
         QTreeWidgetItem *row = m_list->topLevelItem(rows++);
         row = row ? row : new QTreeWidgetItem(m_list);
@@ -221,7 +220,13 @@ void HistoryPanel::showRows()
         row->setToolTip(EntryKeyColumn, toolTipOf(displayKey(entry.key)));
         row->setText(WhenColumn, displayAge(entry.updatedAtMs, m_session.nowMs()));
         row->setToolTip(WhenColumn, displayTime(entry.updatedAtMs));
-        row->setText(ChangeColumn, entry.isDelete ? tr("Deleted") : tr("Written"));
+        const QString change = entry.isDelete ? tr("Deleted") : tr("Written");
+        const auto gapMs = client::gapAfter(entry, newer);
+        row->setText(ChangeColumn, gapMs ? tr("%1, then a gap").arg(change) : change);
+        row->setToolTip(ChangeColumn, gapMs ? tr("Changes from %1 on are missing: history was off, "
+                                                 "or the key has expired or was restored.")
+                                                  .arg(displayTime(*gapMs))
+                                            : QString());
         const QByteArray &who = entry.name.isEmpty() ? entry.token : entry.name;
         row->setText(WhoColumn, who.isEmpty() ? QStringLiteral("–") : displayKey(who));
         row->setToolTip(WhoColumn, entry.token.isEmpty()
@@ -278,6 +283,9 @@ void HistoryPanel::loadValues(client::HistoryQuery query, const QByteArray &vers
         query.after = page->next;
         if (found.size() < 2 && !page->next.isEmpty())
             return loadValues(query, version, found);
+        // After a gap, it is not known which value this version has replaced.
+        if (found.size() == 2 && client::gapAfter(found[1], &found[0]))
+            found.pop_back();
         found.resize(2);
         const auto textOf = [](const client::HistoryEntry &entry) {
             return entry.value ? comparedTextOf(*entry.value) : QString();
@@ -296,7 +304,7 @@ void HistoryPanel::updateUndo()
 {
     const client::HistoryEntry *const entry = currentEntry();
     const bool isNewestWrite =
-        entry && !entry->isDelete &&
+        entry && !entry->isDelete && !entry->untilMs &&
         &*std::ranges::find(m_entries, entry->key, &client::HistoryEntry::key) == entry;
     m_undo->setVisible(isNewestWrite && m_previous);
     m_revert->setEnabled(entry && m_session.rights().mayWrite(m_query.name));

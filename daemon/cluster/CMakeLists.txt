@@ -7,6 +7,7 @@ dynakv_library(dynakv_cluster
         change_follower.h change_follower.cpp
         change_source.h change_source.cpp
         dial_pool.h dial_pool.cpp
+        erasure_compactor.h erasure_compactor.cpp
         frame_codec.h frame_codec.cpp
         group_in_parts.h group_in_parts.cpp
         link.h link.cpp

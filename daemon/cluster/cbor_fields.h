@@ -356,6 +356,7 @@ void describe(Of<core::HistoryRule> auto &rule, auto &&visit)
     visit(1, Bytes{rule.prefix, base::limits::kHistoryPrefixBytesMax});
     visit(2, AtMost{rule.keep, base::limits::kHistoryKeepMax});
     visit(3, rule.clock);
+    asAdded(visit)(4, rule.sinceMs);
 }
 
 /// A layout is a message, and a part of the stored state. Its keys follow \a lastKey.

@@ -47,6 +47,8 @@ enum class MessageType : quint8 {
     ClockReply = 40,
     PrepareRequest = 41,
     PrepareReply = 42,
+    CompactionRequest = 43,
+    CompactionReply = 44,
 };
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.

@@ -414,6 +414,18 @@ void describe(Of<core::RevokedTokensKept> auto &m, auto &&visit)
     visit(2, m.hasDisk);
 }
 
+void describe(Of<core::CompactionRequest> auto &m, auto &&visit)
+{
+    visit(1, m.erasure);
+}
+
+void describe(Of<core::CompactionReply> auto &m, auto &&visit)
+{
+    visit(1, m.erasure);
+    visit(2, m.hasEnded);
+    visit(3, Bytes{m.fault, core::CompactionReply::kFaultBytesMax});
+}
+
 void describe(Of<core::Layout> auto &m, auto &&visit)
 {
     describeLayout(m, visit, 0);

@@ -62,6 +62,7 @@ NodeDriver::NodeDriver(NodeServiceConfig config, table::Table &table,
                   std::move(config.linkKeys), config.backlogPool)
     , m_background(inbox)
     , m_listingWorker(table)
+    , m_compactor(m_config.durability == core::Durability::Memory ? nullptr : &storage.keeper())
     , m_source(table.changes(), [this](core::LinkId link,
                                        const core::Message &sent) { m_transport.send(link, sent); })
     , m_follower(
@@ -274,27 +275,44 @@ void NodeDriver::apply(core::Answered<Request> &answer)
         std::get<Waiting<Request>>(waiting.mapped()).done(std::move(answer.outcome));
 }
 
+void NodeDriver::replyOn(core::LinkId link, const core::Message &reply)
+{
+    if (link == core::kOwnLink)
+        enqueue(core::Received{link, reply});
+    else
+        m_transport.send(link, reply);
+}
+
+void NodeDriver::apply(core::AnswerCompaction &effect)
+{
+    constexpr std::size_t kWaitingMax = 64; // The member asks again.
+    const auto task = [this, effect] {
+        m_inbox.post([this, link = effect.link, reply = m_compactor.proceed(effect.erasure)] {
+            --m_pendingCompletions;
+            replyOn(link, reply);
+            continueStop();
+        });
+    };
+    if (m_compactorThread.post(task, kWaitingMax))
+        ++m_pendingCompletions;
+}
+
 void NodeDriver::apply(core::AnswerListing &effect)
 {
     const quint64 id = effect.request.id;
-    const auto answer = [this, link = effect.link](const core::ListReply &reply) {
-        if (link == core::kOwnLink)
-            enqueue(core::Received{link, reply});
-        else
-            m_transport.send(link, reply);
-    };
+    const core::LinkId link = effect.link;
     const bool isTaken =
-        m_listingWorker.list(std::move(effect.request), [this, answer](core::ListReply reply) {
-            m_inbox.post([this, answer, reply = std::move(reply)] {
+        m_listingWorker.list(std::move(effect.request), [this, link](core::ListReply reply) {
+            m_inbox.post([this, link, reply = std::move(reply)] {
                 --m_pendingCompletions;
-                answer(reply);
+                replyOn(link, reply);
                 continueStop();
             });
         });
     if (isTaken)
         ++m_pendingCompletions;
     else
-        answer(core::ListReply{id});
+        replyOn(link, core::ListReply{id});
 }
 
 void NodeDriver::apply(core::ClusterIdChanged &change)

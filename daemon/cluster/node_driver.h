@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/background_pacer.h"
 #include "daemon/cluster/change_follower.h"
+#include "daemon/cluster/erasure_compactor.h"
 #include "daemon/cluster/listing_worker.h"
 #include "daemon/cluster/node_service.h"
 #include "daemon/cluster/transport.h"
@@ -81,12 +82,15 @@ private:
     template <typename Request>
     void apply(core::Answered<Request> &answer);
     void apply(core::AnswerListing &effect);
+    void apply(core::AnswerCompaction &effect);
     void apply(core::ViewChanged &) { publishView(); }
     void apply(core::LeaseChanged &);
     void apply(core::ClusterIdChanged &change);
     void apply(core::Purge &purge);
     void apply(core::Log &log);
 
+    /// Sends \a reply on \a link, or passes it to this node for kOwnLink.
+    void replyOn(core::LinkId link, const core::Message &reply);
     void purgeSlice(const core::PurgeBound &upTo);
     void defragmentSlice();
     void publishView();
@@ -134,6 +138,8 @@ private:
     base::TaskThread m_shortUpdates; ///< See core::Effort.
     base::TaskThread m_longUpdates;
     ListingWorker m_listingWorker;
+    ErasureCompactor m_compactor; ///< Only m_compactorThread uses it.
+    base::TaskThread m_compactorThread;
     ChangeSource m_source;
     QTimer m_sourceTimer; ///< Runs only while other members follow.
     ChangeFollower m_follower;

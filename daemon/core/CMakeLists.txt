@@ -62,6 +62,7 @@ dynakv_library(dynakv_core
         replication/homes.h replication/homes.cpp
         replication/joined_writes.h replication/joined_writes.cpp
         replication/cluster_memory.h replication/cluster_memory.cpp
+        replication/compaction_inquiry.h replication/compaction_inquiry.cpp
         replication/forwarder.h replication/forwarder.cpp
         replication/hinted_handoff.h replication/hinted_handoff.cpp
         replication/history_writer.h replication/history_writer.cpp

@@ -77,6 +77,9 @@ void Node::Impl::on(const Received &received)
     if (const auto *page = std::get_if<ListReply>(&received.message);
         page && received.link == kOwnLink)
         return m_requests.listedHere(*page, turn());
+    if (const auto *reply = std::get_if<CompactionReply>(&received.message);
+        reply && received.link == kOwnLink)
+        return m_compactions.answered(m_node.state.node, *reply, turn());
     const auto at = m_node.links.all().find(received.link);
     if (at == m_node.links.all().end())
         return; // This node has just closed it.
@@ -144,6 +147,13 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         },
         [&](const FetchRequest &request) { m_responder.receive(link.id, request, turn()); },
         [&](const FetchReply &reply) { toSyncResult(reply); },
+        // Erasing
+        [&](const CompactionRequest &request) {
+            m_out.push_back(AnswerCompaction{link.id, request.erasure});
+        },
+        [&](const CompactionReply &reply) {
+            m_compactions.answered(link.theirs->node, reply, turn());
+        },
         [](const auto &) {},
     };
     m_requests.receive(link, message, turn());
@@ -190,6 +200,7 @@ void Node::Impl::on(const Tick &tick)
     for (const NodeId peer : m_handoff.tick(turn()))
         scheduleSync(peer, 0);
     m_revocations.tick(turn());
+    m_compactions.tick(turn());
     for (auto at = m_waitingRoots.begin(); at != m_waitingRoots.end();)
         answerRoots((at++)->first);
     proceedLeaving();

@@ -15,6 +15,7 @@
 #include "daemon/core/repair/purger.h"
 #include "daemon/core/repair/retiring.h"
 #include "daemon/core/repair/sync_responder.h"
+#include "daemon/core/replication/compaction_inquiry.h"
 #include "shared/base/limits.h"
 
 #include <map>
@@ -217,7 +218,8 @@ private:
     OwnAddress m_address{m_node};                         ///< Finds the address of this node.
     Dissemination m_dissemination{m_node, m_node.random}; ///< Spreads the member table.
     Liveness m_liveness{m_node, m_node.detector};         ///< Finds members that are down.
-    Replacement m_replacement{m_node};               ///< Lets a new node replace a lost machine.
+    Replacement m_replacement{m_node}; ///< Lets a new node replace a lost machine.
+    CompactionInquiry m_compactions{m_node};
     Revocations m_revocations{m_node, m_node.saver}; ///< Spreads the revoked tokens.
     FeatureLevels m_levels{m_node, m_node.saver, m_node.featureLevel};
     CatchUp m_catchUp{m_node}; ///< Decides when this node serves.

@@ -27,6 +27,8 @@ void Node::Impl::on(Requested<OperatorRequest> &client)
     case OperatorRequest::Kind::Revoke:
         m_isViewDirty = true;
         return m_revocations.revoke(client, turn());
+    case OperatorRequest::Kind::Compact:
+        return m_compactions.ask(client, turn());
     case OperatorRequest::Kind::Leave:
         return beginLeave(client.request);
     case OperatorRequest::Kind::Copies:

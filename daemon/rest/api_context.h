@@ -79,7 +79,8 @@ struct FileWork
 /// A further step may follow these requests: for example, the writes of a batch after its gets.
 template <typename Request>
 requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::ListingRequest> ||
-    std::same_as<Request, core::WaitForWrites> || std::same_as<Request, FileWork>
+    std::same_as<Request, core::WriteGroup> || std::same_as<Request, core::WaitForWrites> ||
+    std::same_as<Request, FileWork>
 struct Pending<Request>
 {
     Request request = {};

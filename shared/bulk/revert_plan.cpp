@@ -4,7 +4,6 @@
 #include "shared/client/history.h"
 #include "shared/client/result_reader.h"
 
-#include <algorithm>
 #include <map>
 #include <set>
 
@@ -53,7 +52,10 @@ private:
     bool m_isDecided = true;             ///< The key of m_last is in a page.
     std::set<QByteArray> m_absent = {};  ///< The keys that had no value at that time.
     std::set<QByteArray> m_deleted = {}; ///< The keys whose newest entry is a delete.
-    std::map<QByteArray, QByteArray> m_tooShort = {}; ///< Why the history of a key begins later.
+    std::set<QByteArray> m_lastKnown = {}; ///< The keys whose history says nothing of a later time.
+    std::map<QByteArray, QByteArray> m_unknown = {}; ///< Why a key has no version of that time.
+    qint64 m_gaps = 0;     ///< The number of those that the planner compares all the same.
+    bool m_wasOff = false; ///< History was off for the prefix at that time or since.
 };
 
 void Revert::readPage(const client::Callback<Page> &done)
@@ -63,6 +65,7 @@ void Revert::readPage(const client::Callback<Page> &done)
         if (!history.ok())
             return done({.failure = history.failure});
         m_query.after = history.value->next;
+        m_wasOff = history.value->keep == 0 || history.value->sinceMs > m_unixMs;
         Page page{.isLast = m_query.after.isEmpty()};
         for (const HistoryEntry &entry : history.value->entries)
             take(entry, page);
@@ -74,7 +77,9 @@ void Revert::readPage(const client::Callback<Page> &done)
 
 void Revert::take(const HistoryEntry &entry, Page &page)
 {
-    if (entry.key != m_last.key) {
+    const bool isNewest = entry.key != m_last.key;
+    const auto gapMs = client::gapAfter(entry, isNewest ? nullptr : &m_last);
+    if (isNewest) {
         endKey(page);
         m_isDecided = false;
         if (entry.isDelete)
@@ -84,6 +89,14 @@ void Revert::take(const HistoryEntry &entry, Page &page)
     if (m_isDecided || entry.updatedAtMs > m_unixMs)
         return;
     m_isDecided = true;
+    if (gapMs && *gapMs <= m_unixMs) {
+        m_unknown[entry.key] =
+            "its history has a gap at that time: history was off, or the key had expired";
+        ++m_gaps;
+        return page.add({entry.key}); // Its current value can be old enough.
+    }
+    if (isNewest && !gapMs)
+        m_lastKnown.insert(entry.key);
     Change change{entry.key, entry.value};
     if (change.after)
         change.after->keepsExpiry = true;
@@ -97,34 +110,41 @@ void Revert::endKey(Page &page)
 {
     if (std::exchange(m_isDecided, true))
         return;
-    if (m_last.isCreation) {
+    if (m_last.isCreation && m_last.absentSinceMs <= m_unixMs) {
         m_absent.insert(m_last.key);
         page.add({m_last.key});
     } else {
         m_planner.spare(m_last.key);
-        m_tooShort[m_last.key] = client::whyHistoryBeginsWith(m_last);
+        m_unknown[m_last.key] = "its history begins later: " + client::whyHistoryBeginsWith(m_last);
     }
 }
 
 Plan Revert::corrected(const Plan &plan) const
 {
-    Plan result{.same = plan.same};
-    for (const auto &[key, why] : m_tooShort)
-        result.leftAlone.emplace_back(key, "its history begins later: " + why);
+    Plan result{.same = plan.same - m_gaps};
+    std::map<QByteArray, QByteArray> unknown = m_unknown;
     for (const Change &change : plan.changes) {
+        // The planner has counted a key with a gap as the same only if it has no value now.
+        result.same += m_unknown.contains(change.key) ? 1 : 0;
         // The history misses writes while it is off, so an old value can be newer than its entries.
-        if (change.before && change.before->updatedAtMs <= m_unixMs)
+        if (change.before && change.before->updatedAtMs <= m_unixMs) {
             ++result.same;
-        else if (!change.after && !m_absent.contains(change.key))
-            result.leftAlone.emplace_back(
-                change.key, "it was written or restored later, while history was off");
-        else if (!change.before && !m_deleted.contains(change.key))
-            result.leftAlone.emplace_back(change.key,
-                                          "it has expired, or was deleted while history was off");
-        else
+            unknown.erase(change.key);
+        } else if (m_unknown.contains(change.key)) {
+            continue;
+        } else if ((!change.after && !m_absent.contains(change.key)) ||
+                   (change.before && m_lastKnown.contains(change.key))) {
+            unknown[change.key] = "it was written or restored later, while history was off";
+        } else if (!change.before && !m_deleted.contains(change.key)) {
+            unknown[change.key] = "it has expired, or was deleted while history was off";
+        } else {
             result.changes.push_back(change);
+        }
     }
-    std::ranges::sort(result.leftAlone);
+    result.leftAlone.assign(unknown.begin(), unknown.end());
+    if (m_wasOff)
+        result.leftAlone.emplace_back("any deleted key of " + m_query.name + " without a history",
+                                      "history was off at that time or since");
     return result;
 }
 

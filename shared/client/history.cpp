@@ -30,7 +30,10 @@ Request historyRequest(const HistoryQuery &query)
 
 Request eraseRequest(const HistoryQuery &query)
 {
-    return {.method = Method::Delete, .target = historyTarget(query), .isOneRound = true};
+    return {.method = Method::Delete,
+            .target = historyTarget(query),
+            .extraWaitMs = base::limits::kRequestTimeoutMsDefault,
+            .isOneRound = true};
 }
 
 Request historyRulesRequest()
@@ -45,9 +48,17 @@ Request keepRequest(const QByteArray &prefix, qint64 keep)
                       "&keep=" + QByteArray::number(keep)};
 }
 
+std::optional<qint64> gapAfter(const HistoryEntry &entry, const HistoryEntry *newer)
+{
+    if (!entry.untilMs && (newer == nullptr || !newer->isFound))
+        return std::nullopt;
+    const qint64 fromMs = std::max(entry.untilMs.value_or(0), entry.updatedAtMs + 1);
+    return newer == nullptr || fromMs < newer->updatedAtMs ? std::optional(fromMs) : std::nullopt;
+}
+
 QByteArray whyHistoryBeginsWith(const HistoryEntry &oldest)
 {
-    return oldest.isCreation ? "the key did not exist before that"
+    return oldest.isCreation ? "the key did not exist before that while history was on"
            : oldest.isFound  ? "history was off before that"
                              : "older versions were dropped";
 }

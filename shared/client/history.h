@@ -19,6 +19,9 @@ struct HistoryEntry
     QByteArray json = {};            ///< The entry as the node has sent it.
     bool isCreation = false;         ///< The key had neither a value nor a history before.
     bool isFound = false;            ///< The version was written while history was off.
+    /// Changes are missing after this version. The key is known to have had it before this time.
+    std::optional<qint64> untilMs = {};
+    qint64 absentSinceMs = 0; ///< Of a creation: the key is known to have had no value since then.
     bool operator==(const HistoryEntry &) const = default;
 };
 
@@ -37,6 +40,7 @@ struct HistoryPage
     int keep = 0; ///< The number of versions that the key or prefix keeps. 0: history is off.
     std::vector<HistoryEntry> entries = {};
     QByteArray next = {};
+    qint64 sinceMs = 0; ///< If history is on: the Unix time since which it is.
 };
 
 struct ErasedPage
@@ -47,12 +51,17 @@ struct ErasedPage
 };
 
 Request historyRequest(const HistoryQuery &query);
-/// Erases one page of entries.
+/// Erases one page of entries. After the last one, it waits for the members to compact their files.
 Request eraseRequest(const HistoryQuery &query);
 /// Asks how many versions the keys of each prefix keep.
 Request historyRulesRequest();
 /// Lets the keys of \a prefix keep so many versions.
 Request keepRequest(const QByteArray &prefix, qint64 keep);
+
+/// Returns the Unix time from which it is not known whether the key still had the version of
+/// \a entry. Nothing if no change is missing between it and \a newer, the next version of the key.
+/// That is null if there is none.
+std::optional<qint64> gapAfter(const HistoryEntry &entry, const HistoryEntry *newer);
 
 /// Says why the history of a key has no version from before \a oldest, which is its oldest entry.
 /// The text is a clause, such as "older versions were dropped".

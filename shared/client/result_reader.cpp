@@ -164,7 +164,14 @@ base::Result<HistoryPage> readHistoryPage(const Response &response)
     const QJsonArray objects = document[u"entries"].toArray();
     if (objects.size() != std::ssize(rows->parts))
         return unexpectedResponse("a history");
-    HistoryPage page{document[u"keep"].toInt(), {}, document[u"next"].toString().toUtf8()};
+    const auto timeIn = [](const QJsonValue &text) -> std::optional<qint64> {
+        const auto time = base::api::timestampFromText(text.toString().toUtf8());
+        return time ? std::optional(*time) : std::nullopt;
+    };
+    HistoryPage page{document[u"keep"].toInt(),
+                     {},
+                     document[u"next"].toString().toUtf8(),
+                     timeIn(document[u"since"]).value_or(0)};
     for (const text::JsonMember &row : rows->parts) {
         const QJsonObject object = objects[std::ssize(page.entries)].toObject();
         const auto textOf = [&](const char *name) { return text::stringMember(row.parts, name); };
@@ -181,7 +188,9 @@ base::Result<HistoryPage> readHistoryPage(const Response &response)
                            {},
                            row.text.toByteArray(),
                            object[u"created"].toBool(),
-                           object[u"found"].toBool()};
+                           object[u"found"].toBool(),
+                           timeIn(object[u"until"]),
+                           timeIn(object[u"absent_since"]).value_or(0)};
         if (object.contains(u"value")) {
             auto value = valueFrom(row.parts);
             if (!value)

@@ -88,6 +88,14 @@ ExitCode setRule(Session &session, const QByteArray &prefix, qint64 keep)
                  countText(keep, "version") + ".\n");
 }
 
+/// Returns whether all members are new enough to compact their files after an erasure.
+bool isCompactedByItself(Session &session)
+{
+    const auto status = client::readCluster(session.askCluster());
+    return status && std::ranges::all_of(status->members,
+                                         [](const auto &member) { return member.knownLevel > 1; });
+}
+
 ExitCode eraseHistory(Session &session, client::HistoryQuery query, const HistoryOptions &options)
 {
     const QByteArray keys = query.isPrefix ? keysOfPrefix(query.name) : safe(query.name);
@@ -104,7 +112,7 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
     do {
         const Response response = session.ask(client::eraseRequest(query));
         if (!isDone(response) && erased + expired > 0)
-            printNote("erased only " + amount() + "; repeat the command");
+            printNote("erased " + amount() + ", but that is not all; repeat the command");
         if (!isDone(response))
             return fail(response);
         const auto page = client::readErasedPage(response);
@@ -114,11 +122,14 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
         expired += page->expired;
         query.after = page->next;
     } while (!query.after.isEmpty());
-    if (erased + expired == 0)
-        return print("There is no earlier version of " + keys + ", so nothing was erased.\n");
-    return print("Erased " + amount() + " of " + keys +
-                 ". Current values stay.\nThe data files have the bytes until you run `dynakv "
-                 "compact` for each node. Older backups keep them.\n");
+    print(erased + expired == 0
+              ? QByteArray("There is no earlier version of " + keys + ", so nothing was erased.\n")
+              : "Erased " + amount() + " of " + keys + ". Current values stay.\n");
+    return print(
+        (isCompactedByItself(session)
+             ? "All members have compacted their data files."
+             : "Older nodes have the bytes until you run `dynakv compact` for each node.") +
+        QByteArray(" Older backups keep the bytes.\n"));
 }
 
 QByteArray changeTable(const std::vector<HistoryEntry> &entries)
@@ -159,6 +170,8 @@ ExitCode printLog(Session &session, const std::vector<HistoryEntry> &entries, st
         const bool isCurrent =
             current && (current->version == entry.version || (i == 0 && isRestored));
         const QByteArray author = authorOf(entry);
+        if (i > 0 && gapAfter(entries, i, current))
+            print("\n(a gap: history was off here, or the key has expired or was restored)\n");
         const auto before = i + 1 < entries.size() ? entries[i + 1].value : std::nullopt;
         print((i > 0 ? "\nversion " : "version ") + safe(entry.version) +
               (isCurrent ? " (current)\n" : "\n") + (entry.isDelete ? "deleted " : "written ") +
@@ -177,7 +190,7 @@ ExitCode showHistory(Session &session, client::HistoryQuery query, const History
     auto history = readHistory(session, query);
     if (const auto *const code = std::get_if<ExitCode>(&history))
         return *code;
-    auto &[keep, entries, next] = std::get<HistoryPage>(history);
+    auto &[keep, entries, next, sinceMs] = std::get<HistoryPage>(history);
     if (entries.empty())
         return query.isPrefix && keep > 0
                    ? session.failAsMissing("no key there has changed since history was turned on")
@@ -233,9 +246,16 @@ OrExit<HistoryEntry> previousEntry(Session &session, const QByteArray &key,
     if (const auto *const code = std::get_if<ExitCode>(&history))
         return *code;
     const HistoryPage &page = std::get<HistoryPage>(history);
-    for (const HistoryEntry &entry : page.entries) {
-        if (entry.value && (!current || (entry.version < current->version &&
-                                         !isSameValue(*entry.value, *current))))
+    for (std::size_t i = 0; i < page.entries.size(); ++i) {
+        const HistoryEntry &entry = page.entries[i];
+        if (current && entry.version >= current->version)
+            continue;
+        const bool isSame = current && entry.value && isSameValue(*entry.value, *current);
+        // An expiry and a restore end a version too, but bring no other value.
+        const bool mayHideValue = entry.untilMs || !(current ? isSame : i == 0);
+        if (mayHideValue && gapAfter(page.entries, i, current))
+            return failAtGap(session, entry, "value that is known to be the previous one");
+        if (entry.value && !isSame)
             return entry;
     }
     return failWithoutVersion(session, key, "earlier value", page);
@@ -264,6 +284,9 @@ ExitCode runRevert(Session &session, const RevertOptions &options)
     const QByteArray version = current ? current->version : QByteArray();
     if (!options.write.version.isEmpty() && options.write.version != version)
         return fail(ExitCode::Conflict, key + " has another version by now; nothing was changed");
+    if (current && options.to && options.to->version.isEmpty() &&
+        current->updatedAtMs <= options.to->unixMs)
+        return print(safe(key) + " has not changed since then; nothing was changed\n");
     const auto chosen =
         options.to ? entryAt(session, key, *options.to) : previousEntry(session, key, current);
     if (const auto *const code = std::get_if<ExitCode>(&chosen))
@@ -302,39 +325,39 @@ Command historyCommand()
     const auto intoName = [](std::optional<QByteArray> &name) {
         return into(name, console::asBytes);
     };
-    return {.name = "history",
-            .summary = "show the earlier versions of a key, and who wrote them",
-            .details =
-                "History is off until --keep turns it on for a prefix. It needs memory for each "
-                "version, so leave\nout sessions, locks and counters. Without arguments, the "
-                "command lists the settings.",
-            .options = {{.name = "key",
-                         .form = Option::Word,
-                         .store = intoName(options->key),
-                         .canBeEmpty = true,
-                         .help = "a key, or a folder such as config/. With --keep, a prefix"},
-                        {.name = "prefix",
-                         .store = intoName(options->prefix),
-                         .canBeEmpty = true,
-                         .value = "PREFIX",
-                         .help = "all keys that begin with PREFIX, also deleted ones"},
-                        option("keep", "N", into(options->keep, parseKeep),
-                               "keep the last N versions of each key, at most 100. 0 turns history "
-                               "off. The longest prefix with a setting decides"),
-                        option("limit", "N", into(options->limit, parseCount),
-                               "show only the newest N versions"),
-                        toggle("erase", options->erases,
-                               "remove all versions except the current value, and expired values, "
-                               "from all members"),
-                        toggle("yes", options->isConfirmed,
-                               "erase without a question; scripts need this"),
-                        toggle("json", options->isJson, "print one line of JSON for each version")},
-            .examples = {{"history --keep 10 config/", "turn history on"},
-                         {"history config/shop", "show each change of a key"},
-                         {"history config/ --limit 20", "list the last changes in a folder"},
-                         {"history config/shop --erase", "remove a secret that you have replaced"}},
-            .synonyms = {"versions", "diff", "blame"},
-            .run = [options](Session &session) { return runHistory(session, *options); }};
+    return {
+        .name = "history",
+        .summary = "show the earlier versions of a key, and who wrote them",
+        .details = "History is off until --keep turns it on for a prefix. It needs memory for each "
+                   "version, so leave\nout sessions, locks and counters. Without arguments, the "
+                   "command lists the settings.",
+        .options = {{.name = "key",
+                     .form = Option::Word,
+                     .store = intoName(options->key),
+                     .canBeEmpty = true,
+                     .help = "a key, or a folder such as config/. With --keep, a prefix"},
+                    {.name = "prefix",
+                     .store = intoName(options->prefix),
+                     .canBeEmpty = true,
+                     .value = "PREFIX",
+                     .help = "all keys that begin with PREFIX, also deleted ones"},
+                    option("keep", "N", into(options->keep, parseKeep),
+                           "keep the last N versions of each key, at most 100. 0 turns history "
+                           "off. The longest prefix with a setting decides"),
+                    option("limit", "N", into(options->limit, parseCount),
+                           "show only the newest N versions"),
+                    toggle("erase", options->erases,
+                           "remove all versions except the current value, and expired values, "
+                           "from all members, and wait until they have compacted their data files"),
+                    toggle("yes", options->isConfirmed,
+                           "erase without a question; scripts need this"),
+                    toggle("json", options->isJson, "print one line of JSON for each version")},
+        .examples = {{"history --keep 10 config/", "turn history on"},
+                     {"history config/shop", "show each change of a key"},
+                     {"history config/ --limit 20", "list the last changes in a folder"},
+                     {"history config/shop --erase", "remove a secret that you have replaced"}},
+        .synonyms = {"versions", "diff", "blame"},
+        .run = [options](Session &session) { return runHistory(session, *options); }};
 }
 
 Command revertCommand()
@@ -349,7 +372,8 @@ Command revertCommand()
             "A deleted key returns without one.\n"
             "A KEY that ends with / is a folder, and needs a time. Keys that were created since "
             "are deleted.\nFor that, a script needs --yes.\n"
-            "A key whose history does not reach back so far is left alone, and the exit code is 1.",
+            "A key whose history has no version of that time is left alone, and the exit code is "
+            "1.",
         .options = {keyOption(options->key),
                     {.name = "to",
                      .form = Option::Word,

@@ -12,6 +12,7 @@
 #include <QRegularExpression>
 
 #include <algorithm>
+#include <limits>
 
 namespace dynakv::cli {
 namespace {
@@ -89,10 +90,45 @@ OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, co
                                       : "version " + moment.version,
                                   page);
     }
+    if (moment.version.isEmpty()) {
+        client::Request request = client::getRequest(key);
+        request.isShown = true;
+        const auto read = client::resultOf(session.ask(request), client::readValue);
+        if (!read.ok() && !read.hasStatus(404) &&
+            read.failure.kind != client::FailureKind::NoMajority)
+            return fail(read);
+        const auto index = static_cast<std::size_t>(found - page.entries.begin());
+        if (const auto gapMs = gapAfter(page.entries, index, read.value);
+            gapMs && *gapMs <= moment.unixMs)
+            return failAtGap(session, *found, "version of " + timeText(moment.unixMs));
+    }
     if (!found->value)
         return session.failAsMissing(key + " had no value then: it was deleted at " +
                                      timeText(found->updatedAtMs));
     return *found;
+}
+
+std::optional<qint64> gapAfter(const std::vector<client::HistoryEntry> &entries, std::size_t index,
+                               const std::optional<client::Value> &current)
+{
+    const client::HistoryEntry &entry = entries[index];
+    if (index > 0)
+        return client::gapAfter(entry, &entries[index - 1]);
+    if (current ? current->version <= entry.version : entry.isDelete)
+        return client::gapAfter(entry, nullptr);
+    // The last change of the key has no entry.
+    const client::HistoryEntry last{.updatedAtMs = current ? current->updatedAtMs
+                                                           : std::numeric_limits<qint64>::max(),
+                                    .isFound = true};
+    return client::gapAfter(entry, &last);
+}
+
+ExitCode failAtGap(Session &session, const client::HistoryEntry &entry, const QByteArray &what)
+{
+    return session.failAsMissing("the history of " + entry.key + " has no " + what +
+                                 ": history was off, or the key has expired or was "
+                                 "restored. The last version before that gap is " +
+                                 entry.version + ", of " + timeText(entry.updatedAtMs));
 }
 
 ExitCode failWithoutVersion(Session &session, const QByteArray &key, const QByteArray &what,

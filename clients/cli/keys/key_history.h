@@ -27,6 +27,13 @@ OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery q
 /// Returns the entry with the value that \a key had at \a moment.
 OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, const Moment &moment);
 
+/// Returns the Unix time from which changes are missing after `entries[index]`, which are those of
+/// one key. \a current is its value now. See client::gapAfter().
+std::optional<qint64> gapAfter(const std::vector<client::HistoryEntry> &entries, std::size_t index,
+                               const std::optional<client::Value> &current);
+/// Says that the history has no such version as \a what, because changes are missing after
+/// \a entry. Returns the exit code.
+ExitCode failAtGap(Session &session, const client::HistoryEntry &entry, const QByteArray &what);
 /// Says that \a key has no such version as \a what, and why. Returns the exit code.
 ExitCode failWithoutVersion(Session &session, const QByteArray &key, const QByteArray &what,
                             const client::HistoryPage &history);

@@ -94,6 +94,14 @@ struct AnswerListing
     ListRequest request = {};
 };
 
+/// A member asks for the compaction after an erasure. The driver begins it unless it has already,
+/// and sends the CompactionReply as for AnswerListing.
+struct AnswerCompaction
+{
+    LinkId link = 0;
+    quint64 erasure = 0;
+};
+
 /// Publishes Node::view(), which has changed.
 struct ViewChanged
 {
@@ -125,7 +133,7 @@ struct Log
 
 using AnyEffect =
     ForEachRequest<Answered, Dial, CloseLink, Send, Append, SaveState, AnswerListing, ViewChanged,
-                   LeaseChanged, ClusterIdChanged, Purge, Log, Resume, Compute>;
+                   LeaseChanged, ClusterIdChanged, Purge, Log, Resume, Compute, AnswerCompaction>;
 /// One effect. Copying and moving are compiled in effect.cpp alone, as those of Message are.
 struct Effect : AnyEffect
 {

@@ -14,6 +14,8 @@ using FeatureLevel = quint16;
 inline constexpr FeatureLevel kFirstLevel = 1;
 /// A sick member can be retired, and a retired one stays fenced until it is well.
 inline constexpr FeatureLevel kFenceLevel = 2;
+/// A node compacts its data file when a member asks for that. Each link says whether it can.
+inline constexpr FeatureLevel kCompactionLevel = 2;
 /// The highest level that this program knows.
 inline constexpr FeatureLevel kKnownLevel = kFenceLevel;
 

@@ -19,14 +19,34 @@ void appendBigEndian(QByteArray &bytes, quint64 number)
     bytes.append(reinterpret_cast<const char *>(&ordered), sizeof ordered);
 }
 
-} // namespace
-
-int keepOf(const HistoryRules &rules, QByteArrayView key)
+const HistoryRule *ruleOf(const HistoryRules &rules, QByteArrayView key)
 {
     // Of two prefixes of one key, the longer one is sorted later.
     const auto rule = std::find_if(rules.rbegin(), rules.rend(),
                                    [key](const auto &each) { return key.startsWith(each.prefix); });
-    return rule == rules.rend() || isHidden(key) ? 0 : rule->keep;
+    return rule == rules.rend() || isHidden(key) ? nullptr : &*rule;
+}
+
+} // namespace
+
+int keepOf(const HistoryRules &rules, QByteArrayView key)
+{
+    const HistoryRule *const rule = ruleOf(rules, key);
+    return rule == nullptr ? 0 : rule->keep;
+}
+
+bool hasRule(const HistoryRules &rules, QByteArrayView key)
+{
+    return ruleOf(rules, key) != nullptr;
+}
+
+std::optional<qint64> historySinceMs(const HistoryRules &rules, QByteArrayView key)
+{
+    const HistoryRule *const rule = ruleOf(rules, key);
+    if (rule == nullptr || rule->keep == 0)
+        return std::nullopt;
+    // A clock is never behind real time, so it claims too little at worst.
+    return rule->sinceMs != 0 ? rule->sinceMs : Version{rule->clock}.clockMs();
 }
 
 bool mergeRules(HistoryRules &rules, const HistoryRules &other)
@@ -36,7 +56,8 @@ bool mergeRules(HistoryRules &rules, const HistoryRules &other)
         const auto at = std::ranges::lower_bound(rules, rule.prefix, {}, &HistoryRule::prefix);
         if (at == rules.end() || at->prefix != rule.prefix)
             rules.insert(at, rule);
-        else if (std::tie(rule.clock, rule.keep) > std::tie(at->clock, at->keep))
+        else if (std::tie(rule.clock, rule.keep, rule.sinceMs) >
+                 std::tie(at->clock, at->keep, at->sinceMs))
             *at = rule;
     }
     rules.resize(std::min(rules.size(), base::limits::kHistoryRulesMax));
@@ -63,7 +84,7 @@ std::optional<HistoryEntry> HistoryEntry::fromRecordKey(QByteArrayView recordKey
     const QByteArrayView trailer = recordKey.last(kTrailerBytes);
     const auto numberAt = [&](int at) { return qFromBigEndian<quint64>(trailer.data() + at); };
     const auto kind = static_cast<Kind>(trailer[17]);
-    if (trailer[0] != '\0' || kind > Kind::Found || numberAt(18) >= kYear10000Ms)
+    if (trailer[0] != '\0' || kind > Kind::Gap || numberAt(18) >= kYear10000Ms)
         return std::nullopt;
     const QByteArray name = trailer.last(base::limits::kTokenNameBytesMax).toByteArray();
     return HistoryEntry{key.toByteArray(),

@@ -19,12 +19,18 @@ struct HistoryRule
     int keep = 0; ///< 0: history is off.
     /// The clock of the operator's command. For each prefix the greatest one wins.
     quint64 clock = 0;
+    /// The Unix time since which history is on for the prefix. 0: only the clock is known.
+    qint64 sinceMs = 0;
     bool operator==(const HistoryRule &) const = default;
 };
 using HistoryRules = std::vector<HistoryRule>; ///< Sorted by prefix.
 
 /// Returns how many versions \a key keeps. The rule with the longest prefix decides.
 int keepOf(const HistoryRules &rules, QByteArrayView key);
+/// Returns whether a rule has the prefix of \a key. If not, history was never on for it.
+bool hasRule(const HistoryRules &rules, QByteArrayView key);
+/// Returns the Unix time since which history is on for \a key without a break. Nothing: it is off.
+std::optional<qint64> historySinceMs(const HistoryRules &rules, QByteArrayView key);
 /// Takes the rules of \a other that are newer. Returns whether \a rules have changed.
 bool mergeRules(HistoryRules &rules, const HistoryRules &other);
 
@@ -47,6 +53,9 @@ struct HistoryEntry
         Delete,
         First, ///< A put of a key that had neither a value nor an entry.
         Found, ///< A value that had no entry when a write replaced it. It has no author.
+        /// No version: it precedes an entry whose successor has none. Its time is the first at
+        /// which the key may have lost the version of that entry.
+        Gap,
     };
     /// The bytes after the key: a zero, inverted version, kind, time, token and name.
     static constexpr qsizetype kTrailerBytes =

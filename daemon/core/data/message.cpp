@@ -51,7 +51,9 @@ const char *kindName(std::size_t index)
                                       "clock_request",
                                       "clock_reply",
                                       "prepare_request",
-                                      "prepare_reply"};
+                                      "prepare_reply",
+                                      "compaction_request",
+                                      "compaction_reply"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }
@@ -86,6 +88,8 @@ Lane laneOf(const Message &message)
         std::holds_alternative<ProbeReply>(message) ||
         std::holds_alternative<RevokedTokens>(message) ||
         std::holds_alternative<RevokedTokensKept>(message) ||
+        std::holds_alternative<CompactionRequest>(message) ||
+        std::holds_alternative<CompactionReply>(message) ||
         std::holds_alternative<Layout>(message) || std::holds_alternative<LeaseRequest>(message) ||
         std::holds_alternative<LeaseStatus>(message);
     return isControl ? Lane::Control : isQuery(message) ? Lane::Query : Lane::Data;

@@ -447,13 +447,29 @@ struct ChangesReply
     bool operator==(const ChangesReply &) const = default;
 };
 
+/// Asks the receiver to compact its data file, once for each `erasure`. See CompactionInquiry.
+struct CompactionRequest
+{
+    quint64 erasure = 0;
+    bool operator==(const CompactionRequest &) const = default;
+};
+struct CompactionReply
+{
+    static constexpr qsizetype kFaultBytesMax = 512;
+
+    quint64 erasure = 0;
+    bool hasEnded = false;
+    QByteArray fault = {}; ///< Why it has failed. Empty if it has not.
+    bool operator==(const CompactionReply &) const = default;
+};
+
 using AnyMessage =
     std::variant<Hello, Refusal, Heartbeat, Gossip, ProbeRequest, ProbeReply, Push, PushAck,
                  RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
                  ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
                  ChangesReply, LeaseRequest, LeaseStatus, ClockRequest, ClockReply, PrepareRequest,
-                 PrepareReply>;
+                 PrepareReply, CompactionRequest, CompactionReply>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 

@@ -338,7 +338,7 @@ struct WaitForWrites
     int timeoutMs = 2000;
 };
 
-/// An operator's command to one node. Answered immediately, except for Leave and Revoke.
+/// An operator's command to one node. Answered immediately, except for Leave, Revoke and Compact.
 struct OperatorRequest
 {
     using Outcome = struct OperatorOutcome;
@@ -349,6 +349,7 @@ struct OperatorRequest
         Revoke,  ///< All members refuse `token` from now on, see Revocations.
         Copies,  ///< The cluster keeps `copies` copies of each key from now on.
         History, ///< The keys of a prefix keep as many versions as `history` says.
+        Compact, ///< All members compact their files after `erasure`, see CompactionInquiry.
     };
     Kind kind = Kind::Repair;
     NodeId member = 0;
@@ -356,6 +357,8 @@ struct OperatorRequest
     bool isForced = false;    ///< Forget: also if this node reaches no majority, or keys are lost.
     int copies = 0;           ///< The new number, from kCopiesMin to limits::kMembersMax.
     HistoryRule history = {}; ///< The new rule, without a clock.
+    quint64 erasure = 0;      ///< Compact: a random number for the erasure.
+    int timeoutMs = 0; ///< Compact: the answer is NotInTime after so long, and the members go on.
     bool operator==(const OperatorRequest &) const = default;
 };
 
@@ -367,7 +370,8 @@ struct OperatorOutcome
     /// Repair: members that are compared. Leave: members that have all the data. Revoke: members
     /// that refuse the token. Copies: members that will have each key.
     int members = 0;
-    std::vector<QByteArray> notReached = {}; ///< Revoke: the API addresses of the others.
+    /// Revoke: the API addresses of the others. Compact: those of members that are too old for it.
+    std::vector<QByteArray> notReached = {};
     bool isOnDisk = true; ///< Revoke: one of the members that refuse the token has a data file.
     /// Forget: when this node last heard the member, Unix ms. Nothing if not since its own start.
     std::optional<qint64> contactMs = {};

@@ -248,6 +248,7 @@ OperatorOutcome Mover::setHistory(HistoryRule rule, const Turn &turn)
                 "256 prefixes have a history setting, and no more are possible; "
                 "change the setting of one of them"};
     rule.clock = m_clock.next(turn.now, old == rules.end() ? 0 : old->clock);
+    rule.sinceMs = historySinceMs(rules, rule.prefix).value_or(turn.wallMs());
     adopt({.history = {std::move(rule)}}, turn);
     return {};
 }

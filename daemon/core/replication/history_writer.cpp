@@ -12,7 +12,24 @@ QByteArray entryKeyOf(const Record &record, HistoryEntry::Kind kind, const Autho
     return HistoryEntry{record.key, tagOf(record), kind, updatedAtMsOf(record), author}.recordKey();
 }
 
+bool isGap(QByteArrayView recordKey)
+{
+    const auto entry = HistoryEntry::fromRecordKey(recordKey);
+    return entry && entry->kind == HistoryEntry::Kind::Gap;
+}
+
 } // namespace
+
+bool HistoryWriter::follows(const QByteArray &key) const
+{
+    const HistoryRules &rules = m_node.placement.layout().history;
+    if (!hasRule(rules, key))
+        return false;
+    if (keepOf(rules, key) > 0)
+        return true;
+    const Entries entries = storedEntries(key, 0);
+    return !entries.empty() && !isGap(entries.begin()->first);
+}
 
 void HistoryWriter::add(std::span<const Revision> revisions, const Record *replaced,
                         std::vector<Record> &records, const Turn &turn)
@@ -25,6 +42,14 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
         return;
     const int keep = keepOf(m_node.placement.layout().history, last.key);
     Entries entries = storedEntries(last.key, keep);
+    const auto gap =
+        gapKeyFor(entries, revisions.front().record, replaced, keep > 0, turn.wallMs());
+    const Record noValue{.kind = RecordKind::Tombstone};
+    if (keep == 0) {
+        if (gap)
+            store(*gap, &noValue, records, turn);
+        return;
+    }
     const bool hadValue = replaced != nullptr && replaced->isLive(turn.wallMs());
     for (const auto &[record, author] : revisions) {
         const Kind kind = record.kind != RecordKind::Value ? Kind::Delete
@@ -36,26 +61,68 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
         if (QByteArray found = entryKeyOf(*replaced, Kind::Found); !hasEntry(found))
             entries.emplace(std::move(found), replaced);
     }
+    if (gap)
+        entries.emplace(*gap, &noValue);
 
     int versions = 0;
     QByteArrayView previous;
     for (const auto &[key, written] : entries) {
+        // A gap is no version. It stays as long as the version that follows it here.
+        if (isGap(key)) {
+            if ((versions < keep) == (written != nullptr))
+                store(key, written, records, turn);
+            continue;
+        }
         versions += std::exchange(previous, versionPartOf(key)) != versionPartOf(key) ? 1 : 0;
         const bool isKept = versions <= keep;
         if (isKept != (written != nullptr))
             continue;
-        // The version is new, because an old one could be below the purge watermark.
-        const quint64 floor = isKept ? 0 : m_acceptor.stateOf(key, 0).version.clock;
-        Record record{key,
-                      isKept ? RecordKind::Value : RecordKind::Tombstone,
-                      {m_clock.next(turn.now, std::min(floor, HybridClock::kFollowedMax)),
-                       m_node.config.bootId}};
-        if (isKept) {
-            record.contentType = written->contentType;
-            record.value = written->kind == RecordKind::Value ? written->value : "null";
-        }
-        m_acceptor.beginStoring(records.emplace_back(std::move(record)));
+        store(key, written, records, turn);
     }
+}
+
+void HistoryWriter::store(const QByteArray &key, const Record *written,
+                          std::vector<Record> &records, const Turn &turn)
+{
+    const bool isKept = written != nullptr;
+    // The version is new, because an old one could be below the purge watermark.
+    const quint64 floor = isKept ? 0 : m_acceptor.stateOf(key, 0).version.clock;
+    Record record{
+        key,
+        isKept ? RecordKind::Value : RecordKind::Tombstone,
+        {m_clock.next(turn.now, std::min(floor, HybridClock::kFollowedMax)), m_node.config.bootId}};
+    if (isKept) {
+        record.contentType = written->contentType;
+        record.value = written->kind == RecordKind::Value ? written->value : "null";
+    }
+    m_acceptor.beginStoring(records.emplace_back(std::move(record)));
+}
+
+std::optional<QByteArray> HistoryWriter::gapKeyFor(const Entries &entries, const Record &change,
+                                                   const Record *replaced, bool isRecorded,
+                                                   qint64 wallMs) const
+{
+    using Kind = HistoryEntry::Kind;
+    const auto newest =
+        entries.empty() ? std::nullopt : HistoryEntry::fromRecordKey(entries.begin()->first);
+    if (!newest || newest->kind == Kind::Gap)
+        return std::nullopt;
+    const bool hadValue = replaced != nullptr && replaced->isLive(wallMs);
+    const bool isCurrent =
+        m_acceptor.stateOnTheWay(entries.begin()->first).isLive ||
+        (newest->kind == Kind::Delete ? !hadValue
+                                      : hadValue && tagOf(*replaced) <= newest->version);
+    // A replaced value without an entry gets one of the kind Found, which shows the gap itself.
+    if (isRecorded && (isCurrent || hadValue))
+        return std::nullopt;
+    const bool hasExpired =
+        replaced != nullptr && replaced->isExpired(wallMs) && tagOf(*replaced) == newest->version;
+    const qint64 atMs = isCurrent    ? updatedAtMsOf(change)
+                        : hasExpired ? replaced->expiresAtMs
+                                     : newest->updatedAtMs;
+    // No other version lies between this one and that of the entry.
+    const Version justAfter{newest->version.clock, newest->version.writer + 1};
+    return HistoryEntry{change.key, justAfter, Kind::Gap, atMs}.recordKey();
 }
 
 /// Returns entries of \a key that are in the table or on their way there. A busy key has many
@@ -64,6 +131,7 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
 HistoryWriter::Entries HistoryWriter::storedEntries(const QByteArray &key, int keep) const
 {
     constexpr int kSpareVisits = 32;
+    const int visitsMax = 2 * keep + kSpareVisits; // Each version can have a gap.
     const QByteArray prefix = entryPrefixOf(key);
     Entries entries;
     int visited = 0;
@@ -73,10 +141,10 @@ HistoryWriter::Entries HistoryWriter::storedEntries(const QByteArray &key, int k
             entries.emplace(recordKey.toByteArray(), nullptr);
     };
     const quint8 partition = slotOf(key).partition;
-    m_node.records.visitPrefix(partition, prefix, Order::Ascending, keep + kSpareVisits, take);
-    if (visited == keep + kSpareVisits)
+    m_node.records.visitPrefix(partition, prefix, Order::Ascending, visitsMax, take);
+    if (visited == visitsMax)
         m_node.records.visitPrefix(partition, prefix, Order::Descending, kSpareVisits, take);
-    m_acceptor.visitOnTheWay(prefix, keep + kSpareVisits, take);
+    m_acceptor.visitOnTheWay(prefix, visitsMax, take);
     std::erase_if(entries, [this](const auto &each) {
         const KeyState coming = m_acceptor.stateOnTheWay(each.first);
         return coming.version != Version{} && !coming.isLive;

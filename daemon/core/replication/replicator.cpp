@@ -189,7 +189,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&request, bool isAlone, c
     if (record.isCopy)
         pending.outbidAt[pending.records.size() - 1].insert(m_node.state.node);
     m_acceptor.beginStoring(record);
-    if (keepOf(m_node.placement.layout().history, record.key) == 0)
+    if (!m_history.follows(record.key))
         return;
     // Deletes of nothing must not push the values out of the history. Only with the lease does this
     // node know that the key has no value.

@@ -86,6 +86,7 @@ public:
     /// Appends the proposals of this turn. Small ones with the same options share a commit and a
     /// push, but each has its own outcome.
     void appendProposals(const Turn &turn);
+    [[nodiscard]] const HistoryWriter &history() const { return m_history; }
     /// Pushes what is now stored here to \a recipients. Returns the pushes, or nothing if \a event
     /// does not answer an Append of this replicator.
     std::optional<std::vector<SentPush>>

@@ -171,7 +171,7 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
                                .required = found.outcome.required,
                                .replicas = found.outcome.replicas};
     bool keepsValue = !round.hasChanged();
-    const bool hasHistory = keepOf(m_node.placement.layout().history, at->first) > 0;
+    const bool hasHistory = m_replicator.history().follows(at->first);
     std::vector<Revision> revisions;
     while (!queue.waiting.empty() && (mayPropose || queue.proposed.empty())) {
         Update &update = queue.waiting.front();

@@ -7,6 +7,8 @@
 #include "daemon/rest/request_options.h"
 #include "shared/base/api/data_safety.h"
 
+#include <QRandomGenerator>
+
 #include <algorithm>
 #include <map>
 
@@ -63,16 +65,21 @@ base::Result<HistoryRange> historyRangeOf(const Query &query)
     return range;
 }
 
-/// \a record is null if the client wants no values.
+/// \a record is null if the client wants no values. \a gap is the last gap before it in the page.
 void writeEntry(JsonWriter &json, const HistoryEntry &entry, qint64 valueBytes,
-                const core::Record *record)
+                const core::Record *record, const std::optional<HistoryEntry> &gap,
+                const core::HistoryRules &rules)
 {
     const bool isDelete = entry.kind == HistoryEntry::Kind::Delete;
     json.beginObject().bytes("key", entry.key).text("version", entry.version.toString());
     json.timestamp("updated_at", entry.updatedAtMs).flag("deleted", isDelete);
     json.integer("size", isDelete ? 0 : valueBytes);
-    if (entry.kind == HistoryEntry::Kind::First)
-        json.flag("created", true);
+    if (gap && gap->key == entry.key)
+        json.timestamp("until", gap->updatedAtMs);
+    if (entry.kind == HistoryEntry::Kind::First) {
+        const qint64 sinceMs = core::historySinceMs(rules, entry.key).value_or(entry.updatedAtMs);
+        json.flag("created", true).timestamp("absent_since", std::min(sinceMs, entry.updatedAtMs));
+    }
     if (entry.kind == HistoryEntry::Kind::Found)
         json.flag("found", true);
     if (entry.author.token != 0)
@@ -85,10 +92,13 @@ void writeEntry(JsonWriter &json, const HistoryEntry &entry, qint64 valueBytes,
 }
 
 void writeHistoryPage(JsonWriter &json, const HistoryRange &range, const core::ListedPage &page,
-                      bool hasValues)
+                      bool hasValues, const core::HistoryRules &rules)
 {
     json.beginArray("entries");
     QByteArray previous = range.list.after.value_or(QByteArray());
+    auto gap = range.entryOf(previous);
+    if (gap && gap->kind != HistoryEntry::Kind::Gap)
+        gap.reset();
     auto value = page.values.begin();
     for (const core::ListedKey &row : page.listing.keys) {
         const bool hasValue = value != page.values.end() && value->key == row.key;
@@ -97,8 +107,13 @@ void writeHistoryPage(JsonWriter &json, const HistoryRange &range, const core::L
             base::api::isRestoreMark(row.key) ? std::nullopt : range.entryOf(row.key);
         if (!entry || hasValues != hasValue) // An entry without its value was just removed.
             continue;
-        if (!previous.startsWith(core::versionPartOf(row.key)))
-            writeEntry(json, *entry, row.valueBytes, record);
+        if (entry->kind == HistoryEntry::Kind::Gap) {
+            // If two nodes have marked the same gap, the earlier time comes first.
+            if (!gap || gap->key != entry->key)
+                gap = entry;
+        } else if (!previous.startsWith(core::versionPartOf(row.key))) {
+            writeEntry(json, *entry, row.valueBytes, record, std::exchange(gap, {}), rules);
+        }
         previous = row.key;
     }
     json.endArray();
@@ -120,7 +135,8 @@ std::optional<HttpResponse> refusedListing(const core::ListingOutcome &outcome,
 
 /// Erases one page of entries. The last of those pages also erases the expired values among the
 /// first page of keys, and further requests go on with the other keys. So the cursor of an erasure
-/// is first the key of an entry, and then an ordinary key.
+/// is first the key of an entry, and then an ordinary key. At the end all members compact their
+/// files. While they do, the cursor is the hidden prefix with the number of the erasure.
 struct Erasure
 {
     HistoryRange range = {};
@@ -185,10 +201,61 @@ void Erasure::deleteExpired(std::vector<core::WriteRequest> &writes, qint64 wall
     }
 }
 
-/// Returns the response to an erasure whose first \a entries writes delete entries. The others
-/// delete expired values. \a last is the key after which the next request goes on, or empty.
-HttpResponse erasedResponse(const HistoryRange &range, qsizetype entries, const QByteArray &last,
-                            const core::WriteGroup::Outcome &outcomes, const ApiContext &context)
+/// What one request of an erasure has done.
+struct Erased
+{
+    HistoryRange range = {};
+    int timeoutMs = 0;
+    qsizetype versions = 0;
+    qsizetype expired = 0;
+
+    /// \a last is the key after which the next request goes on, or empty.
+    [[nodiscard]] HttpResponse response(const QByteArray &last,
+                                        const std::vector<QByteArray> &notCompacted = {}) const
+    {
+        return jsonResponse([&](JsonWriter &json) {
+            json.integer("erased", versions);
+            if (expired > 0)
+                json.integer("expired", expired);
+            if (!last.isEmpty())
+                range.writeNext(json, last);
+            if (!notCompacted.empty())
+                json.text("not_compacted",
+                          QByteArrayList(notCompacted.begin(), notCompacted.end()).join(' '));
+        });
+    }
+};
+
+/// Returns the number of the erasure in the cursor of a compaction. The key of an entry is longer.
+std::optional<quint64> erasureIn(QByteArrayView cursor)
+{
+    return core::isHidden(cursor) ? core::parseHex16(cursor.sliced(base::api::kHiddenPrefix.size()))
+                                  : std::nullopt;
+}
+
+HandlerResult compactAll(const Erased &erased, quint64 erasure)
+{
+    using Ended = core::OperatorOutcome::Status;
+    const auto toResponse = [erased, erasure](const core::OperatorOutcome &outcome) {
+        if (outcome.status == Ended::Done)
+            return erased.response({}, outcome.notReached);
+        if (outcome.status == Ended::NotInTime)
+            return erased.response(base::api::kHiddenPrefix.toByteArray() + core::toHex16(erasure));
+        return http::unknownOutcomeResponse(
+            "too_few_replicas",
+            "The versions are erased, but a data file can still have their bytes: " +
+                outcome.detail + ". Repeat the erasure when all members are well.");
+    };
+    return Pending<core::OperatorRequest>{{.kind = core::OperatorRequest::Kind::Compact,
+                                           .erasure = erasure,
+                                           .timeoutMs = erased.timeoutMs},
+                                          toResponse};
+}
+
+/// Ends a request whose first \a entries writes delete entries. The others delete expired values.
+/// \a last is the key after which the next request goes on, or empty.
+HandlerResult endErasing(Erased erased, qsizetype entries, const QByteArray &last,
+                         const core::WriteGroup::Outcome &outcomes, const ApiContext &context)
 {
     using Outcome = core::WriteOutcome;
     const auto done = std::ranges::count(outcomes, Outcome::Status::Done, &Outcome::status);
@@ -201,13 +268,11 @@ HttpResponse erasedResponse(const HistoryRange &range, qsizetype entries, const 
                                             "Only some entries were erased. Repeat the request.");
     if (failed != outcomes.end())
         return failureResponse(*failed, context.coordinator.clusterView()->readiness);
-    return jsonResponse([&](JsonWriter &json) {
-        json.integer("erased", entries);
-        if (done > entries)
-            json.integer("expired", done - entries);
-        if (!last.isEmpty())
-            range.writeNext(json, last);
-    });
+    erased.expired = done - entries;
+    if (!last.isEmpty())
+        return erased.response(last);
+    // Also if nothing was erased now: an earlier erasure may have ended before its compaction.
+    return compactAll(erased, QRandomGenerator::system()->generate64());
 }
 
 HandlerResult Erasure::readKeys(const ApiContext &context) const
@@ -245,6 +310,7 @@ HandlerResult Erasure::erase(const std::vector<QByteArray> &keys,
                                    "The current value cannot be read; nothing was changed.");
     Pending<core::WriteGroup> group;
     QByteArray last;
+    qsizetype versions = 0;
     bool hasMore = listing.hasMore;
     for (const core::ListedKey &row : listing.keys) {
         const auto entry = range.entryOf(row.key);
@@ -252,8 +318,10 @@ HandlerResult Erasure::erase(const std::vector<QByteArray> &keys,
             hasMore = true;
             break;
         }
-        if (entry && entry->version != current[entry->key])
+        if (entry && entry->version != current[entry->key]) {
             group.request.writes.emplace_back(options).key = row.key;
+            versions += entry->kind == HistoryEntry::Kind::Gap ? 0 : 1;
+        }
         last = row.key;
     }
     const qsizetype entries = std::ssize(group.request.writes);
@@ -261,11 +329,12 @@ HandlerResult Erasure::erase(const std::vector<QByteArray> &keys,
         deleteExpired(group.request.writes, context.wallMs());
         last = values.hasMore && !range.isOneKey ? values.keys.back().key : QByteArray();
     }
+    const Erased erased{range, options.timeoutMs, versions};
     if (group.request.writes.empty())
-        return erasedResponse(range, 0, last, {}, context);
-    group.toResponse = [named = range, entries, last,
+        return endErasing(erased, 0, last, {}, context);
+    group.toResponse = [erased, entries, last,
                         &context](const core::WriteGroup::Outcome &outcomes) {
-        return erasedResponse(named, entries, last, outcomes, context);
+        return endErasing(erased, entries, last, outcomes, context);
     };
     return withMemory(std::move(group), context);
 }
@@ -293,7 +362,9 @@ HandlerResult getHistory(const HttpRequest &request, const Query &query, const A
             return notListedResponse(outcome, *view);
         HttpResponse response = jsonResponse([&](JsonWriter &json) {
             json.integer("keep", core::keepOf(view->history, range.name));
-            writeHistoryPage(json, range, *outcome.page, hasValues);
+            if (const auto sinceMs = core::historySinceMs(view->history, range.name))
+                json.timestamp("since", *sinceMs);
+            writeHistoryPage(json, range, *outcome.page, hasValues, view->history);
         });
         markStale(response, outcome.isStale);
         return response;
@@ -316,6 +387,8 @@ HandlerResult deleteHistory(const HttpRequest &request, const Query &query,
     core::WriteRequest options{.kind = core::RecordKind::Tombstone};
     if (auto refused = readWriteOptions(request, query, context, options))
         return *std::move(refused);
+    if (const auto erasure = erasureIn(range->list.after.value_or(QByteArray())))
+        return compactAll({*range, options.timeoutMs}, *erasure);
     // A member that misses the erasure would keep the value, and could give it an entry again. This
     // check also covers a repeated request, which finds nothing to delete.
     const QByteArray missing =

@@ -170,7 +170,8 @@ core::Layout RandomMessages::layout()
 {
     core::Layout result{number(), number(), number(), {}, m_random.bounded(1025), number()};
     if (coin())
-        result.history = {{bytes(0, 255), m_random.bounded(101), number()}};
+        result.history = {
+            {bytes(0, 255), m_random.bounded(101), number(), static_cast<qint64>(number() >> 1)}};
     result.groups.resize(coin() ? core::kPartitionCount : 0);
     for (core::Group &group : result.groups) {
         for (core::NodeId id = 1; id <= 4; ++id) {
@@ -381,6 +382,10 @@ core::Message RandomMessages::message(std::size_t index)
                                     signedNumber(), coin(), coin()};
         return core::PrepareReply{std::vector(m_random.bounded(4U), promise), number()};
     }
+    case 33:
+        return core::CompactionRequest{number()};
+    case 34:
+        return core::CompactionReply{number(), coin(), bytes(0, 512)};
     default: {
         core::ChangesReply reply{
             number(), static_cast<qint64>(number() >> 1), number() | 1, number(), {}, coin(),

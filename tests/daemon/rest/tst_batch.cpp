@@ -79,7 +79,7 @@ private:
         std::promise<std::vector<core::WriteOutcome>> done;
         m_api->coordinator.submit(group->request,
                                   [&done](auto outcomes) { done.set_value(std::move(outcomes)); });
-        return group->toResponse(done.get_future().get());
+        return std::get<HttpResponse>(group->toResponse(done.get_future().get()));
     }
     void store(const QByteArray &key, const QByteArray &value, const QByteArray &type = {})
     {

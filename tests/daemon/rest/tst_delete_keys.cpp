@@ -51,7 +51,7 @@ private:
             });
         }
         if (const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer))
-            return group->toResponse(write(*group));
+            return std::get<HttpResponse>(group->toResponse(write(*group)));
         return std::get<HttpResponse>(answer);
     }
     HttpResponse remove(const QByteArray &parameters)
@@ -93,6 +93,30 @@ private Q_SLOTS:
         QCOMPARE(liveKeys(), 0);
     }
 
+    void erasureEndsOnlyWhenAllHaveCompacted()
+    {
+        using Compaction = Pending<core::OperatorRequest>;
+        using Status = core::OperatorOutcome::Status;
+        m_api->coordinator.setMembers({{.address = "a:6660", .isSelf = true}});
+        HandlerResult step = begin(Method::Delete, "/v1/history?key=a");
+        while (const auto *found = std::get_if<Pending<core::ListingRequest>>(&step)) {
+            const auto listing = *found;
+            m_api->coordinator.submit(
+                listing.request, [&](const auto &outcome) { step = listing.toResponse(outcome); });
+        }
+        const auto first = std::get<Compaction>(step);
+        const QByteArray next =
+            objectOf(first.toResponse({Status::NotInTime})).value(u"next").toString().toUtf8();
+        const auto second =
+            std::get<Compaction>(begin(Method::Delete, "/v1/history?key=a&after=" + next));
+        QCOMPARE(second.request.erasure, first.request.erasure);
+        QCOMPARE(second.toResponse({}).body, R"({"erased":0})");
+        QCOMPARE(second.toResponse({.notReached = {"b:1", "c:1"}}).body,
+                 R"({"erased":0,"not_compacted":"b:1 c:1"})");
+        const HttpResponse failed = second.toResponse({Status::Conflict, "b:1 is full"});
+        QVERIFY(failed.status == 503 && failed.body.contains("b:1 is full"));
+    }
+
     void erasureKeepsValueThatReplacesExpiredOne()
     {
         m_api->coordinator.setMembers({{.address = "a:6660", .isSelf = true}});
@@ -108,7 +132,9 @@ private Q_SLOTS:
         const auto *const group = std::get_if<Pending<core::WriteGroup>>(&step);
         QVERIFY(group != nullptr);
         store("b", 2);
-        QCOMPARE(group->toResponse(write(*group)).body, "{\"erased\":0,\"expired\":1}");
+        const auto compaction =
+            std::get<Pending<core::OperatorRequest>>(group->toResponse(write(*group)));
+        QCOMPARE(compaction.toResponse({}).body, "{\"erased\":0,\"expired\":1}");
         QCOMPARE(m_api->table.find("a")->kind, core::RecordKind::Tombstone);
         QCOMPARE(m_api->table.find("b")->value, "1");
     }
@@ -243,7 +269,7 @@ private Q_SLOTS:
         // The job reaches these keys later. One was written before the request, the other after it.
         store("a998", outcomes.front().version.clock - 1);
         store("a999", outcomes.front().version.clock);
-        QCOMPARE(group.toResponse(outcomes).status, 202);
+        QCOMPARE(std::get<HttpResponse>(group.toResponse(outcomes)).status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("done"));
         QCOMPARE(job("d1").value(QLatin1String("records")).toInt(), 2999);
         QCOMPARE(liveKeys(), 1);
@@ -261,7 +287,7 @@ private Q_SLOTS:
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         m_api->coordinator.setRevoked({{7, 0}});
-        QCOMPARE(group.toResponse(outcomes).status, 202);
+        QCOMPARE(std::get<HttpResponse>(group.toResponse(outcomes)).status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
         QCOMPARE(job("d1").value(QLatin1String("detail")).toString(),
                  QStringLiteral("the token was revoked"));
@@ -275,7 +301,7 @@ private Q_SLOTS:
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         m_api->coordinator.hold();
-        QCOMPARE(group.toResponse(outcomes).status, 202);
+        QCOMPARE(std::get<HttpResponse>(group.toResponse(outcomes)).status, 202);
         QCOMPARE(ask(Method::Delete, "/v1/jobs/d1").status, 200);
         m_api->coordinator.release();
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
@@ -326,7 +352,7 @@ private Q_SLOTS:
         full.status = core::WriteOutcome::Status::NoSpace;
         full.detail = "the disk is full";
         m_api->coordinator.answerWith(full);
-        QCOMPARE(group.toResponse(outcomes).status, 202);
+        QCOMPARE(std::get<HttpResponse>(group.toResponse(outcomes)).status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
         QVERIFY(job("d1")
                     .value(QLatin1String("detail"))
@@ -346,7 +372,7 @@ private Q_SLOTS:
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         m_api->coordinator.hold();
-        QCOMPARE(group.toResponse(outcomes).status, 202);
+        QCOMPARE(std::get<HttpResponse>(group.toResponse(outcomes)).status, 202);
         QTRY_COMPARE(m_api->coordinator.submittedCount(), 2);
         m_api->deletions->stop();
         QCOMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));

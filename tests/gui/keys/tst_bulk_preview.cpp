@@ -146,8 +146,9 @@ void BulkPreviewTest::folderIsRevertedToBeforeAChange()
     write("config/b", "1");
     selectFolder("config/");
     m_driver->press("folderRevert");
-    confirm("Revert config/"); // Ten minutes ago, the folder was empty.
-    QCOMPARE(previewRows().join(','), "+config/a To delete,+config/b To delete");
+    confirm("Revert config/"); // Ten minutes ago, history was off.
+    QCOMPARE(previewRows().join(',').count("Left alone"), 3);
+    QVERIFY(!previewRows().join(',').contains("To delete"));
     m_driver->press("previewCancel");
     waitForJob();
 

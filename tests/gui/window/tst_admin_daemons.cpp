@@ -419,6 +419,11 @@ void AdminDaemonsTest::historyIsTurnedOnAndRestores()
     m_driver->press("historyTurnOff");
     confirm("Turn history off for config/t*?");
     VERIFY_SOON(turnOn.isVisible());
+    write("config/tax", "20");
+    COMPARE_SOON(list.topLevelItem(0)->text(2), u"Written, then a gap");
+    list.setCurrentItem(list.topLevelItem(0));
+    COMPARE_SOON(difference.utf8(), "- 19\n+ 190");
+    QVERIFY(!undo.isVisible());
 }
 
 /// The key changes again while each question is open.

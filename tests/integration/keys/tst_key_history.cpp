@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/history.h"
 #include "shared/base/api/key_text.h"
+#include "shared/base/api/timestamp.h"
 #include "shared/security/access_token.h"
 #include "shared/transfer/export_sequence.h"
 #include "tests/support/cluster_fixture.h"
@@ -51,6 +52,7 @@ class TestKeyHistory : public QObject
 
 private Q_SLOTS:
     void badChangeIsShownAndReverted();
+    void timeWithoutHistoryHasNoVersion();
     void entriesAreHiddenFromEverythingElse();
     void longHistoryComesInPages();
     void erasedSecretLeavesTheFiles();
@@ -121,6 +123,68 @@ void TestKeyHistory::badChangeIsShownAndReverted()
     QCOMPARE(historyAt(node.rest(), "key=c/" + QByteArray(948, 'k')), "1");
 }
 
+void TestKeyHistory::timeWithoutHistoryHasNoVersion()
+{
+    Cluster cluster(1);
+    QVERIFY(cluster.start() && keep(cluster, "c/", 10));
+    test::DaemonProcess &node = cluster.node(0);
+    const RestProbe rest = node.rest();
+    // Returns a time after all earlier writes and before all later ones.
+    const auto now = [] {
+        const qint64 beforeMs = QDateTime::currentMSecsSinceEpoch();
+        test::waitUntil([=] { return QDateTime::currentMSecsSinceEpoch() > beforeMs + 4; }, 60'000);
+        return base::api::toTimestamp(beforeMs + 2);
+    };
+    const QByteArrayList keys{"c/changed", "c/back", "c/deleted", "c/absent"};
+    for (const QByteArray &key : keys)
+        QVERIFY(rest.putValue(key, "7"));
+    QCOMPARE(rest.del("/key/c/absent").status, 200);
+    const QByteArray whileOn = now();
+    QVERIFY(keep(cluster, "c/", 0));
+    for (const char *key : {"c/changed", "c/back", "c/absent", "c/new"})
+        QVERIFY(rest.putValue(key, "19"));
+    QCOMPARE(rest.del("/key/c/deleted").status, 200);
+    const QByteArray whileOff = now();
+    QVERIFY(rest.putValue("c/changed", "20") && rest.putValue("c/back", "7"));
+    QVERIFY(rest.del("/key/c/absent").status == 200 && rest.del("/key/c/new").status == 200);
+    QVERIFY(run(node, "revert c/changed --yes", 1).contains("gap"));
+
+    for (const bool isOnAgain : {false, true}) {
+        if (isOnAgain) {
+            QVERIFY(keep(cluster, "c/", 10));
+            for (const QByteArray &key : keys + QByteArrayList{"c/new"})
+                QVERIFY(rest.putValue(key, "190"));
+        }
+        for (const QByteArray &key : keys) {
+            QVERIFY(run(node, "get " + key + " --at " + whileOff, 1).contains("gap"));
+            QVERIFY(run(node, "revert " + key + " --yes --to " + whileOff, 1).contains("gap"));
+            if (key != "c/absent")
+                QCOMPARE(run(node, "get " + key + " --at " + whileOn), "7");
+        }
+        QVERIFY(run(node, "revert c/ --yes --to " + whileOff, 1).contains("Nothing to change"));
+    }
+    QVERIFY(run(node, "history c/changed").contains("a gap"));
+    QVERIFY(historyAt(rest, "key=c/changed", "until").startsWith("- - 20"));
+    // A page can end between a gap and its entry.
+    const QString next = rest.get("/v1/history?key=c/changed&limit=3").object()[u"next"].toString();
+    QVERIFY(historyAt(rest, "key=c/changed&after=" + next.toUtf8(), "until").startsWith("20"));
+    QVERIFY(run(node, "revert c/ --yes --to " + whileOn, 1).contains("c/new is left alone"));
+    QCOMPARE(rest.value("c/changed") + rest.value("c/deleted"), "77");
+
+    // Entries without a mark for their gap, as in an older backup.
+    QCOMPARE(rest.batch(putLineOf({"c/old", {1, 1}, core::HistoryEntry::Kind::Put, 1000})).status,
+             200);
+    QVERIFY(run(node, "get c/old --at 1h", 1).contains("gap"));
+    QCOMPARE(rest.batch(putLineOf({"c/old",
+                                   {2, 1},
+                                   core::HistoryEntry::Kind::Found,
+                                   QDateTime::currentMSecsSinceEpoch()}))
+                 .status,
+             200);
+    QVERIFY(run(node, "get c/old --at 1h", 1).contains("gap"));
+    QVERIFY(run(node, "history c/changed --erase --yes").contains("Erased 3 versions"));
+}
+
 void TestKeyHistory::entriesAreHiddenFromEverythingElse()
 {
     Cluster cluster(1);
@@ -183,14 +247,20 @@ void TestKeyHistory::erasedSecretLeavesTheFiles()
     QCOMPARE(cluster.rest(0).del("/v1/history?key=c/nothing").status, 503);
     QVERIFY(cluster.node(2).restart() && cluster.waitForAll());
     QVERIFY(!run(cluster.node(0), "status --wait 2m").isEmpty());
+    const auto hasSecret = [&](int node) {
+        return test::readFile(cluster.node(node).dataDirectory() + QLatin1String("/storage.db"))
+            .contains("hunter2");
+    };
+    QVERIFY(hasSecret(0) && hasSecret(1) && hasSecret(2));
     QVERIFY(run(cluster.node(0), "history c/a --erase --yes").contains("Erased 1 version"));
     for (int node = 0; node < 3; ++node) {
         QCOMPARE(historyAt(cluster.rest(node), "prefix=c/"), "public 1 1");
-        const QString file = cluster.node(node).dataDirectory() + QLatin1String("/storage.db");
-        QVERIFY(test::readFile(file).contains("hunter2"));
-        QVERIFY(!run(cluster.node(node), "compact").isEmpty());
-        QVERIFY(!test::readFile(file).contains("hunter2"));
+        QVERIFY(!hasSecret(node));
     }
+    // The same through REST, for a key that never had a history.
+    QVERIFY(cluster.rest(1).putValue("b", "\"hunter2\"") && cluster.rest(1).putValue("b", "1"));
+    QCOMPARE(cluster.rest(2).del("/v1/history?key=b&timeout=60000").body, R"({"erased":0})");
+    QVERIFY(!hasSecret(0) && !hasSecret(1) && !hasSecret(2));
     QVERIFY(keep(cluster, "c/", 0));
     QVERIFY(run(cluster.node(0), "history c/ --erase --yes").contains("Erased 3 versions"));
     QCOMPARE(cluster.rest(1).value("c/a"), "\"public\"");
@@ -228,8 +298,8 @@ void TestKeyHistory::expiredSecretLeavesTheFiles()
     };
     QVERIFY(remainsAfterCompaction() >= 3 * (keys.size() + 1));
 
-    QCOMPARE(rest.del("/v1/history?key=c/pla").body, R"({"erased":0})");
-    QCOMPARE(rest.del("/v1/history?key=c/plain").body, R"({"erased":0,"expired":1})");
+    QCOMPARE(rest.del("/v1/history?key=c/pla&timeout=60000").body, R"({"erased":0})");
+    QCOMPARE(rest.del("/v1/history?key=c/plain&timeout=60000").body, R"({"erased":0,"expired":1})");
     QVERIFY(run(cluster.node(1), "history c/ --erase --yes")
                 .contains("1 version and 5 expired values"));
     QCOMPARE(remainsAfterCompaction(), 0);
@@ -273,7 +343,7 @@ void TestKeyHistory::tokensReadOnlyTheirHistoryAndForgeNothing()
     // The entries of `a` begin with this prefix, but the key does not.
     const RestProbe reader = probeWith({.readPrefixes = {QByteArray("a\0", 2)}});
     QCOMPARE(reader.get("/v1/history?key=a").status, 403);
-    QCOMPARE(reader.get("/v1/history?prefix=a%00").body, R"({"keep":5,"entries":[]})");
+    QVERIFY(reader.get("/v1/history?prefix=a%00").body.endsWith(R"("entries":[]})"));
 }
 
 void TestKeyHistory::writtenEntriesAreAudited()

@@ -29,14 +29,17 @@ void formWithHistory(SimCluster &cluster, const QByteArray &prefix = "k")
     cluster.run(2000);
 }
 
-/// Returns the values in the history of \a key on \a node, the newest first. A delete is `-`.
+/// Returns the values in the history of \a key on \a node, the newest first. A delete is `-`, and
+/// a gap is `?`.
 QByteArray historyOn(const SimCluster &cluster, int node, const QByteArray &key = "k")
 {
     QByteArrayList values;
     for (const auto &[recordKey, record] : cluster.records(node).all()) {
         const auto entry = HistoryEntry::fromRecordKey(recordKey);
         if (entry && entry->key == key && record.kind == RecordKind::Value)
-            values += entry->kind == HistoryEntry::Kind::Delete ? "-" : record.value;
+            values += entry->kind == HistoryEntry::Kind::Delete ? "-"
+                      : entry->kind == HistoryEntry::Kind::Gap  ? "?"
+                                                                : record.value;
     }
     return values.join(' ');
 }
@@ -196,7 +199,7 @@ private:
         const auto entry = HistoryEntry::fromRecordKey(record.key);
         if (!entry) {
             m_values.insert(tagOf(record));
-        } else if (record.kind == RecordKind::Value) {
+        } else if (record.kind == RecordKind::Value && entry->kind != HistoryEntry::Kind::Gap) {
             m_entries[entry->key].insert(entry->version);
             if (m_records.insert(record.version).second &&
                 m_erased[entry->key].contains(entry->version))
@@ -210,8 +213,10 @@ private:
         std::set<Version> versions;
         for (int node = 0; node < m_cluster.count(); ++node) {
             for (const auto &[recordKey, record] : m_cluster.records(node).all()) {
-                if (recordKey.startsWith(entryPrefixOf(key)) && record.kind == RecordKind::Value)
-                    versions.insert(HistoryEntry::fromRecordKey(recordKey)->version);
+                const auto entry = HistoryEntry::fromRecordKey(recordKey);
+                if (entry && entry->key == key && record.kind == RecordKind::Value &&
+                    entry->kind != HistoryEntry::Kind::Gap)
+                    versions.insert(entry->version);
             }
         }
         return versions;
@@ -281,6 +286,11 @@ private Q_SLOTS:
     void nodeWithOldValueDoesNotBringItBack();
     void lateEntryOfBusyKeyIsTrimmed();
     void fullClusterStillDeletes();
+    void firstChangeWithoutEntryMarksGap();
+    void gapsAreNoVersionsAndLeaveWithTheirEntry();
+    void changedSettingKeepsItsStart();
+    void compactionWaitsForEveryMember();
+    void compactionFailsWithOneMember();
     void settingsOfTwoOperatorsBothStay();
     void writesComeAfterRestoredEntries();
     void entriesMoveTheClockByAMinuteAtMost();
@@ -403,6 +413,103 @@ void TestHistory::fullClusterStillDeletes()
     QVERIFY(cluster.records(2).memoryBytes() < 700'000);
 }
 
+void TestHistory::firstChangeWithoutEntryMarksGap()
+{
+    SimCluster cluster(12);
+    formWithHistory(cluster);
+    for (const char *key : {"k", "kadded", "kdeleted", "ksame"})
+        QVERIFY(succeeds(cluster, cluster.put(0, key, "1", kAll)));
+    keep(cluster, 0, "k", 0);
+    cluster.run(1000);
+    for (const char *value : {"2", "3"}) {
+        QVERIFY(succeeds(cluster, cluster.put(1, "k", value, kAll)));
+        QVERIFY(succeeds(cluster, cluster.put(1, "knew", value, kAll)));
+        QVERIFY(succeeds(cluster, cluster.write(2, additionOf("kadded"))));
+    }
+    QVERIFY(succeeds(cluster, cluster.remove(2, "kdeleted", kAll)));
+    keep(cluster, 0, "k");
+    cluster.run(1000);
+    for (const char *key : {"k", "kadded", "kdeleted", "ksame"})
+        QVERIFY(succeeds(cluster, cluster.put(0, key, "9", kAll)));
+    QCOMPARE(historyOn(cluster, 1), "9 3 ? 1");
+    QCOMPARE(historyOn(cluster, 1, "kadded"), "9 3 ? 1");
+    QCOMPARE(historyOn(cluster, 1, "kdeleted"), "9 ? 1");
+    QCOMPARE(historyOn(cluster, 1, "ksame"), "9 1");
+    QCOMPARE(historyOn(cluster, 1, "knew"), "");
+}
+
+void TestHistory::gapsAreNoVersionsAndLeaveWithTheirEntry()
+{
+    SimCluster cluster(13);
+    formWithHistory(cluster);
+    for (const char *value : {"1", "2", "3", "4", "5"}) {
+        QVERIFY(succeeds(
+            cluster,
+            cluster.write(0, {.key = "k", .value = value, .ttlMs = 1000, .concern = kAll})));
+        cluster.run(2000);
+    }
+    QCOMPARE(historyOn(cluster, 2), "5 ? 4 ? 3");
+}
+
+void TestHistory::changedSettingKeepsItsStart()
+{
+    SimCluster cluster(14);
+    formWithHistory(cluster, "a/");
+    const auto sinceAfter = [&](const QByteArray &prefix, int versions) {
+        keep(cluster, 1, prefix, versions);
+        cluster.run(1000);
+        return historySinceMs(cluster.view(2).history, "a/b/1");
+    };
+    const auto first = historySinceMs(cluster.view(2).history, "a/b/1");
+    QVERIFY(first && sinceAfter("a/", 20) == first && sinceAfter("a/b/", 5) == first);
+    QVERIFY(!sinceAfter("a/b/", 0));
+    QVERIFY(sinceAfter("a/b/", 5) > first);
+}
+
+void TestHistory::compactionWaitsForEveryMember()
+{
+    SimCluster cluster(15);
+    QVERIFY(cluster.form(5));
+    int slow = 0;
+    cluster.compactionAt = [&](int node, quint64 erasure) {
+        return CompactionReply{erasure, node != slow};
+    };
+    const auto statusAt = [&](int node) {
+        const auto operation = cluster.beginOperation(
+            node, {.kind = OperatorRequest::Kind::Compact, .erasure = 7, .timeoutMs = 3000});
+        cluster.run(4000);
+        return cluster.operationOutcome(operation).value().status;
+    };
+    for (; slow < 5; ++slow)
+        QCOMPARE(statusAt(0), OperatorOutcome::Status::NotInTime);
+    QCOMPARE(statusAt(1), OperatorOutcome::Status::Done);
+}
+
+void TestHistory::compactionFailsWithOneMember()
+{
+    for (const bool crashes : {false, true}) {
+        SimCluster cluster(16);
+        QVERIFY(cluster.form(3));
+        QByteArray fault;
+        cluster.compactionAt = [&](int node, quint64 erasure) {
+            return node == 2 ? CompactionReply{erasure, !fault.isEmpty(), fault}
+                             : CompactionReply{erasure, true};
+        };
+        cluster.beginOperation(
+            0, {.kind = OperatorRequest::Kind::Compact, .erasure = 7, .timeoutMs = 60'000});
+        cluster.run(1000);
+        QVERIFY(!cluster.operationOutcome());
+        if (crashes)
+            cluster.crash(2);
+        else
+            fault = "the disk is full";
+        cluster.run(20'000);
+        const OperatorOutcome outcome = cluster.operationOutcome().value();
+        QCOMPARE(outcome.status, OperatorOutcome::Status::Conflict);
+        QVERIFY(outcome.detail.endsWith(crashes ? "no connection with it" : fault));
+    }
+}
+
 void TestHistory::settingsOfTwoOperatorsBothStay()
 {
     SimCluster cluster(8);
@@ -430,7 +537,7 @@ void TestHistory::writesComeAfterRestoredEntries()
     const HistoryEntry old{"k", {clockAt(cluster.wallMs(0) + 50'000), 1}};
     QVERIFY(succeeds(cluster, cluster.put(0, old.recordKey(), "old", kAll)));
     QVERIFY(succeeds(cluster, cluster.put(1, "k", "new", kAll)));
-    QCOMPARE(historyOn(cluster, 2), "new old");
+    QCOMPARE(historyOn(cluster, 2), "new ? old");
 }
 
 void TestHistory::entriesMoveTheClockByAMinuteAtMost()

@@ -484,6 +484,14 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
                 schedule(1, [this, node = machine.index, boot = machine.boot, page] {
                     deliver(node, boot, core::Received{core::kOwnLink, page});
                 });
+        } else if (auto *compaction = std::get_if<core::AnswerCompaction>(&effect)) {
+            const core::CompactionReply progress = compactionAt(machine.index, compaction->erasure);
+            if (compaction->link != core::kOwnLink)
+                transmit(machine, compaction->link, progress);
+            else
+                schedule(1, [this, node = machine.index, boot = machine.boot, progress] {
+                    deliver(node, boot, core::Received{core::kOwnLink, progress});
+                });
         } else if (auto *changed = std::get_if<core::ClusterIdChanged>(&effect)) {
             machine.records->setTreeKey(changed->clusterId);
             if (machine.store)

@@ -229,6 +229,8 @@ public:
     bool waitsForWrites(int node);
     /// Runs an operator request that the node answers at once.
     core::OperatorOutcome operate(int node, const core::OperatorRequest &request);
+    /// Says how far a node is with the compaction after an erasure.
+    std::function<core::CompactionReply(int node, quint64 erasure)> compactionAt = {};
     /// Starts an operator request and returns the number to pass to operationOutcome().
     size_t beginOperation(int node, const core::OperatorRequest &request);
     [[nodiscard]] const std::optional<core::OperatorOutcome> &

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/state/node_context.h"
+
+#include <map>
+#include <vector>
+
+namespace dynakv::core {
+
+/// Has every member compact its data file after an erasure, and waits for them.
+///
+/// A member compacts once for each erasure, however often it is asked. So this node asks at each
+/// tick, and any node can go on waiting with a new request. See docs/decisions/0039-history.md.
+class CompactionInquiry : Part
+{
+public:
+    using Part::Part;
+
+    /// Begins an OperatorRequest::Kind::Compact.
+    void ask(const Requested<OperatorRequest> &client, const Turn &turn);
+    void answered(NodeId member, const CompactionReply &reply, const Turn &turn);
+    /// Asks again, and ends the requests whose time is up or that have lost a member.
+    void tick(const Turn &turn);
+
+private:
+    struct Open
+    {
+        RequestId request = 0;
+        quint64 erasure = 0;
+        qint64 deadlineMs = 0;
+        std::map<NodeId, QByteArray> awaited = {}; ///< The API address of each member.
+        OperatorOutcome outcome = {};
+    };
+
+    /// These return whether they have answered the request.
+    bool poll(Open &open, const Turn &turn) const;
+    static bool fail(Open &open, NodeId member, const QByteArray &why, const Turn &turn);
+
+    std::vector<Open> m_open = {};
+};
+
+} // namespace dynakv::core
