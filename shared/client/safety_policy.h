@@ -6,7 +6,7 @@
 namespace dynakv::client {
 
 /// Decides what the command line and the window do without a majority. The reasons are in
-/// docs/decisions/0050-safety-policy.md.
+/// docs/decisions/0047-safety-policy.md.
 ///
 /// A value that was found may be shown with its stale mark. What is saved, acted on or reported as
 /// missing must be current, and a bulk change needs a majority. Otherwise the request fails, and

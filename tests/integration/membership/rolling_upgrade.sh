@@ -123,7 +123,7 @@ roll() {
         kill "-$signal" "${nodes[node]}"
         wait "${nodes[node]}" || [[ $signal != TERM ]] || fail "node $node did not stop normally"
         sleep 1 # Let the clients write without this node.
-        start_node $node "$1"
+        start_node "$node" "$1"
         wait_for_all || return 1
         check_still "after node $node became $2"
     done
