@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/format/base_index.h"
+#include "daemon/storage/format/crc32c.h"
 #include "daemon/storage/format/frame_codec.h"
 #include "daemon/storage/format/superblock.h"
 
 #include <QTest>
+#include <QtEndian>
 
 using namespace dynakv;
 using namespace dynakv::storage;
@@ -90,18 +92,22 @@ private Q_SLOTS:
 
     void documentedSuperblockMatchesTheCode()
     {
-        if (QByteArrayView(DYNAKV_VERSION) != "0.1.0")
-            QSKIP("the bytes in the documentation are those of version 0.1.0");
         Superblock superblock;
         superblock.identity = kIdentity;
-        const QByteArray bytes = encodeSuperblock(superblock);
+        QByteArray bytes = encodeSuperblock(superblock);
+        const auto crcOf = [](const QByteArray &block) { return crc32c(block.chopped(4)); };
+        QCOMPARE(qFromLittleEndian<quint32>(bytes.last(4).constData()), crcOf(bytes));
+        // The example was written by version 0.1.0.
+        const QByteArray writer = DYNAKV_VERSION;
+        QCOMPARE(bytes.mid(100, writer.size()), writer);
+        bytes.replace(100, writer.size(), QByteArray("0.1.0").leftJustified(writer.size(), '\0'));
         QCOMPARE(bytes.first(106).toHex(' '),
                  "89 44 59 4e 44 42 0d 0a 1a 0a 01 00 00 10 00 00 00 00 00 00 00 00 00 00 "
                  "00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 30 31 32 33 34 35 36 37 "
                  "38 39 61 62 63 64 65 66 01 00 00 00 00 00 00 00 00 68 e5 cf 8b 01 00 00 "
                  "00 00 00 04 00 20 00 00 00 00 00 00 00 00 00 00 00 00 00 00 01 00 00 00 "
                  "00 00 00 00 30 2e 31 2e 30 00");
-        QCOMPARE(bytes.last(4).toHex(' '), "32 18 ae f8");
+        QCOMPARE(crcOf(bytes), 0xf8ae1832U);
     }
 
     void frameIsOnlyValidAtItsPlaceInItsFile()
