@@ -340,6 +340,8 @@ void Connection::queueResponse(const HttpResponse &response, QByteArrayView requ
     if (response.status == 401 || response.status == 403)
         m_worker.audit().refused(peerAddress(), m_rights.get(), response.status, m_worker.nowMs());
     const Response &exchange = m_reader.exchange();
+    if (response.status == 503 && exchange.isEventSource)
+        return queueResponse(reconnectResponse(response), requestId, closes);
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();
     const auto &date = m_worker.httpDate();

@@ -18,6 +18,8 @@ QByteArrayView toText(Method method);
 
 /// The media type of raw bytes without a more specific type.
 inline constexpr char kBytesType[] = "application/octet-stream";
+/// The media type of server-sent events.
+inline constexpr char kEventsType[] = "text/event-stream";
 
 /// A complete request. The HTTP server has checked its framing, host and origin.
 struct HttpRequest

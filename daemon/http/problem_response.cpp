@@ -49,6 +49,11 @@ HttpResponse refusalResponse(const Refusal &refusal)
     return response;
 }
 
+HttpResponse reconnectResponse(const HttpResponse &unavailable)
+{
+    return {200, kEventsType, "retry: 1000\n: " + unavailable.body + "\n\n", unavailable.headers};
+}
+
 HttpResponse jsonResponse(const QByteArray &body)
 {
     return {200, "application/json", body, {{"Cache-Control", "no-cache"}}};

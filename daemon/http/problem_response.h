@@ -23,6 +23,9 @@ HttpResponse unavailableResponse(const QByteArray &code, const QByteArray &detai
 /// The same for a request that may have changed something.
 HttpResponse unknownOutcomeResponse(const QByteArray &code, const QByteArray &detail);
 HttpResponse refusalResponse(const Refusal &refusal);
+/// Returns the 503 \a unavailable as an event stream that ends at once, with the problem in a
+/// comment. An EventSource then connects again. After any status but 200 it would give up.
+HttpResponse reconnectResponse(const HttpResponse &unavailable);
 
 HttpResponse jsonResponse(const QByteArray &body);
 /// Returns an object with the \a members.

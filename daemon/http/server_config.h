@@ -70,6 +70,7 @@ struct ServerConfig
     /// token exceeds its share of the connections.
     std::function<void()> whenFull = [] {};
     std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
+    QByteArray eventsPath = {};             ///< The path that sends server-sent events.
     BodyLimit body = {};
     std::vector<std::pair<QByteArray, BodyLimit>> bodyOf = {}; ///< Paths with another limit.
     /// The budget for the bodies and the unsent responses of all connections.

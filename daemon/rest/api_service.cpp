@@ -91,7 +91,7 @@ void ApiService::carryOut(HandlerResult &&result, http::Connection *client,
         answer(client, trace,
                HttpResponse{
                    200,
-                   "text/event-stream",
+                   http::kEventsType,
                    {},
                    {{"Cache-Control", "no-store"},
                     {"X-Accel-Buffering", "no"},

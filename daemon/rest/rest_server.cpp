@@ -36,6 +36,7 @@ http::ServerConfig serverConfigOf(const RestServerConfig &config,
     http::ServerConfig server = config.server;
     server.hosts.names.push_back(QSysInfo::machineHostName().toUtf8());
     server.openPaths = {"/livez", "/readyz"}; // For load balancers.
+    server.eventsPath = "/v1/watch";
     if (!config.secrets.empty()) {
         server.tls = std::make_shared<http::TlsIdentity>(
             config.secrets.front(), config.certificateNames, [] { return currentWallMs() / 1000; },

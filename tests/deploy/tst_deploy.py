@@ -194,6 +194,13 @@ class Deploy(real_nodes.NodeTest):
         used.wait()
         return curl, nodes
 
+    def check_event_source_reconnects(self, curl):
+        """Checks the answers of a proxy that reaches no node."""
+        ask = lambda path: shell(f"{curl}{path} -H 'Accept: text/event-stream' -o /dev/null"
+                                 " -w '%{http_code} %{content_type}'")
+        self.assertEqual(ask("/v1/watch?prefix=a"), "200 text/event-stream")
+        self.assertRegex(ask("/readyz"), "^50[23] ")
+
     def test_haproxy_passes_keys_and_events_and_avoids_lost_node(self):
         install("haproxy.cfg")
         curl, nodes = self.check_proxy("haproxy.cfg", "haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
@@ -201,6 +208,7 @@ class Deploy(real_nodes.NodeTest):
         for node in nodes:
             node.kill()
         wait_for(lambda: '"code":"overload"' in shell(curl + "/version"), True)
+        self.check_event_source_reconnects(curl)
 
     def test_haproxy_shares_its_connections_between_clients(self):
         pathlib.Path("haproxy.cfg").write_text("global\n stats socket unix@stats\n" + install("haproxy.cfg"))
@@ -228,6 +236,7 @@ class Deploy(real_nodes.NodeTest):
             node.wait()
         for _ in nodes:
             self.assertIn("502", shell(curl + "/version"))
+        self.check_event_source_reconnects(curl)
         self.start(*nodes[-1].args)
         wait_for(lambda: subprocess.call(["curl", "-skfo", os.devnull, f"https://{nodes[-1].args[1]}/livez"]) == 0)
         self.assertIn('"version"', shell(curl + "/version"))

@@ -105,6 +105,8 @@ private Q_SLOTS:
     void nodeThatCannotStoreChangesEndsStream_data();
     void nodeThatCannotStoreChangesEndsStream();
     void watchesLeaveConnectionsForOtherRequests();
+    void eventSourceIsToldToReconnect_data();
+    void eventSourceIsToldToReconnect();
 };
 
 void TestWatch::sendsChanges()
@@ -603,6 +605,44 @@ void TestWatch::watchesLeaveConnectionsForOtherRequests()
     streams.pop_back();
     QTRY_COMPARE_WITH_TIMEOUT(node.metric("watchers"), 13, 30'000);
     QVERIFY(node.watch().head().startsWith("HTTP/1.1 200 "));
+}
+
+void TestWatch::eventSourceIsToldToReconnect_data()
+{
+    QTest::addColumn<core::Readiness>("readiness");
+    QTest::addColumn<int>("watches");
+    QTest::addColumn<QByteArray>("code");
+    QTest::newRow("joining") << core::Readiness::Joining << 0 << QByteArray("joining");
+    QTest::newRow("catching up") << core::Readiness::CatchingUp << 0 << QByteArray("catching_up");
+    QTest::newRow("too many watches") << core::Readiness::Ready << 14 << QByteArray("overload");
+}
+
+void TestWatch::eventSourceIsToldToReconnect()
+{
+    QFETCH(const core::Readiness, readiness);
+    QFETCH(const int, watches);
+    QFETCH(const QByteArray, code);
+    Watched node(test::withServer([](auto &server) { server.connectionsMax = 16; }));
+    std::vector<EventStream> streams;
+    while (std::ssize(streams) < watches)
+        streams.push_back(node.watchFromNow());
+    node.coordinator.setReadiness(readiness);
+    RawClient client(node.server.port());
+    const auto ask = [&client](const QByteArray &target) {
+        client.send("GET " + target +
+                    " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n");
+        return client.receive();
+    };
+    const auto refused = ask("/v1/watch");
+    QVERIFY(refused);
+    QCOMPARE(refused->status, 200);
+    QCOMPARE(refused->header("content-type"), "text/event-stream");
+    QVERIFY(refused->body.startsWith("retry: 1000\n: {"));
+    QVERIFY(refused->body.contains("\"code\":\"" + code + '"'));
+    QCOMPARE(refused->body.count('\n'), 3);
+    // A wrong request would fail again, and other paths have no events.
+    QCOMPARE(ask("/v1/watch?values=perhaps").value().status, 400);
+    QCOMPARE(ask("/readyz").value().status, readiness == core::Readiness::Ready ? 200 : 503);
 }
 
 QTEST_GUILESS_MAIN(TestWatch)
