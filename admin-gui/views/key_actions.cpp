@@ -81,10 +81,11 @@ void KeyActions::copyText(const Ranges &ranges, Text form, const QString &access
 {
     const bool isOpen = accessFile.isEmpty();
     const QByteArray node = m_session.nodeInUse().toString();
-    const QString access =
-        isOpen ? QString()
-               : QLatin1String(form == Text::Curl ? " --cacert %1 -H @%1" : " --access-file %1")
-                     .arg(shellWord(accessFile.toUtf8()));
+    const QString file = shellWord(accessFile.toUtf8());
+    const QString access = isOpen ? QString()
+                           : form == Text::Curl
+                               ? QString::fromUtf8(' ' + client::curlOptions(file.toUtf8()))
+                               : QLatin1String(" --access-file %1").arg(file);
     QStringList lines;
     for (const KeyRange &range : ranges) {
         const QByteArray url =

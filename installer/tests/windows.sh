@@ -95,6 +95,7 @@ check "dynakv reads it" prints hello dynakv get greeting
 check "the node speaks HTTPS" prints 200 curl -sk -o /dev/null -w '%{http_code}' "https://127.0.0.1:$port/livez"
 check "it refuses clients without the secret" \
     prints 401 curl -sk -o /dev/null -w '%{http_code}' "https://127.0.0.1:$port/key/greeting"
+check "the advice for curl fits Windows" prints --ssl-revoke-best-effort dynakv token 'C:\own.access' --read-all
 check "the PATH has the directory" prints 'Program Files\DynaKV' registry "$environment_key" Path
 check "Installed apps has DynaKV" prints DynaKV registry "$uninstall_key" DisplayName
 check "the start menu has DynaKV Admin" \

@@ -94,4 +94,14 @@ QByteArray accessText(const security::ClusterSecrets &secrets, const QByteArray 
     return kTokenField.toByteArray() + token + '\n' + named + authoritiesOf(secrets);
 }
 
+QByteArray curlOptions(const QByteArray &file)
+{
+    QByteArray options = "--cacert " + file + " -H @" + file;
+#ifdef Q_OS_WIN
+    // Schannel refuses a certificate that names no revocation list, and those of nodes name none.
+    options += " --ssl-revoke-best-effort";
+#endif
+    return options;
+}
+
 } // namespace dynakv::client

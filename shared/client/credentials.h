@@ -39,8 +39,11 @@ base::Result<AccessFile> readAccessFile(const QString &path);
 base::Result<AccessFile> parseAccessFile(const QString &path, const QByteArray &text);
 
 /// Returns the content of a file with \a token, the addresses of the first 16 \a nodes and the
-/// certificates of their authorities. curl can read it too, with `--cacert FILE -H @FILE`.
+/// certificates of their authorities. curl can read it too, with curlOptions().
 QByteArray accessText(const security::ClusterSecrets &secrets, const QByteArray &token,
                       const std::vector<base::Endpoint> &nodes);
+
+/// Returns the options with which curl on this system uses the access file \a file.
+QByteArray curlOptions(const QByteArray &file);
 
 } // namespace dynakv::client

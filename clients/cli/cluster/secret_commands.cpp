@@ -183,8 +183,8 @@ ExitCode runToken(Session &session, TokenOptions options)
                 "The token " + security::tokenIdText(rights.id) +
                     (rights.name.isEmpty() ? QByteArray() : " (" + rights.name + ')') +
                     " is valid until " + base::api::toTimestamp(rights.untilSeconds * 1000) +
-                    ". Use it with:\n  dynakv --access-file " + file + " status\n  curl --cacert " +
-                    file + " -H @" + file + " https://NODE/key/KEY" +
+                    ". Use it with:\n  dynakv --access-file " + file + " status\n  curl " +
+                    client::curlOptions(file) + " https://NODE/key/KEY" +
                     (redis ? redisHelp(file, rights, *redis) : QByteArray()));
 }
 
