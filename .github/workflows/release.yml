@@ -106,7 +106,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v5
         with: { name: windows }
-      - name: Install, crash, upgrade and remove
+      - name: Install, check the access lists, crash, upgrade and remove
         shell: pwsh
         run: |
           $PSNativeCommandUseErrorActionPreference = $true
@@ -117,6 +117,30 @@ jobs:
           Invoke-Silently dynakv-*-x64.exe
           dynakv health --wait 60s
           dynakv put greeting hello
+
+          # Fails unless exactly these accounts may read the content of the file.
+          function Assert-Readers($file, $accounts) {
+            $readers = (Get-Acl $file).Access |
+              Where-Object { $_.AccessControlType -eq 'Allow' -and ([int]$_.FileSystemRights -band 1) } |
+              ForEach-Object { $_.IdentityReference.Value } | Sort-Object -Unique
+            if ("$readers" -ne "$($accounts | Sort-Object)") { throw "$file can be read by: $readers" }
+          }
+          dynakv compact
+          foreach ($file in 'cluster.secret', 'dynakv.conf', 'data\storage.db', 'log\dynakvd.log') {
+            Assert-Readers "$env:ProgramData\DynaKV\$file" `
+              ('BUILTIN\Administrators', 'NT AUTHORITY\SYSTEM', 'NT SERVICE\dynakvd')
+          }
+          Set-Location $env:PUBLIC # Each user can read what inherits the list of this folder.
+          dynakv secret own.secret
+          dynakv token own.access --read-all
+          dynakv backup own.backup
+          foreach ($file in 'own.secret', 'own.access', 'own.backup') {
+            Assert-Readers $file ([Security.Principal.WindowsIdentity]::GetCurrent().Name)
+          }
+          curl.exe --fail --cacert own.access -H '@own.access' --ssl-revoke-best-effort `
+            https://127.0.0.1:6660/key/greeting
+          Set-Location $env:GITHUB_WORKSPACE
+
           Stop-Process -Name dynakvd -Force -PassThru | Wait-Process
           dynakv health --wait 60s
           Invoke-Silently dynakv-*-x64.exe

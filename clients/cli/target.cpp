@@ -3,6 +3,7 @@
 
 #include "shared/base/file_system.h"
 #include "shared/base/limits.h"
+#include "shared/base/platform.h"
 #include "shared/console/address.h"
 
 #include <QDir>
@@ -20,16 +21,6 @@ using base::Result;
 using console::Option;
 
 namespace {
-
-/// Returns the name of the secret that the packages make.
-QByteArray packagedSecret()
-{
-#ifdef Q_OS_WIN
-    return qEnvironmentVariable("ProgramData").toUtf8() + "/DynaKV/cluster.secret";
-#else
-    return "/etc/dynakv/cluster.secret";
-#endif
-}
 
 /// Reads the file of `dynakv use`. Returns an empty target if there is none. A directory that
 /// cannot be read is an error only if the file \a isNeeded.
@@ -74,7 +65,8 @@ Result<void> useOwnNode(Target &target, const console::Environment &environment)
     };
     if (const auto added = addNodes(target.nodes, variable("DYNAKV_LISTEN", "127.0.0.1")); !added)
         return {added.error().code, "DYNAKV_LISTEN: " + added.error().message};
-    const QByteArray secret = variable("DYNAKV_CLUSTER_SECRET_FILE", packagedSecret());
+    const QByteArray packaged = base::platform::serviceDirectory().toUtf8() + "/cluster.secret";
+    const QByteArray secret = variable("DYNAKV_CLUSTER_SECRET_FILE", packaged);
     if (target.accessFile.isEmpty() && environment.readFile(secret))
         target.accessFile = QString::fromUtf8(secret);
     return {};

@@ -48,7 +48,7 @@ bool isStderrJournal()
     return false;
 }
 
-/// On Windows, new files inherit the access list of their directory.
+/// Windows has no umask. base::FileSystem chooses the access list of each new file.
 void keepFilesPrivate() {}
 
 /// The heap of Windows does this by itself.

@@ -19,6 +19,7 @@ setup=$(compgen -G "$build/dynakv-*-x64.exe") || {
 cmake/install-dependencies.sh windows windows-test
 
 work=$(mktemp -d)
+umask 022
 # Wine would offer to download the first two. The third would wait for a click after a crash. The
 # last would add DynaKV Admin to the menu of this machine.
 export WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml,winedbg.exe,winemenubuilder.exe="
@@ -96,6 +97,12 @@ check "the node speaks HTTPS" prints 200 curl -sk -o /dev/null -w '%{http_code}'
 check "it refuses clients without the secret" \
     prints 401 curl -sk -o /dev/null -w '%{http_code}' "https://127.0.0.1:$port/key/greeting"
 check "the advice for curl fits Windows" prints --ssl-revoke-best-effort dynakv token 'C:\own.access' --read-all
+# Wine gives the user and its group the rights of an explicit access list. Without one, only the umask counts.
+mode_of() { stat -c %a "$1"; }
+check "a user's own token is private" prints 640 mode_of "$WINEPREFIX/drive_c/own.access"
+for file in cluster.secret data/storage.db; do
+    check "$file has no access list of its own" prints 644 mode_of "$data/$file"
+done
 check "the PATH has the directory" prints 'Program Files\DynaKV' registry "$environment_key" Path
 check "Installed apps has DynaKV" prints DynaKV registry "$uninstall_key" DisplayName
 check "the start menu has DynaKV Admin" \

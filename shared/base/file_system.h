@@ -71,6 +71,8 @@ struct DiskSpace
 /// Paths are absolute and use '/'. A file that was created, renamed or removed can change back
 /// after a power cut until syncDirectory() was called for its directory.
 ///
+/// What is created "for its owner only" inherits instead where platform::inheritsAccess() says so.
+///
 /// Errors are NotFound, Denied, NoSpace, Busy (only lock()) and otherwise Io. The message contains
 /// the path. Thread: any, but each File must be used by one thread at a time.
 class FileSystem

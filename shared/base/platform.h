@@ -15,6 +15,12 @@ Result<void> syncFile(int handle, const QString &path);
 void forgetCached(int handle);
 /// Gives an open file the owner, group and permissions of the file at \a path, as far as possible.
 void copyAccess(const QString &path, int handle);
+/// Returns the directory in which the packages keep the configuration and the secret of the
+/// service.
+QString serviceDirectory();
+/// Returns whether a new file or directory at \a path takes the access list of its parent, instead
+/// of being for its owner only. True only on Windows, below serviceDirectory().
+bool inheritsAccess(const QString &path);
 bool isDeleted(int handle);
 bool isAt(int handle, const QString &path);
 Result<void> syncDirectory(const QString &directory);

@@ -184,6 +184,16 @@ void copyAccess(const QString &path, int handle)
         ::fchmod(handle, old.st_mode & 0777);
 }
 
+QString serviceDirectory()
+{
+    return QStringLiteral("/etc/dynakv");
+}
+
+bool inheritsAccess(const QString & /*path*/)
+{
+    return false;
+}
+
 bool isDeleted(int handle)
 {
     struct stat file = {};

@@ -4,10 +4,13 @@
 #include <QAbstractEventDispatcher>
 #include <QAbstractNativeEventFilter>
 #include <QDir>
+#include <QFileInfo>
 
 #include <cstdint>
 #include <io.h>
 #include <windows.h>
+
+#include <shlobj.h>
 
 namespace dynakv::base::platform {
 namespace {
@@ -154,7 +157,26 @@ ErrorCode lastErrorCode()
 
 void copyAccess(const QString & /*path*/, int /*handle*/)
 {
-    // New files inherit their access from the directory.
+    // The place of a file decides who can read it, see inheritsAccess().
+}
+
+QString serviceDirectory()
+{
+    // The installer asks Windows too. The environment of a service may lack %ProgramData%.
+    wchar_t *native = nullptr;
+    const bool isKnown =
+        SUCCEEDED(::SHGetKnownFolderPath(FOLDERID_ProgramData, 0, nullptr, &native));
+    const QString parent = isKnown ? QString::fromWCharArray(native) : QString();
+    ::CoTaskMemFree(native);
+    return QDir::fromNativeSeparators(parent) + QStringLiteral("/DynaKV");
+}
+
+bool inheritsAccess(const QString &path)
+{
+    // With explicit permissions, Qt writes an access list in which only the creator can read. The
+    // service and the administrators must read each other's files, so the installer's list counts.
+    return QDir::cleanPath(QFileInfo(path).absoluteFilePath())
+        .startsWith(serviceDirectory() + u'/', Qt::CaseInsensitive);
 }
 
 bool isDeleted(int /*handle*/)

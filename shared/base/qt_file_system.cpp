@@ -126,8 +126,10 @@ public:
             QIODevice::ReadWrite | QIODevice::Truncate,     // Replace
             QIODevice::ReadWrite | QIODevice::NewOnly,      // New
         };
+        const auto flags = flagsOf[static_cast<int>(mode)] | QIODevice::Unbuffered;
+        const bool inherits = platform::inheritsAccess(path);
         platform::clearLastError();
-        if (!file->open(flagsOf[static_cast<int>(mode)] | QIODevice::Unbuffered, kOwnerFile))
+        if (!(inherits ? file->open(flags) : file->open(flags, kOwnerFile)))
             return fileError(*file, "open");
         if (file->isSequential()) // Qt also says so if fstat() fails.
             return {ErrorCode::Io, path.toUtf8() + " is not a regular file, or its disk fails"};
@@ -159,8 +161,9 @@ public:
     {
         if (QFileInfo(directory).isDir())
             return {};
+        const bool inherits = platform::inheritsAccess(directory);
         platform::clearLastError();
-        if (QDir().mkdir(directory, kOwnerDirectory))
+        if (inherits ? QDir().mkdir(directory) : QDir().mkdir(directory, kOwnerDirectory))
             return {};
         const ErrorCode code = platform::lastErrorCode();
         const bool hasParent = QFileInfo(directory).dir().exists();
