@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Saves a compressed backup in DIRECTORY, checks it, and keeps the last seven. Then it writes the time to
-# METRICS-FILE, for the textfile collector of node_exporter. A failed backup changes nothing.
-# DYNAKV_ACCESS_FILE or DYNAKV_NODE names the cluster. See "Daily backups" in docs/backups.md.
+# METRICS-FILE, for the textfile collector of node_exporter, if that file's directory exists. A failed backup
+# changes nothing. It asks the node of this machine, unless DYNAKV_ACCESS_FILE or DYNAKV_NODE names another one.
+# See "Daily backups" in docs/backups.md.
 set -euo pipefail
-readonly keep=7
+readonly keep=7 config=/etc/dynakv/dynakv.conf
 
 fail() {
     echo "dynakv-backup: $1" >&2
@@ -14,6 +15,16 @@ fail() {
 
 (($# == 1 || $# == 2)) || fail "usage: dynakv-backup DIRECTORY [METRICS-FILE]"
 readonly directory=$1 metrics=${2:-} partial=$1/dynakv.partial
+
+setting() { # NAME
+    sed -nE "s/^\s*$1\s*=\s*(\"([^\"]*)\"|(\S*)).*/\2\3/p" "$config"
+}
+
+# dynakv uses these two variables only if nothing else names a cluster.
+if [[ -r "$config" ]]; then
+    export DYNAKV_LISTEN=${DYNAKV_LISTEN:-$(setting listen)}
+    export DYNAKV_CLUSTER_SECRET_FILE=${DYNAKV_CLUSTER_SECRET_FILE:-$(setting cluster-secret-file)}
+fi
 
 # A backup has all values, so only its owner may read it.
 umask 077
@@ -41,7 +52,7 @@ for ((i = 0; i < ${#others[@]} - (keep - 1); i++)); do
 done
 echo "saved $newest"
 
-if [[ -n "$metrics" ]]; then
+if [[ -n "$metrics" && -d "$(dirname "$metrics")" ]]; then
     # node_exporter reads only files that end with .prom, so it never sees a half-written one.
     name=dynakv_backup_last_success_timestamp_seconds
     printf '%s\n' "# HELP $name When the last complete backup was finished." "# TYPE $name gauge" \

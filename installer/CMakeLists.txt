@@ -1,6 +1,7 @@
 # Installs the files of three components: `server` (dynakvd), `client` (dynakv) and `admin`
 # (dynakv-admin). In a build directory of the preset `package`, `cpack` makes a Debian package of each.
 set(linux_dir "${CMAKE_CURRENT_SOURCE_DIR}/linux")
+set(deploy_dir "${CMAKE_SOURCE_DIR}/deploy")
 set(made_dir "${CMAKE_CURRENT_BINARY_DIR}/made")
 
 set(CPACK_PACKAGE_NAME dynakv)
@@ -35,6 +36,12 @@ function(dynakv_install_manual program section component)
     install(FILES "${manual}.gz" DESTINATION "${CMAKE_INSTALL_MANDIR}/man${section}" COMPONENT ${component})
 endfunction()
 
+# Installs the files for monitoring, proxies and Kubernetes. Those of the backup have their own places.
+function(dynakv_install_deploy component)
+    install(DIRECTORY "${deploy_dir}" DESTINATION "${CMAKE_INSTALL_DATADIR}/dynakv" COMPONENT ${component}
+        PATTERN "dynakv-backup.*" EXCLUDE)
+endfunction()
+
 function(dynakv_install_documents component)
     set(DYNAKV_PACKAGE_NAME dynakv-${component})
     set(documents "${CMAKE_INSTALL_DATADIR}/doc/${DYNAKV_PACKAGE_NAME}")
@@ -62,7 +69,12 @@ else()
     set_target_properties(dynakvd PROPERTIES INSTALL_RPATH "")
     install(TARGETS dynakvd RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT server)
     install(FILES "${linux_dir}/systemd/dynakvd.service"
+        "${deploy_dir}/dynakv-backup.service" "${deploy_dir}/dynakv-backup.timer"
         DESTINATION lib/systemd/system COMPONENT server)
+    install(PROGRAMS "${deploy_dir}/dynakv-backup.sh"
+        DESTINATION "${CMAKE_INSTALL_BINDIR}" RENAME dynakv-backup COMPONENT server)
+    dynakv_install_gzipped("${CMAKE_SOURCE_DIR}/resources/man/dynakv-backup.8" "${CMAKE_INSTALL_MANDIR}/man8" server)
+    dynakv_install_deploy(server)
     install(FILES "${linux_dir}/systemd/dynakv.sysusers"
         DESTINATION lib/sysusers.d RENAME dynakv.conf COMPONENT server)
     # Always in /etc, whatever the install prefix is, because the systemd unit expects it there.

@@ -23,6 +23,8 @@ png2icns "$root$contents/Resources/dynakv.icns" "$root"/*.png >/dev/null
 rm "$root"/*.png
 
 cp resources/config/dynakv.conf installer/macos/uninstall.sh "$root/Library/DynaKV/"
+cp -R deploy "$root/Library/DynaKV/"
+rm "$root"/Library/DynaKV/deploy/dynakv-backup.* # They need systemd.
 cp installer/macos/scripts/preinstall "$root/Library/DynaKV/stop.sh"
 cp installer/macos/org.dynakv.dynakvd.plist "$root/Library/LaunchDaemons/"
 # Scripts instead of links, because Qt looks for its plugins from the path that started the program.

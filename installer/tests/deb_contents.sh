@@ -125,6 +125,17 @@ check "the server's unit" holds server '-rw-r--r-- 0/0' '/(usr/)?lib/systemd/sys
 check "the server's configuration" holds server '-rw-r--r-- 0/0' /etc/dynakv/dynakv.conf
 check "the server's user" holds server '-rw-r--r-- 0/0' '/(usr/)?lib/sysusers.d/dynakv\.conf'
 check "the server's manual" holds server '-rw-r--r-- 0/0' /usr/share/man/man8/dynakvd.8.gz
+for file in deploy/*; do
+    case "$file" in
+    *.sh) check "the server has $file" holds server '-rwxr-xr-x 0/0' /usr/bin/dynakv-backup ;;
+    *.service | *.timer)
+        check "the server has $file" holds server '-rw-r--r-- 0/0' "/(usr/)?lib/systemd/system/${file#*/}"
+        ;;
+    *) check "the server has $file" holds server '-rw-r--r-- 0/0' "/usr/share/dynakv/$file" ;;
+    esac
+done
+check "the backup's manual is well-formed" \
+    no_warnings_from_man "$work/server-root/usr/share/man/man8/dynakv-backup.8.gz"
 check "an upgrade keeps changes to the configuration" is_conffile /etc/dynakv/dynakv.conf
 for script in postinst prerm postrm; do
     check "$script is executable and passes shellcheck" script_is_sound "$script"

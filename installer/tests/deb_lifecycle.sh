@@ -127,6 +127,16 @@ secret=$(sha256sum /etc/dynakv/cluster.secret)
 check "returns the value" equals "$(value before)" '{"value":"kept"}'
 check "logs to the journal" matches "$(journalctl -u dynakvd --no-pager -o cat)" 127.0.0.1:6660
 
+check "the backup timer is off" equals "$(systemctl is-enabled dynakv-backup.timer)" disabled
+check "the backup timer can be enabled" systemctl enable --now dynakv-backup.timer
+check "makes a backup" systemctl start dynakv-backup
+check "the backup has the key" zgrep -q before /var/lib/dynakv-backup/*.gz
+sed -i 's/^listen = .*/listen = "127.0.0.2:7000" # moved/' /etc/dynakv/dynakv.conf
+systemctl restart dynakvd
+check "is ready at another address" env DYNAKV_LISTEN=127.0.0.2:7000 dynakv health --wait 30s
+check "the backup follows the configuration" systemctl start dynakv-backup
+sed -i 's/^listen = .*/listen = 127.0.0.1:6660/' /etc/dynakv/dynakv.conf
+
 echo '# edited by the administrator' >>/etc/dynakv/dynakv.conf
 first=$(property MainPID)
 check "upgrades" apt-get install -y --no-install-recommends -o Dpkg::Options::=--force-confold ./newer.deb
@@ -156,10 +166,12 @@ check "starts again" systemctl start dynakvd
 
 check "is removed" apt-get remove -y dynakv-server
 check "remove stops the server" not pgrep -x dynakvd
+check "remove stops the backup timer" not systemctl is-active dynakv-backup.timer
 check "remove keeps the data" test -s /var/lib/dynakv/storage.db
 check "remove keeps the configuration" test -f /etc/dynakv/dynakv.conf
 check "installs again" apt-get install -y --no-install-recommends ./dynakv-server_*.deb ./dynakv-client_*.deb
 check "is ready again" ready_within 10
+check "the backup timer runs again" systemctl is-active dynakv-backup.timer
 check "finds its data again" equals "$(value before)" '{"value":"kept"}'
 systemctl disable --now dynakvd
 check "upgrades while disabled" apt-get install -y --no-install-recommends -o Dpkg::Options::=--force-confold ./newer.deb
@@ -168,6 +180,7 @@ check "is purged" apt-get purge -y dynakv-server dynakv-client
 check "purge leaves no data" not ls -d /var/lib/dynakv /etc/dynakv
 check "purge leaves no user" not getent passwd dynakv
 check "purge leaves no unit" not systemctl cat dynakvd
+check "purge keeps the backups" rm -r /var/lib/dynakv-backup/*.gz /var/lib/dynakv-backup
 check "no file with its name is left" equals "$(find / -xdev -name '*dynakv*' -not -path '/srv/*' -not -path '/var/log/*' -not -path '/proc/*' 2>/dev/null)" ""
 
 check "the application installs" apt-get install -y --no-install-recommends ./dynakv-admin_*.deb

@@ -31,12 +31,13 @@ check "the bundle names a valid icon" \
 check "the service names the server" prints "dynakvd $version" "$root$(value "$service" ProgramArguments 0)" --version
 check "the scripts stop this service" grep -x "service=system/$(value "$service" Label)" "$root/Library/DynaKV/stop.sh"
 check "the package names its processor" value installer/macos/requirements.plist.in arch 0
+check "the package has the files of deploy/" test -s "$root/Library/DynaKV/deploy/alerts.yml"
 check "the scripts pass shellcheck" shellcheck installer/macos/scripts/* "$root"/usr/local/bin/*
 check "the formula is valid Ruby" ruby -c installer/macos/dynakv.rb.in
 
 # APPLE is set only after the libraries are found. Otherwise Qt would look for Apple's frameworks.
 mkdir "$work/source"
-cp -R admin-gui cmake daemon installer resources shared CHANGELOG.md LICENSE "$work/source/"
+cp -R admin-gui clients cmake daemon deploy installer resources shared CHANGELOG.md LICENSE "$work/source/"
 sed 's/^add_subdirectory(shared)/set(APPLE ON)\nset(CMAKE_SYSTEM_NAME Darwin)\n&/' CMakeLists.txt \
     >"$work/source/CMakeLists.txt"
 check "CMake runs with APPLE set" cmake -G Ninja -S "$work/source" -B "$work/build" -DDYNAKV_BUILD_TESTS=OFF

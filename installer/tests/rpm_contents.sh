@@ -24,6 +24,10 @@ for entry in server:dynakvd client:dynakv admin:dynakv-admin; do
     check "$package owns no directory of the system" owns_only_its_paths "$package"
 done
 check "the server has its unit" prints /usr/lib/systemd/system/dynakvd.service files server
+for file in /usr/lib/systemd/system/dynakv-backup.{service,timer} /usr/share/dynakv/deploy/alerts.yml; do
+    check "the server has ${file##*/}" prints "$file" files server
+done
+check "the server has the backup script" prints '-rwxr-xr-x root /usr/bin/dynakv-backup ' files server
 check "an upgrade keeps changes to the configuration" prints '/etc/dynakv/dynakv.conf cn' files server
 check "the server requires the command line" prints dynakv-client query server --requires
 check "the server requires no GUI library" not prints libQt6Gui query server --requires

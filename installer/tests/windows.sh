@@ -103,6 +103,7 @@ check "a user's own token is private" prints 640 mode_of "$WINEPREFIX/drive_c/ow
 for file in cluster.secret data/storage.db; do
     check "$file has no access list of its own" prints 644 mode_of "$data/$file"
 done
+check "the files of deploy/ are there" test -s "$files/deploy/alerts.yml"
 check "the PATH has the directory" prints 'Program Files\DynaKV' registry "$environment_key" Path
 check "Installed apps has DynaKV" prints DynaKV registry "$uninstall_key" DisplayName
 check "the start menu has DynaKV Admin" \

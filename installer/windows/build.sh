@@ -84,6 +84,8 @@ add admin "$libraries/plugins/styles/qwindowsvistastyle.dll" styles
 for name in gif ico jpeg; do
     add admin "$libraries/plugins/imageformats/q$name.dll" imageformats
 done
+cp -R deploy "$stage/server/"
+rm "$stage"/server/deploy/dynakv-backup.* # They need systemd.
 cp LICENSE "$stage/common/LICENSE.txt"
 cp installer/windows/third-party.txt "$stage/common/THIRD-PARTY.txt"
 

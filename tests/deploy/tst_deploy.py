@@ -43,11 +43,10 @@ def install(name):
 
 def run_backup_service(**environment):
     """Runs the command of the service, with its files in the current directory. Returns the exit code."""
-    unit = re.sub("/(etc/dynakv|var/lib/prometheus|var/lib)/", "", install("dynakv-backup.service"))
-    name, value = re.search("^Environment=(.*)=(.*)", unit, re.M).groups()
+    unit = re.sub("/(var/lib/prometheus|var/lib)/", "", install("dynakv-backup.service"))
     arguments = re.search("^ExecStart=(.*)", unit, re.M)[1].split()[1:]
-    os.makedirs(BACKUP_METRICS.parent, exist_ok=True)
-    return subprocess.call([BACKUP_SCRIPT, *arguments], env={**os.environ, name: value, **environment})
+    environment = {**os.environ, "DYNAKV_ACCESS_FILE": "backup.access", **environment}
+    return subprocess.call([BACKUP_SCRIPT, *arguments], env=environment)
 
 
 def token_in(access_file):
@@ -87,6 +86,7 @@ class Deploy(real_nodes.NodeTest):
         self.dynakv("token", "prometheus.access", "--monitor")
         pathlib.Path("prometheus.token").write_text(token_in("prometheus.access"))
         self.dynakv("token", "backup.access", "--read-all")
+        BACKUP_METRICS.parent.mkdir()
         wait_for(run_backup_service, 0)
         self.start("prometheus-node-exporter", "--collector.disable-defaults", "--collector.textfile",
                    f"--collector.textfile.directory={BACKUP_METRICS.parent}", "--log.level=error")
@@ -273,6 +273,12 @@ class Backups(real_nodes.NodeTest):
         self.dynakv("restore", newest, "--overwrite")
         self.assertEqual(self.dynakv("get", "kept").strip(), b"yes")
 
+    def test_backup_needs_no_node_exporter(self):
+        self.prepare(1)
+        shutil.rmtree(BACKUP_METRICS.parent)
+        self.assertEqual(run_backup_service(), 0)
+        self.assertIn(b'"kept"', gzip.decompress(max(BACKUPS.iterdir()).read_bytes()))
+
     def test_new_backup_stays_after_clock_was_set_back(self):
         _, earlier = self.prepare(1, year=9001)
         self.assertEqual(run_backup_service(), 0)
@@ -298,11 +304,11 @@ class Backups(real_nodes.NodeTest):
         self.assertEqual(run_backup_service(), 0)
 
     def test_systemd_accepts_units(self):
-        service = install("dynakv-backup.service").replace("/usr/local/bin/dynakv-backup", str(BACKUP_SCRIPT))
+        service = install("dynakv-backup.service").replace("ExecStart=dynakv-backup", f"ExecStart={BACKUP_SCRIPT}")
         pathlib.Path("dynakv-backup.service").write_text(service)
         install("dynakv-backup.timer")
-        result = subprocess.run(["systemd-analyze", "verify", "./dynakv-backup.service", "./dynakv-backup.timer"],
-                                capture_output=True, text=True)
+        result = subprocess.run(["systemd-analyze", "verify", "--man=no", "./dynakv-backup.service",
+                                 "./dynakv-backup.timer"], capture_output=True, text=True)
         # A wrong setting is only a warning.
         self.assertEqual([result.returncode, re.findall(".*dynakv-backup.*", result.stderr)], [0, []], result.stderr)
 

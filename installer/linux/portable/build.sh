@@ -36,6 +36,7 @@ for program in "${programs[@]}"; do
 done
 
 cp LICENSE installer/linux/portable/README.txt "$root/"
+cp -R deploy "$root/"
 cp -RL /usr/share/common-licenses "$root/licences/"
 packages=$(packages_of "${libraries[@]}" "${plugins[@]}")
 for package in $packages libabsl-dev libxxhash-dev rapidjson-dev; do

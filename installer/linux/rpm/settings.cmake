@@ -28,7 +28,7 @@ foreach(component IN ITEMS SERVER CLIENT ADMIN)
     string(REPLACE "\n.\n" "\n\n" CPACK_RPM_${component}_PACKAGE_DESCRIPTION "${CMAKE_MATCH_2}")
 endforeach()
 
-set(CPACK_RPM_SERVER_PACKAGE_REQUIRES dynakv-client)
+set(CPACK_RPM_SERVER_PACKAGE_REQUIRES "dynakv-client, gzip, sed, /usr/bin/flock")
 set(CPACK_RPM_SERVER_PACKAGE_REQUIRES_PRE shadow-utils)
 set(CPACK_RPM_SERVER_PACKAGE_REQUIRES_POST "coreutils, dynakv-client")
 set(CPACK_RPM_SERVER_USER_FILELIST "%config(noreplace) /etc/dynakv/dynakv.conf")
