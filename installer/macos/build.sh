@@ -11,8 +11,10 @@ build=build/macos
 developer=${DYNAKV_APPLE_DEVELOPER:-}
 libraries=(qtbase qthttpserver qtsvg openssl@3 abseil libyaml lua@5.4 rapidjson xxhash)
 brew install cmake ninja librsvg libicns "${libraries[@]}"
+# Homebrew's libraries need at least this macOS. Without a target, the programs would need its latest update too.
+macos=$(sw_vers -productVersion | cut -d . -f 1).0
 cmake --preset package -B "$build" -DDYNAKV_WARNINGS_AS_ERRORS=OFF -DDYNAKV_PRECOMPILE=OFF \
-    "-DCMAKE_PREFIX_PATH=$(brew --prefix lua@5.4);$(brew --prefix)"
+    "-DCMAKE_OSX_DEPLOYMENT_TARGET=$macos" "-DCMAKE_PREFIX_PATH=$(brew --prefix lua@5.4);$(brew --prefix)"
 cmake --build "$build"
 { brew deps --union "${libraries[@]}" && echo "${libraries[@]}"; } | xargs brew list --versions >"$build/libraries.txt"
 
@@ -26,7 +28,7 @@ macdeployqt "$app" "-libpath=$(brew --prefix)/lib" -executable="$app"/Contents/M
 
 # Apple's processors run only signed code. Without a certificate, the signature names nobody.
 signing=(--force --sign -)
-packing=(--product "$build/requirements.plist" --package "$build/server.pkg")
+packing=(--distribution "$build/distribution.xml" --package-path "$build")
 if [[ -n "$developer" ]]; then
     signing=(--force --sign "Developer ID Application: $developer" --timestamp --options runtime)
     packing+=(--sign "Developer ID Installer: $developer")
@@ -37,9 +39,10 @@ codesign --verify --deep --strict "$app"
 
 pkgbuild --identifier org.dynakv.server --version "$version" --install-location / --root "$build/root" \
     --scripts installer/macos/scripts --component-plist installer/macos/components.plist "$build/server.pkg"
-# Homebrew's libraries need this processor and at least this macOS. Installer then refuses other Macs.
-sed -e "s/@PROCESSOR@/$(uname -m)/" -e "s/@MACOS@/$(sw_vers -productVersion | cut -d . -f 1).0/" \
+# Installer refuses other processors and older systems.
+sed -e "s/@PROCESSOR@/$(uname -m)/" -e "s/@MACOS@/$macos/" \
     installer/macos/requirements.plist.in >"$build/requirements.plist"
+productbuild --synthesize --product "$build/requirements.plist" --package "$build/server.pkg" "$build/distribution.xml"
 productbuild "${packing[@]}" "$pkg"
 ditto "$app" "$build/image/DynaKV Admin.app"
 ln -s /Applications "$build/image/"
