@@ -21,4 +21,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v5
+        with: { fetch-depth: 0 } # The checks compare with the released commit.
+      - uses: mamba-org/setup-micromamba@v2
+        with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, post-cleanup: none }
       - run: .ci/run all

@@ -29,6 +29,9 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v5
+        with: { fetch-depth: 0 } # The checks compare with the released commit.
+      - uses: mamba-org/setup-micromamba@v2
+        with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, post-cleanup: none }
       - run: .ci/run seeds packages
       - run: cmake --preset package && cmake --build --preset package && mkdir dist
       - run: installer/tests/apt_repository.sh
@@ -88,6 +91,9 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v5
+        with: { fetch-depth: 0 } # The checks compare with the released commit.
+      - uses: mamba-org/setup-micromamba@v2
+        with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, post-cleanup: none }
       - run: .ci/run windows # Builds the libraries too, and writes their libraries.txt.
       - run: installer/tests/reproducible.sh build/windows
       - name: Collect the files
@@ -219,10 +225,7 @@ jobs:
         with: { name: image, path: dist }
 
   publish:
-    # Fedora and Homebrew change their Qt at any time. If one of them fails, the release only lacks its files.
-    if: >-
-      !cancelled() && github.event_name == 'push' && needs.all.result == 'success' &&
-      needs.debian.result == 'success' && needs.windows.result == 'success' && needs.image.result == 'success'
+    if: success() && github.event_name == 'push' # Nothing is published unless each platform has passed.
     needs: [all, debian, fedora, windows, macos, image]
     runs-on: ubuntu-24.04
     environment: github-pages
