@@ -77,7 +77,6 @@ CHANGES = {
 NOT_RUN = {
     "./test.sh": "builds DynaKV and runs its tests",
     "build/release": "needs ./run.sh, which builds DynaKV",
-    "| install |": "installs packages, see installer/tests",
     "docker ": "needs Docker",
     "dynakv-backup.timer": "needs systemd, see tests/deploy",
     "runs-on:": "needs GitHub Actions",
