@@ -196,7 +196,7 @@ bool Homes::isSilent(const Link &link) const
 /// Returns whether another voter may still judge updates of \a partition.
 bool Homes::mayBeClaimed(quint8 partition) const
 {
-    return std::ranges::any_of(reachableVoters(partition), [&](const Voter &voter) {
+    return std::ranges::any_of(reachableVoters(partition), [&](const Voter &voter) -> bool {
         if (const Link *const link = m_links.to(voter.id); link && link->last.sequence != 0)
             return link->last.homes[partition];
         return voter.id != m_node.state.node && fitnessOf(voter.id) != Fitness::None;
