@@ -14,6 +14,8 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <ctime>
+
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
@@ -74,8 +76,11 @@ Q_LOGGING_CATEGORY(lcCertificate, "dynakv.http.certificate", QtInfoMsg)
 bool isValidNow(const TlsContext &context)
 {
     const X509 *const certificate = SSL_CTX_get0_certificate(context.get());
-    return X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
-           X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0;
+    // A comparison is -1, 0 or 1, and -2 for a time that cannot be read.
+    const time_t now = time(nullptr);
+    const int begin = ASN1_TIME_cmp_time_t(X509_get0_notBefore(certificate), now);
+    return (begin == -1 || begin == 0) &&
+           ASN1_TIME_cmp_time_t(X509_get0_notAfter(certificate), now) == 1;
 }
 
 /// Returns a warning if the certificate of \a context is not valid, or is in the last sixth of its

@@ -87,12 +87,14 @@ void addExtension(X509 &certificate, X509 &issuer, int id, const QByteArray &val
     require(extension && X509_add_ext(&certificate, extension.get(), -1) == 1);
 }
 
-void setName(X509_NAME *name, const QByteArray &commonName)
+Owned<X509_NAME, X509_NAME_free> nameOf(const QByteArray &commonName)
 {
+    Owned<X509_NAME, X509_NAME_free> name(X509_NAME_new());
     require(
-        X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8,
+        X509_NAME_add_entry_by_txt(name.get(), "CN", MBSTRING_UTF8,
                                    reinterpret_cast<const unsigned char *>(commonName.constData()),
                                    static_cast<int>(commonName.size()), -1, 0) == 1);
+    return name;
 }
 
 /// Returns a certificate without extensions, which is not signed yet.
@@ -107,9 +109,9 @@ Certificate newCertificate(const QByteArray &subject, const QByteArray &issuer, 
             BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate.get())) != nullptr &&
             ASN1_TIME_set(X509_getm_notBefore(certificate.get()), fromSeconds) != nullptr &&
             ASN1_TIME_set(X509_getm_notAfter(certificate.get()), untilSeconds) != nullptr &&
-            X509_set_pubkey(certificate.get(), key) == 1);
-    setName(X509_get_subject_name(certificate.get()), subject);
-    setName(X509_get_issuer_name(certificate.get()), issuer);
+            X509_set_pubkey(certificate.get(), key) == 1 &&
+            X509_set_subject_name(certificate.get(), nameOf(subject).get()) == 1 &&
+            X509_set_issuer_name(certificate.get(), nameOf(issuer).get()) == 1);
     return certificate;
 }
 
