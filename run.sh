@@ -7,6 +7,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 readonly checkout=$PWD
 readonly build=$checkout/build/release
+readonly build_command=(cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target)
 readonly data=$checkout/dynakv-data
 readonly first_port=6660
 readonly first_redis_port=6379
@@ -20,7 +21,8 @@ usage() {
 Usage: ./run.sh [--nodes N] [--no-gui] [--build-only] [--help]
 
 Installs missing dependencies, builds DynaKV and starts a cluster on this machine. Then it writes a value
-to the first node, reads it from the last one and opens the desktop application. Ctrl-C stops everything.
+to the first node and reads it from the last one. While the cluster runs, it builds the command line and the
+desktop application, and opens that. Ctrl-C stops everything.
 
   --nodes N      number of nodes, 1 to $nodes_max (default 3), on 127.0.0.1:$first_port and the next ports
   --no-gui       do not open dynakv-admin
@@ -75,7 +77,12 @@ has_display() {
     [[ -n "${DISPLAY:-}" || -n "${WAYLAND_DISPLAY:-}" ]]
 }
 
-build_programs() {
+build_now() { # TARGET...
+    "${build_command[@]}" "$@" || fail "the build failed; its output is above"
+}
+
+# The other two programs are built while the cluster runs, so that it starts early.
+build_daemon() {
     echo "== Install missing dependencies"
     cmake/install-dependencies.sh build run
     echo "== Build (the first time takes some minutes)"
@@ -88,8 +95,7 @@ build_programs() {
             fail "the build could not be configured; its output is above and in $log"
         }
     fi
-    cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target dynakvd dynakv dynakv-admin ||
-        fail "the build failed; its output is above"
+    build_now dynakvd
 }
 
 address_of() { # node number from 1
@@ -121,7 +127,8 @@ check_ports() {
 }
 
 declare -a pids=() # Process ids of the nodes. The index is the node number, from 1.
-gui_pid=
+gui_pid=       # Of the window, or of its build. It leads a process group.
+is_gui_built=0
 redis_port= # The first one that a node has got.
 
 # Stops the processes that this script started, and waits for them.
@@ -130,7 +137,7 @@ stop_all() {
     trap - EXIT
     local status=$1 node code deadline
     if [[ -n "$gui_pid" ]] && kill -0 "$gui_pid" 2>/dev/null; then
-        kill -TERM "$gui_pid" 2>/dev/null || true
+        kill -TERM -- "-$gui_pid" 2>/dev/null || true
         wait "$gui_pid" 2>/dev/null || true
     fi
     if ((${#pids[@]})); then
@@ -240,7 +247,7 @@ show_command() {
     echo
 }
 
-show_seed_commands() {
+show_curl_commands() {
     local first last deadline
     first=$(address_of 1)
     last=$(address_of "$nodes")
@@ -256,7 +263,9 @@ show_seed_commands() {
     show_command curl -sS "http://$first/membership"
     echo "\$ curl -sS -X DELETE http://$first/key/mykey"
     echo "  (not executed, so the desktop application has a key to show)"
-    echo
+}
+
+show_other_commands() {
     echo "The same with the command line of DynaKV:"
     echo "\$ export PATH=$build/daemon:$build/clients/cli:\$PATH"
     PATH=$build/clients/cli:$PATH
@@ -268,6 +277,12 @@ show_seed_commands() {
         echo "Programs that speak Redis use redis://127.0.0.1:$redis_port, see docs/redis.md:"
         echo "\$ redis-cli -p $redis_port incr visits"
     fi
+}
+
+build_gui() {
+    echo "Building dynakv-admin in the background. The first time takes a few minutes."
+    setsid nice "${build_command[@]}" dynakv-admin >"$build/dynakv-admin.log" 2>&1 </dev/null &
+    gui_pid=$!
 }
 
 open_gui() {
@@ -283,6 +298,22 @@ open_gui() {
     echo "Opened dynakv-admin on $(address_of 1)."
 }
 
+after_gui_process() {
+    local code=0
+    wait "$gui_pid" || code=$?
+    gui_pid=
+    if ((is_gui_built)); then
+        ((code == 0)) || echo "dynakv-admin ended with an error; see $data/dynakv-admin.log"
+        echo "The window was closed. The cluster is still running; Ctrl-C stops it."
+    elif ((code == 0)); then
+        is_gui_built=1
+        echo "Built dynakv-admin."
+        open_gui
+    else
+        echo "dynakv-admin could not be built; see $build/dynakv-admin.log. The cluster is still running."
+    fi
+}
+
 # Waits for Ctrl-C. It is an error if a node ends by itself, but the window may be closed.
 watch_over() {
     local node
@@ -291,9 +322,7 @@ watch_over() {
             is_running "$node" || show_log_and_fail "$node" "the node on $(address_of "$node") ended by itself"
         done
         if [[ -n "$gui_pid" ]] && ! kill -0 "$gui_pid" 2>/dev/null; then
-            wait "$gui_pid" || echo "dynakv-admin ended with an error; see $data/dynakv-admin.log"
-            gui_pid=
-            echo "The window was closed. The cluster is still running; Ctrl-C stops it."
+            after_gui_process
         fi
         # Sleep in the background, because a signal interrupts `wait` but not `sleep`.
         sleep 1 &
@@ -302,9 +331,10 @@ watch_over() {
 }
 
 read_options "$@"
-build_programs
+build_daemon
 if ((build_only)); then
-    echo "Built dynakvd and dynakv in build/release/daemon, and build/release/admin-gui/dynakv-admin."
+    build_now dynakv dynakv-admin
+    echo "Built daemon/dynakvd, clients/cli/dynakv and admin-gui/dynakv-admin in build/release."
     exit 0
 fi
 check_ports
@@ -313,10 +343,15 @@ trap 'stop_all $?' EXIT
 start_nodes
 wait_until_ready
 echo
+show_curl_commands
+echo
+echo "== Build the command line (the cluster already answers)"
+build_now dynakv
+echo
 "$build/clients/cli/dynakv" status --node "$(address_of 1)"
 echo
-show_seed_commands
+show_other_commands
 echo
-open_gui
+build_gui
 echo "The cluster is running. Ctrl-C stops it; the data stays in dynakv-data/."
 watch_over
