@@ -119,7 +119,7 @@ struct Task
 std::vector<Task> allTasks(Options &options, QByteArray &configFile);
 
 /// Returns the options of a node, first `config`. They store their values in the arguments. This
-/// table is the source of the parser, the defaults, `--help` and the manual page.
+/// table is the source of the parser, the defaults, `--help`, the manual page and docs/options.md.
 std::vector<console::Option> nodeOptions(Options &options, QByteArray &configFile);
 
 } // namespace dynakv::app

@@ -1,6 +1,6 @@
 set(tests
     tst_addresses tst_cgroup_limit tst_export_coverage tst_log_line tst_log_rules tst_options
-    tst_origin_rule tst_repeat_limiter)
+    tst_options_page tst_origin_rule tst_repeat_limiter)
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
     list(APPEND tests tst_service)
 endif()
