@@ -56,4 +56,7 @@ if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
             LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION
             "PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakvd>;PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakv>")
     endforeach()
+    if(memory_script)
+        dynakv_slow_tests(ALWAYS tst_memory_limits)
+    endif()
 endif()

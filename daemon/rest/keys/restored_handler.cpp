@@ -14,6 +14,9 @@
 namespace dynakv::rest {
 namespace {
 
+/// A longer restored prefix counts only for itself, because each length costs a read.
+constexpr qsizetype kCoveringBytesMax = 48;
+
 /// Returns the key of the record that says: a restore of \a prefix into this cluster has ended.
 /// See docs/formats/storage_db.md.
 QByteArray restoreMarkOf(quint64 clusterId, QByteArrayView prefix)
@@ -66,8 +69,9 @@ HandlerResult getRestored(const HttpRequest & /*request*/, const Query &query,
         return *std::move(refused);
     const quint64 clusterId = context.coordinator.clusterView()->clusterId;
     core::ReadGroup reads;
-    for (qsizetype length = 0; length <= prefix.size(); ++length)
+    for (qsizetype length = 0; length < prefix.size() && length <= kCoveringBytesMax; ++length)
         reads.keys.push_back(restoreMarkOf(clusterId, QByteArrayView(prefix).first(length)));
+    reads.keys.push_back(restoreMarkOf(clusterId, prefix));
     return Pending<core::ReadGroup>{std::move(reads), responseForMarks};
 }
 

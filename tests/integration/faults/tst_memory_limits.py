@@ -37,6 +37,7 @@ LOADS = {
     "MGET": lambda n: command("MGET", *map(name, range(KEYS))),
     "SET": lambda n: command("SET", name(n), VALUE),
     "history": lambda n: ("GET /v1/history?key=kept&values=true", b""),
+    "restored": lambda n: ("GET /v1/restored?prefix=" + "a" * 1024, b""),
     "PUT": lambda n: (f"PUT /key/redis/0/{name(n)}?raw", VALUE),
     "FLUSHDB": lambda n: command("FLUSHDB"),
 }
