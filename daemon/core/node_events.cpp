@@ -210,11 +210,11 @@ void Node::Impl::on(const Tick &tick)
     updateReadiness();
     if (!m_founding.isBound() || m_node.members.hasMetOthers()) // The other founders may be older.
         raiseLevel(m_levels.common());
-    if (m_retiring.tick(turn()))
+    m_isViewDirty |= m_node.disk.tick(tick.disk, m_health.diskWaitMs(m_now), turn());
+    if (m_retiring.tick(turn())) // A fence must not end before the disk is measured.
         followRetirement();
     m_purger.tick(turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
-    m_isViewDirty |= m_node.disk.tick(tick.disk, m_health.diskWaitMs(m_now), turn());
     // A probe always syncs. If most writes do not, a time without waits counts as a quick write.
     if (m_node.config.durability != Durability::Sync)
         m_node.disk.waitEnded(m_now.monoMs);

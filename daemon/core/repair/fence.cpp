@@ -26,7 +26,8 @@ void Fence::heard(const Gossip &table, qint64 nowMs)
 
 QByteArray Fence::obstacle(qint64 nowMs) const
 {
-    if (cannotStore(m_node.problems) || m_node.saver.isFailing())
+    if (!m_node.disk.whyFull().isEmpty() || cannotStore(m_node.problems) ||
+        m_node.saver.isFailing())
         return "its disk is full or fails";
     if (m_node.members.memberCount() <= 1)
         return {};

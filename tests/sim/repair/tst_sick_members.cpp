@@ -108,6 +108,20 @@ private Q_SLOTS:
         QVERIFY(cluster.recovers(2));
     }
 
+    void memberThatStartsWithOnlyItsReserveStaysFenced()
+    {
+        SickCluster cluster(2);
+        QVERIFY(cluster.beginWithKeys());
+        cluster.crash(2);
+        QVERIFY(cluster.purgesAt(0));
+        cluster.setDiskShort(2, true);
+        cluster.start(2);
+        cluster.run(30'000);
+        QVERIFY(cluster.hasRetired(0, 2));
+        cluster.setDiskShort(2, false);
+        QVERIFY(cluster.recovers(2));
+    }
+
     void fencedMemberLearnsNewAddresses()
     {
         SickCluster cluster(3);

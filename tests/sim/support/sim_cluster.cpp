@@ -394,13 +394,16 @@ void SimCluster::tick(int node, quint64 boot)
         if (m_nodes[at(node)].boot != boot)
             return;
         m_nodes[at(node)].records->setTime(timeAt(m_nodes[at(node)]).wallMs);
-        deliver(node, boot,
-                core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
-                            .whyFull = m_nodes[at(node)].isDiskFilled ? "the disk is full" : "",
-                            .broken = m_nodes[at(node)].isDiskBroken ? "I/O error" : "",
-                            .freeBytes = m_nodes[at(node)].diskFreeBytes,
-                            .refusesCopies = m_nodes[at(node)].isDiskFilled,
-                            .heldBytes = m_nodes[at(node)].diskHeldBytes}});
+        deliver(
+            node, boot,
+            core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
+                        .whyFull = m_nodes[at(node)].isDiskFilled || m_nodes[at(node)].isDiskShort
+                                       ? "the disk is full"
+                                       : "",
+                        .broken = m_nodes[at(node)].isDiskBroken ? "I/O error" : "",
+                        .freeBytes = m_nodes[at(node)].diskFreeBytes,
+                        .refusesCopies = m_nodes[at(node)].isDiskFilled,
+                        .heldBytes = m_nodes[at(node)].diskHeldBytes}});
         tick(node, boot);
     });
 }

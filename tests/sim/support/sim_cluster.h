@@ -122,6 +122,8 @@ public:
     {
         m_nodes[at(node)].isDiskFull = m_nodes[at(node)].isDiskFilled = isFilled;
     }
+    /// The node is told that only its reserve is left. Writes to the disk still work.
+    void setDiskShort(int node, bool isShort) { m_nodes[at(node)].isDiskShort = isShort; }
     /// Even while its disk is full, \a node can store its state and deletes, and drop partitions.
     void keepSpaceForState(int node) { m_nodes[at(node)].hasSpaceForState = true; }
     /// Each write to the disk takes \a ms from now on. 0: 1 to 5 ms.
@@ -378,6 +380,7 @@ private:
         bool isHostUp = true;
         bool isDiskFull = false;
         bool isDiskFilled = false;
+        bool isDiskShort = false;
         bool isDiskBroken = false;
         bool hasSpaceForState = false;
         qint64 diskFreeBytes = -1;    ///< What the node is told. Writes do not change it.
