@@ -16,6 +16,8 @@ inline constexpr FeatureLevel kFirstLevel = 1;
 inline constexpr FeatureLevel kFenceLevel = 2;
 /// A node compacts its data file when a member asks for that. Each link says whether it can.
 inline constexpr FeatureLevel kCompactionLevel = 2;
+/// The history marks gaps. The first release would save such an entry, and refuse to restore it.
+inline constexpr FeatureLevel kGapLevel = 2;
 /// The highest level that this program knows.
 inline constexpr FeatureLevel kKnownLevel = kFenceLevel;
 

@@ -105,7 +105,7 @@ std::optional<QByteArray> HistoryWriter::gapKeyFor(const Entries &entries, const
     using Kind = HistoryEntry::Kind;
     const auto newest =
         entries.empty() ? std::nullopt : HistoryEntry::fromRecordKey(entries.begin()->first);
-    if (!newest || newest->kind == Kind::Gap)
+    if (!newest || newest->kind == Kind::Gap || m_node.featureLevel < kGapLevel)
         return std::nullopt;
     const bool hadValue = replaced != nullptr && replaced->isLive(wallMs);
     const bool isCurrent =

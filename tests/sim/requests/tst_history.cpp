@@ -287,6 +287,7 @@ private Q_SLOTS:
     void lateEntryOfBusyKeyIsTrimmed();
     void fullClusterStillDeletes();
     void firstChangeWithoutEntryMarksGap();
+    void noGapIsWrittenBesideTheFirstRelease();
     void gapsAreNoVersionsAndLeaveWithTheirEntry();
     void changedSettingKeepsItsStart();
     void compactionWaitsForEveryMember();
@@ -436,6 +437,22 @@ void TestHistory::firstChangeWithoutEntryMarksGap()
     QCOMPARE(historyOn(cluster, 1, "kdeleted"), "9 ? 1");
     QCOMPARE(historyOn(cluster, 1, "ksame"), "9 1");
     QCOMPARE(historyOn(cluster, 1, "knew"), "");
+}
+
+void TestHistory::noGapIsWrittenBesideTheFirstRelease()
+{
+    SimCluster cluster(12);
+    cluster.setKnownLevel(cluster.addNode({}), kFirstLevel);
+    cluster.start(0);
+    cluster.start(cluster.addNode({0}));
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isConverged(); }));
+    keep(cluster, 0, "k");
+    cluster.run(2000);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "1", kAll)));
+    keep(cluster, 0, "k", 0);
+    cluster.run(1000);
+    QVERIFY(succeeds(cluster, cluster.put(1, "k", "2", kAll)));
+    QCOMPARE(historyOn(cluster, 1), "1");
 }
 
 void TestHistory::gapsAreNoVersionsAndLeaveWithTheirEntry()
