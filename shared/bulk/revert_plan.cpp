@@ -55,7 +55,7 @@ private:
     std::set<QByteArray> m_lastKnown = {}; ///< The keys whose history says nothing of a later time.
     std::map<QByteArray, QByteArray> m_unknown = {}; ///< Why a key has no version of that time.
     qint64 m_gaps = 0;     ///< The number of those that the planner compares all the same.
-    bool m_wasOff = false; ///< History was off for the prefix at that time or since.
+    bool m_wasOff = false; ///< History was off for some keys at that time or since.
 };
 
 void Revert::readPage(const client::Callback<Page> &done)
@@ -65,7 +65,8 @@ void Revert::readPage(const client::Callback<Page> &done)
         if (!history.ok())
             return done({.failure = history.failure});
         m_query.after = history.value->next;
-        m_wasOff = history.value->keep == 0 || history.value->sinceMs > m_unixMs;
+        m_wasOff = history.value->keep == 0 || history.value->isPartlyOff ||
+                   history.value->sinceMs > m_unixMs;
         Page page{.isLast = m_query.after.isEmpty()};
         for (const HistoryEntry &entry : history.value->entries)
             take(entry, page);

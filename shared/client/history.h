@@ -40,7 +40,8 @@ struct HistoryPage
     int keep = 0; ///< The number of versions that the key or prefix keeps. 0: history is off.
     std::vector<HistoryEntry> entries = {};
     QByteArray next = {};
-    qint64 sinceMs = 0; ///< If history is on: the Unix time since which it is.
+    qint64 sinceMs = 0;       ///< If history is on: the Unix time since which it is.
+    bool isPartlyOff = false; ///< History is off for a longer prefix.
 };
 
 struct ErasedPage

@@ -171,7 +171,8 @@ base::Result<HistoryPage> readHistoryPage(const Response &response)
     HistoryPage page{document[u"keep"].toInt(),
                      {},
                      document[u"next"].toString().toUtf8(),
-                     timeIn(document[u"since"]).value_or(0)};
+                     timeIn(document[u"since"]).value_or(0),
+                     document[u"partly_off"].toBool()};
     for (const text::JsonMember &row : rows->parts) {
         const QJsonObject object = objects[std::ssize(page.entries)].toObject();
         const auto textOf = [&](const char *name) { return text::stringMember(row.parts, name); };

@@ -190,7 +190,7 @@ ExitCode showHistory(Session &session, client::HistoryQuery query, const History
     auto history = readHistory(session, query);
     if (const auto *const code = std::get_if<ExitCode>(&history))
         return *code;
-    auto &[keep, entries, next, sinceMs] = std::get<HistoryPage>(history);
+    auto &[keep, entries, next, sinceMs, isPartlyOff] = std::get<HistoryPage>(history);
     if (entries.empty())
         return query.isPrefix && keep > 0
                    ? session.failAsMissing("no key there has changed since history was turned on")

@@ -91,6 +91,24 @@ void writeEntry(JsonWriter &json, const HistoryEntry &entry, qint64 valueBytes,
     json.endObject();
 }
 
+/// Says since when history is on for all of \a range, also where a longer prefix has its own rule.
+void writeSince(JsonWriter &json, const HistoryRange &range, const core::HistoryRules &rules)
+{
+    auto sinceMs = core::historySinceMs(rules, range.name);
+    if (!sinceMs)
+        return;
+    bool isPartlyOff = false;
+    for (const core::HistoryRule &rule : rules) {
+        if (range.isOneKey || !rule.prefix.startsWith(range.name))
+            continue;
+        isPartlyOff = isPartlyOff || rule.keep == 0;
+        sinceMs = std::max(sinceMs, core::historySinceMs(rules, rule.prefix));
+    }
+    json.timestamp("since", *sinceMs);
+    if (isPartlyOff)
+        json.flag("partly_off", true);
+}
+
 void writeHistoryPage(JsonWriter &json, const HistoryRange &range, const core::ListedPage &page,
                       bool hasValues, const core::HistoryRules &rules)
 {
@@ -362,8 +380,7 @@ HandlerResult getHistory(const HttpRequest &request, const Query &query, const A
             return notListedResponse(outcome, *view);
         HttpResponse response = jsonResponse([&](JsonWriter &json) {
             json.integer("keep", core::keepOf(view->history, range.name));
-            if (const auto sinceMs = core::historySinceMs(view->history, range.name))
-                json.timestamp("since", *sinceMs);
+            writeSince(json, range, view->history);
             writeHistoryPage(json, range, *outcome.page, hasValues, view->history);
         });
         markStale(response, outcome.isStale);

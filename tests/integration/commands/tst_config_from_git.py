@@ -221,8 +221,8 @@ class ConfigFromGit(real_nodes.NodeTest):
         self.expect(2, "revert", "c/")
         self.expect(DIFFERS, "revert", "c/", "--to", then, "--dry-run")
         output = self.expect(1, "revert", "c/", "--to", then, "--yes")
-        self.assertEqual(re.findall(r"(\S+) is left alone", output),
-                         ["c/busy", "c/off/added", "c/off/changed"])
+        self.assertEqual(re.findall(r"(\S+|any deleted key .*) is left alone", output),
+                         ["c/busy", "c/off/added", "c/off/changed", "any deleted key of c/ without a history"])
         self.assertEqual(self.values("c/"), {"untouched": 1, "changed": 1, "deleted": 1, "expiring": 1,
                                              "busy": 4, "off/changed": 2, "off/added": 2})
         self.assertIn("expires_at", self.dynakv("get", "c/expiring", "--json").decode())
