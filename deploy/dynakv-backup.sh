@@ -3,7 +3,8 @@
 #
 # Saves a compressed backup in DIRECTORY, checks it, and keeps the last seven. Then it writes the time to
 # METRICS-FILE, for the textfile collector of node_exporter, if that file's directory exists. A failed backup
-# changes nothing. It asks the node of this machine, unless DYNAKV_ACCESS_FILE or DYNAKV_NODE names another one.
+# changes nothing, and one without keys deletes no other. It asks the node of this machine, unless
+# DYNAKV_ACCESS_FILE or `dynakv use` names a cluster.
 # See "Daily backups" in docs/backups.md.
 set -euo pipefail
 readonly keep=7 config=/etc/dynakv/dynakv.conf
@@ -47,6 +48,8 @@ others=()
 for file in "$directory"/dynakv-????????T??????Z.backup.gz; do
     if [[ "$file" != "$newest" ]]; then others+=("$file"); fi
 done
+# A node that is no member, or a cluster that was replaced, must not push the real backups out.
+zgrep -q '^{"key' "$newest" || others=()
 for ((i = 0; i < ${#others[@]} - (keep - 1); i++)); do
     rm "${others[i]}"
 done

@@ -279,6 +279,12 @@ class Backups(real_nodes.NodeTest):
         self.assertEqual(run_backup_service(), 0)
         self.assertIn(b'"kept"', gzip.decompress(max(BACKUPS.iterdir()).read_bytes()))
 
+    def test_backup_without_keys_deletes_no_other(self):
+        _, earlier = self.prepare(1)
+        self.dynakv("delete", "kept")
+        self.assertEqual(run_backup_service(), 0)
+        self.assertEqual(sorted(BACKUPS.iterdir())[:-1], earlier)
+
     def test_new_backup_stays_after_clock_was_set_back(self):
         _, earlier = self.prepare(1, year=9001)
         self.assertEqual(run_backup_service(), 0)
