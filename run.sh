@@ -7,7 +7,8 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 readonly checkout=$PWD
 readonly build=$checkout/build/release
-readonly build_command=(cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target)
+# The lock keeps two builds out of one directory, such as that of the window and that of ./test.sh.
+readonly build_command=(flock "$build" cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target)
 readonly data=$checkout/dynakv-data
 readonly first_port=6660
 readonly first_redis_port=6379

@@ -55,10 +55,16 @@ if [[ "$preset" == clang || "$preset" == asan* || "$preset" == fuzz ]]; then
 fi
 cmake/install-dependencies.sh "${groups[@]}"
 
+# ./run.sh may still be building the window in the same directory.
+alone=()
+if command -v flock >/dev/null; then
+    mkdir -p "build/$preset"
+    alone=(flock "build/$preset")
+fi
 echo "== configure ($preset)"
-cmake --preset "$preset"
+${alone[@]+"${alone[@]}"} cmake --preset "$preset"
 echo "== build ($preset)"
-cmake --build --preset "$preset" -j "$jobs"
+${alone[@]+"${alone[@]}"} cmake --build --preset "$preset" -j "$jobs"
 echo "== test ($preset)"
 selection=()
 if ((all)); then
