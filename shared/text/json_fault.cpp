@@ -69,7 +69,9 @@ QByteArray explain(rapidjson::ParseErrorCode error, QByteArrayView text, qsizety
     case rapidjson::kParseErrorStringMissQuotationMark:
         return expected("a closing quotation mark");
     case rapidjson::kParseErrorStringInvalidEncoding:
-        return "this is not valid UTF-8";
+        // After version 1.1.0, RapidJSON reports a control character like this too.
+        return static_cast<unsigned char>(found) < 0x20 ? explainEscape(found)
+                                                        : "this is not valid UTF-8";
     default:
         return expected("a value");
     }
