@@ -20,6 +20,33 @@ WriteOutcome withCopies(WriteOutcome outcome, const WriteOutcome &stored)
     return outcome;
 }
 
+/// Runs \a writes for as long as there is time. Unless \a keepsEachValue, a large value is dropped
+/// when the next one exists. So a round takes any number of updates in the memory of two values.
+void runSteps(UpdateRound round, const std::vector<WriteRequest> &writes,
+              const UpdateFunctions &functions, bool keepsEachValue,
+              const std::function<bool()> &hasTime, std::deque<UpdateRound::Step> &steps)
+{
+    UpdateRound::Step *lastChange = nullptr;
+    for (const WriteRequest &write : writes) {
+        UpdateRound::Step &step = steps.emplace_back(round.run(write, functions));
+        if (step.next) {
+            round.apply(*step.next);
+            if (lastChange && !keepsEachValue && lastChange->next->value.size() > kLightBytesMax) {
+                lastChange->isSuperseded = true;
+                lastChange->next->value = {};
+            }
+            lastChange = &step;
+        }
+        if (step.needs || round.isFull(keepsEachValue) || !hasTime())
+            break;
+    }
+    // Whether there is space for a change then depends on the value that is stored.
+    for (UpdateRound::Step &step : steps) {
+        if (step.isSuperseded)
+            step.next->value = lastChange->next->value;
+    }
+}
+
 } // namespace
 
 WriteOutcome UpdateJudge::undecided(const QByteArray &key) const
@@ -116,16 +143,11 @@ void UpdateJudge::compute(Queues::iterator at, std::size_t size, const Found &fo
         writes.emplace_back(update->what).effort = queue.effort;
         computation.updates.push_back(update->arrived);
     }
-    auto work = [first = computation.round, writes = std::move(writes), steps = computation.steps,
-                 &functions = m_node.config.functions](const std::function<bool()> &hasTime) {
-        UpdateRound round = first;
-        for (const WriteRequest &write : writes) {
-            const UpdateRound::Step &step = steps->emplace_back(round.run(write, functions));
-            if (step.next)
-                round.apply(*step.next);
-            if (step.needs || round.isFull() || !hasTime())
-                return;
-        }
+    auto work = [round = computation.round, writes = std::move(writes), steps = computation.steps,
+                 &functions = m_node.config.functions,
+                 hasHistory = m_replicator.history().follows(at->first)](
+                    const std::function<bool()> &hasTime) {
+        runSteps(round, writes, functions, hasHistory, hasTime, *steps);
     };
     turn.out.push_back(Compute{++m_node.ids, queue.effort, std::move(work)});
     m_computations.emplace(m_node.ids, std::move(computation));
@@ -173,6 +195,7 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
     bool keepsValue = !round.hasChanged();
     const bool hasHistory = m_replicator.history().follows(at->first);
     std::vector<Revision> revisions;
+    bool hasOwnValue = true; // Whether the round can be proposed as it is.
     while (!queue.waiting.empty() && (mayPropose || queue.proposed.empty())) {
         Update &update = queue.waiting.front();
         auto step = nextStep(update);
@@ -205,11 +228,16 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
             if (hasHistory && step->next && !step->keepsValue &&
                 (update.outcome.existed || step->next->kind == RecordKind::Value))
                 revisions.push_back({*step->next, update.what.author});
-            if (step->next)
+            if (step->next) {
+                // The history can have been turned on since the round was computed.
+                hasOwnValue = !step->isSuperseded && (hasOwnValue || !hasHistory);
                 round.apply(*std::move(step->next));
+            }
             queue.proposed.splice(queue.proposed.end(), queue.waiting, queue.waiting.begin());
         }
     }
+    if (!hasOwnValue)
+        putBack(queue);
     if (queue.proposed.empty())
         return false;
 

@@ -8,7 +8,7 @@
 namespace dynakv::core {
 namespace {
 
-/// The weight of an update is its size, that of its value, and kUpdateWeight.
+/// The weight of a round is the size of its value, and that of each update plus kUpdateWeight.
 constexpr qsizetype kLaneWeightMax = qsizetype{4} << 20;
 constexpr qsizetype kUpdateWeight = 1024;
 /// The least weight of a round, by its effort. It limits the rounds that wait for each thread. More
@@ -93,7 +93,9 @@ void UpdateJudge::begin(Queues::iterator at, const Turn &turn)
         } else if (effortOf(update->what, queue.valueBytes) > queue.effort) {
             break;
         } else {
-            weight += kUpdateWeight + update->what.value.size() + queue.valueBytes;
+            // Another thread limits a round by its time, and keeps only the last value.
+            weight += kUpdateWeight + update->what.value.size() +
+                      (queue.effort == Effort::Light ? queue.valueBytes : 0);
             last = update->arrived;
             ++count;
         }
@@ -102,7 +104,8 @@ void UpdateJudge::begin(Queues::iterator at, const Turn &turn)
         return lineUp(at, turn);
     queue.state = Queue::State::InRound;
     queue.begunUpTo = last;
-    queue.weight = std::max(weight, kRoundWeights[static_cast<std::size_t>(queue.effort)]);
+    queue.weight =
+        std::max(weight + queue.valueBytes, kRoundWeights[static_cast<std::size_t>(queue.effort)]);
     laneOf(queue).weight += queue.weight;
     ask(at, turn);
 }

@@ -75,7 +75,8 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
     if (write.function.isEmpty()) {
         change = replace(write, m_wallMs);
     } else if (const auto known = functions.find(write.function); known != functions.end()) {
-        m_bytes += write.value.size() + (live ? m_record->value.size() : 0);
+        m_bytes += write.value.size();
+        m_valueBytes += live ? m_record->value.size() : 0;
         change = known->second(write, live ? &*m_record : nullptr, m_wallMs);
     } else {
         return {refusalOf(write, "this member does not know the update '" + write.function +

@@ -22,6 +22,8 @@ public:
         std::optional<Record> next = {};  ///< The new state, if the update changes the key.
         bool keepsValue = false;          ///< Only the expiry changes.
         std::optional<Effort> needs = {}; ///< If set, the update has not run. It needs this effort.
+        /// `next` has the value of a later step instead of its own, so the round cannot end here.
+        bool isSuperseded = false;
     };
 
     /// Begins with the record \a found, whose clock must be below that of \a ballot. At most
@@ -42,7 +44,11 @@ public:
     void apply(Record next);
 
     /// Returns whether the updates have handled so many bytes that the others should wait.
-    [[nodiscard]] bool isFull() const { return m_bytes >= kGroupBytesMax; }
+    /// \a countsValues: the value of the key counts for each of them.
+    [[nodiscard]] bool isFull(bool countsValues = true) const
+    {
+        return m_bytes + (countsValues ? m_valueBytes : 0) >= kGroupBytesMax;
+    }
     [[nodiscard]] bool hasChanged() const { return m_changes > 0; }
     /// Counts the calls of apply().
     [[nodiscard]] std::size_t changes() const { return m_changes; }
@@ -60,6 +66,7 @@ private:
     std::size_t m_updatesLeft;
     qint64 m_wallMs;
     qsizetype m_bytes = 0;
+    qsizetype m_valueBytes = 0;
     std::size_t m_changes = 0;
 };
 

@@ -28,9 +28,12 @@ private Q_SLOTS:
     void largeValueLeavesTheNodeThread();
     void lateResultIsRefused();
     void resultDoesNotBuildOnRefusedChange();
+    void updatesOfLargeValueShareOneRound();
+    void roundOfLargeValueLacksItsRefusedEnd();
     void requestLimitAdmitsSmallClients();
 
 private:
+    std::size_t mergeField(const QByteArray &name, int timeoutMs = 3000);
     std::vector<std::size_t> beginBurst(int node, std::size_t keys, Effort effort = Effort::Light);
     [[nodiscard]] std::ptrdiff_t countOf(WriteStatus status,
                                          const std::vector<std::size_t> &writes);
@@ -160,6 +163,41 @@ void TestOverload::resultDoesNotBuildOnRefusedChange()
         sum += 2;
         QCOMPARE(m_cluster->result(writes.back()).outcome.reply.toInt(), sum);
     }
+}
+
+std::size_t TestOverload::mergeField(const QByteArray &name, int timeoutMs)
+{
+    WriteRequest merge{.key = "k", .value = "{\"" + name + "\":1}", .timeoutMs = timeoutMs};
+    dynakv::updates::makeMerge(merge, 1 << 20, 0);
+    return m_cluster->write(m_home, merge);
+}
+
+void TestOverload::updatesOfLargeValueShareOneRound()
+{
+    QVERIFY(succeeds(*m_cluster,
+                     m_cluster->put(0, "k", R"({"a":")" + QByteArray(300'000, 'x') + "\"}", kAll)));
+    int rounds = 0;
+    m_cluster->neverInterruptUpdates();
+    m_cluster->setComputeMs([&rounds](Effort) { return ++rounds; });
+    std::vector<std::size_t> writes(20);
+    std::ranges::generate(writes,
+                          [this, n = 0]() mutable { return mergeField(QByteArray::number(++n)); });
+    QCOMPARE(countOf(WriteStatus::Done, writes), 20);
+    QCOMPARE(rounds, 2); // The first update has not waited for the others.
+    QCOMPARE(m_cluster->records(m_home).find("k")->value.count(':'), 21);
+}
+
+void TestOverload::roundOfLargeValueLacksItsRefusedEnd()
+{
+    QVERIFY(succeeds(*m_cluster,
+                     m_cluster->put(0, "k", R"({"a":")" + QByteArray(300'000, 'x') + "\"}", kAll)));
+    m_cluster->neverInterruptUpdates();
+    // The last two updates share a round, after which the last one has too little time left.
+    m_cluster->setComputeMs([ms = 100](Effort) mutable { return std::exchange(ms, 500); });
+    const std::vector writes{mergeField("first"), mergeField("second"), mergeField("hasty", 700)};
+    QCOMPARE(countOf(WriteStatus::Done, writes), 2);
+    const QByteArray value = m_cluster->records(m_home).find("k")->value;
+    QVERIFY(value.contains("first") && value.contains("second") && !value.contains("hasty"));
 }
 
 void TestOverload::requestLimitAdmitsSmallClients()

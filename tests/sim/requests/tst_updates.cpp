@@ -58,7 +58,7 @@ private Q_SLOTS:
 
     void waitingUpdatesShareRounds();
     void rejectedUpdatesDoNotFailTheOthers();
-    void largeValuesEndTheRound();
+    void largeValuesWithHistoryEndTheRound();
     void valueThatArrivesExpiredBecomesTombstone();
     void lateUpdateWaitsForNextRound();
     void eachUpdateHasItsOwnTimeout();
@@ -141,9 +141,11 @@ void TestUpdates::valueThatArrivesExpiredBecomesTombstone()
     QVERIFY(!cluster.records(m_home).hasValue("k"));
 }
 
-void TestUpdates::largeValuesEndTheRound()
+void TestUpdates::largeValuesWithHistoryEndTheRound()
 {
     SimCluster &cluster = *m_cluster;
+    cluster.operate(0, {.kind = OperatorRequest::Kind::History, .history = {"k", 3}});
+    cluster.run(2000);
     QVERIFY(succeeds(cluster, cluster.put(0, "k", R"({"a":")" + QByteArray(600'000, 'x') + "\"}")));
     WriteRequest merge{.key = "k", .value = R"({"n":1})"};
     dynakv::updates::makeMerge(merge, 1 << 20, 0);
