@@ -4,7 +4,9 @@ find_package(absl REQUIRED)
 dynakv_library(dynakv_table
     SOURCES
         change_ring.h change_ring.cpp
+        database_counts.h
         expiry_index.h expiry_index.cpp
+        key_index.h key_index.cpp
         listing.h
         listing_merge.h listing_merge.cpp
         packed_record.h packed_record.cpp

@@ -20,6 +20,7 @@ void ExpiryIndex::count(Expiry expiry, int sign)
 {
     m_expired += sign;
     m_expiredBytes += sign * expiry.held().chargedBytes();
+    m_expiredInDatabases.count(expiry.held(), sign);
 }
 
 void ExpiryIndex::add(Expiry expiry)
@@ -61,14 +62,26 @@ bool ExpiryIndex::move(Expiry from, Expiry to)
     return true;
 }
 
-qint64 ExpiryIndex::expiredAt(qint64 wallMs)
+void ExpiryIndex::moveBoundary(qint64 wallMs)
 {
-    const std::scoped_lock lock(m_mutex);
     const auto end = m_expiries.upper_bound(endOf(std::max(m_boundaryMs, wallMs)));
     for (auto at = m_expiries.upper_bound(endOf(std::min(m_boundaryMs, wallMs))); at != end; ++at)
         count(*at, wallMs > m_boundaryMs ? 1 : -1);
     m_boundaryMs = wallMs;
+}
+
+qint64 ExpiryIndex::expiredAt(qint64 wallMs)
+{
+    const std::scoped_lock lock(m_mutex);
+    moveBoundary(wallMs);
     return m_expired;
+}
+
+qint64 ExpiryIndex::expiredAt(qint64 wallMs, std::size_t database)
+{
+    const std::scoped_lock lock(m_mutex);
+    moveBoundary(wallMs);
+    return m_expiredInDatabases.values.at(database);
 }
 
 qint64 ExpiryIndex::expired() const

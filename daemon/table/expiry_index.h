@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/table/database_counts.h"
+
 #include <absl/container/btree_set.h>
 
 #include <QtGlobal>
@@ -10,8 +12,6 @@
 #include <vector>
 
 namespace dynakv::table {
-
-class PackedRecord;
 
 /// A value that expires. Ordered by time.
 struct Expiry
@@ -50,6 +50,8 @@ public:
     [[nodiscard]] bool move(Expiry from, Expiry to);
     /// Returns how many values have expired at \a wallMs.
     qint64 expiredAt(qint64 wallMs);
+    /// Returns how many of them are in the Redis \a database.
+    qint64 expiredAt(qint64 wallMs, std::size_t database);
     /// Returns what expiredAt() returned last, corrected by the changes since.
     [[nodiscard]] qint64 expired() const;
     /// Returns the sum of PackedRecord::chargedBytes() of those values.
@@ -78,12 +80,14 @@ private:
     };
 
     void count(Expiry expiry, int sign);
+    void moveBoundary(qint64 wallMs);
 
     mutable std::mutex m_mutex;
     Set m_expiries;
     qint64 m_boundaryMs = 0; ///< The time for which m_expired is valid.
     qint64 m_expired = 0;    ///< Number of values that expire at or before m_boundaryMs.
     qint64 m_expiredBytes = 0;
+    DatabaseCounts m_expiredInDatabases = {};
     std::array<Place, 2> m_places = {}; ///< The place of each Reader.
 };
 

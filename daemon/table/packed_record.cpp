@@ -106,6 +106,17 @@ void PackedRecord::free(RecordPool &pool)
     pool.free(this, bytes);
 }
 
+bool PackedRecord::canBecome(const PackedRecord &other) const
+{
+    const std::size_t bytes = packedBytes();
+    return bytes <= RecordPool::kPooledBytesMax && bytes == other.packedBytes();
+}
+
+void PackedRecord::become(const PackedRecord &other)
+{
+    std::memcpy(static_cast<void *>(this), &other, other.packedBytes());
+}
+
 std::size_t PackedRecord::packedBytes() const
 {
     const QByteArrayView value = tail().value;
@@ -143,7 +154,7 @@ core::RecordKind PackedRecord::kind() const
 
 qint64 PackedRecord::chargedBytes() const
 {
-    constexpr qint64 kSlotBytes = 24; // 16 bytes in a btree that is two thirds full.
+    constexpr qint64 kSlotBytes = 24; // 16 bytes in structures that are two thirds full.
     const qint64 indexBytes = has(kHasExpiry) ? kSlotBytes : has(kIsTombstone) ? kSlotBytes / 2 : 0;
     return static_cast<qint64>(packedBytes()) + kSlotBytes + indexBytes;
 }

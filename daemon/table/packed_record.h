@@ -15,7 +15,7 @@ namespace dynakv::table {
 /// its byte strings. A node may hold tens of millions of records, so every byte counts. For the
 /// same reason a block is only aligned to 4 bytes.
 ///
-/// Never changes after pack(), so any thread may read it while it exists.
+/// Only become() changes it, under the lock of its partition.
 class PackedRecord
 {
 public:
@@ -31,6 +31,10 @@ public:
                               quint64 contentHash);
     /// \a pool must be the one that was passed to pack().
     void free(RecordPool &pool);
+
+    /// Whether \a other is small, and fits exactly into the block of this record.
+    [[nodiscard]] bool canBecome(const PackedRecord &other) const;
+    void become(const PackedRecord &other);
 
     /// Whether the record has to move, see RecordPool::beginEvacuation().
     [[nodiscard]] bool isEvacuated() const

@@ -11,6 +11,7 @@ namespace dynakv::table {
 Partition::Partition(RecordPool &pool)
     : m_pool(pool)
     , m_slots(Less(), PoolAllocator<Slot>(pool))
+    , m_index(pool)
     , m_leaves(PoolAllocator<quint64>(pool))
 {
 }
@@ -19,44 +20,68 @@ Partition::Slots::const_iterator Partition::seek(QByteArrayView key, bool isExcl
 {
     if (key.isEmpty())
         return m_slots.begin();
-    const Probe probe = probeOf(key);
-    return isExclusive ? m_slots.upper_bound(probe) : m_slots.lower_bound(probe);
+    return isExclusive ? m_slots.upper_bound(key) : m_slots.lower_bound(key);
 }
 
 Change Partition::apply(const core::RecordView &record, const core::Stamp &stamp, quint8 leaf,
-                        quint64 treeKey)
+                        quint64 treeKey, const std::function<void(const PackedRecord &)> &replaced)
 {
-    const Probe probe = probeOf(record.key);
-    const auto at = m_slots.lower_bound(probe);
-    const bool isKnown = at != m_slots.end() && !Less()(probe, *at);
+    PackedRecord *const held = m_index.find(record.key);
     quint64 treeChange = core::treeElement(treeKey, record.key, stamp);
-    if (isKnown) {
-        const core::Stamp held = at->record->stamp();
-        if (stamp == held)
+    if (held) {
+        const core::Stamp heldStamp = held->stamp();
+        if (stamp == heldStamp)
             return {Applied::Identical};
-        if (stamp < held)
+        if (stamp < heldStamp)
             return {Applied::Older};
-        treeChange ^= core::treeElement(treeKey, record.key, held);
+        treeChange ^= core::treeElement(treeKey, record.key, heldStamp);
+        replaced(*held);
+    } else if (!m_index.hasSpace()) {
+        resizeIndex();
     }
 
-    PackedRecord *packed = PackedRecord::pack(m_pool, record, stamp.contentHash);
+    PackedRecord::Owner unused(PackedRecord::pack(m_pool, record, stamp.contentHash), {&m_pool});
+    // A record that keeps its address needs no search in the btree.
+    const bool staysInPlace = held && held->canBecome(*unused);
+    const auto at = staysInPlace ? m_slots.end() : m_slots.lower_bound(record.key);
     const std::unique_lock lock(m_mutex);
     m_leaves.resize(core::kLeafCount);
     m_leaves[leaf] ^= treeChange;
     m_root ^= treeChange;
-    if (isKnown) {
-        PackedRecord *replaced = std::exchange(at->record, packed);
-        return {Applied::Newer, packed, PackedRecord::Owner(replaced, {&m_pool})};
+    if (staysInPlace) {
+        held->become(*unused);
+        return {Applied::Newer, held};
     }
-    m_slots.insert(at, Slot{probe.prefix, packed});
+    PackedRecord *const packed = unused.release();
+    if (held) {
+        m_index.replace(*held, *packed);
+        unused.reset(std::exchange(at->record, packed));
+    } else {
+        insert(at, packed);
+    }
     return {Applied::Newer, packed};
+}
+
+void Partition::insert(Slots::const_iterator before, PackedRecord *record)
+{
+    m_slots.insert(before, Slot{record});
+    m_index.add(*record);
+}
+
+/// The readers wait only for the exchange.
+void Partition::resizeIndex()
+{
+    KeyIndex resized = m_index.resized();
+    const std::unique_lock lock(m_mutex);
+    std::swap(m_index, resized);
 }
 
 const PackedRecord *Partition::append(const core::RecordView &record, quint8 leaf, quint64 treeKey)
 {
-    const Probe probe = probeOf(record.key);
-    if (!m_slots.empty() && !Less()(*m_slots.rbegin(), probe))
+    if (!m_slots.empty() && !Less()(*m_slots.rbegin(), record.key))
         return nullptr;
+    if (!m_index.hasSpace())
+        resizeIndex();
     const core::Stamp stamp = {record.version, core::contentHashOf(record)};
     const quint64 element = core::treeElement(treeKey, record.key, stamp);
     if (m_leaves.empty())
@@ -64,29 +89,34 @@ const PackedRecord *Partition::append(const core::RecordView &record, quint8 lea
     m_leaves[leaf] ^= element;
     m_root ^= element;
     PackedRecord *packed = PackedRecord::pack(m_pool, record, stamp.contentHash);
-    m_slots.insert(m_slots.end(), Slot{probe.prefix, packed});
+    insert(m_slots.end(), packed);
     return packed;
 }
 
 PackedRecord::Owner Partition::remove(const PackedRecord &held, quint8 leaf, quint64 treeKey)
 {
-    const auto at = m_slots.find(probeOf(held.key()));
+    if (m_index.isSparse())
+        resizeIndex();
+    const auto at = m_slots.find(held.key());
     const quint64 element = core::treeElement(treeKey, held.key(), held.stamp());
     const std::unique_lock lock(m_mutex);
     m_leaves[leaf] ^= element;
     m_root ^= element;
     PackedRecord *const removed = at->record;
     m_slots.erase(at);
+    m_index.remove(held);
     return {removed, {&m_pool}};
 }
 
 void Partition::clear(const std::function<void(const PackedRecord &)> &removed)
 {
     Slots oldSlots(Less(), m_slots.get_allocator());
+    KeyIndex oldIndex(m_pool);
     Leaves oldLeaves(m_leaves.get_allocator());
     {
         const std::unique_lock lock(m_mutex);
         m_slots.swap(oldSlots);
+        std::swap(m_index, oldIndex);
         m_leaves.swap(oldLeaves);
         m_root = 0;
     }
@@ -105,6 +135,7 @@ bool Partition::evacuate(QByteArray &after, int visits, const Moves &moves)
                                    {&m_pool});
         if (moves(old, *unused)) {
             const std::unique_lock lock(m_mutex);
+            m_index.replace(old, *unused);
             unused.reset(std::exchange(at->record, unused.release()));
         }
     }
@@ -119,6 +150,8 @@ bool Partition::evacuate(QByteArray &after, int visits, const Moves &moves)
         const std::unique_lock lock(m_mutex);
         m_slots.swap(copy);
     }
+    if (m_index.isEvacuated())
+        resizeIndex();
     if (!m_leaves.empty() && isEvacuated(m_leaves.front())) {
         Leaves copy(m_leaves);
         const std::unique_lock lock(m_mutex);
@@ -148,40 +181,6 @@ void Partition::rebuildTree(quint64 treeKey)
     const std::unique_lock lock(m_mutex);
     m_leaves.swap(leaves);
     m_root = root;
-}
-
-std::optional<core::Record> Partition::find(QByteArrayView key) const
-{
-    const std::shared_lock lock(m_mutex);
-    const auto at = m_slots.find(probeOf(key));
-    if (at == m_slots.end())
-        return std::nullopt;
-    return at->record->view().toRecord();
-}
-
-std::optional<core::Stamp> Partition::stampOf(QByteArrayView key) const
-{
-    const std::shared_lock lock(m_mutex);
-    const auto at = m_slots.find(probeOf(key));
-    if (at == m_slots.end())
-        return std::nullopt;
-    return at->record->stamp();
-}
-
-core::KeyState Partition::stateOf(QByteArrayView key, qint64 wallMs) const
-{
-    const std::shared_lock lock(m_mutex);
-    const auto at = m_slots.find(probeOf(key));
-    if (at == m_slots.end())
-        return {};
-    return {at->record->version(), at->record->isLive(wallMs)};
-}
-
-qsizetype Partition::valueBytesOf(QByteArrayView key) const
-{
-    const std::shared_lock lock(m_mutex);
-    const auto at = m_slots.find(probeOf(key));
-    return at == m_slots.end() ? 0 : at->record->view().value.size();
 }
 
 quint64 Partition::root() const

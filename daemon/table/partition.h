@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/record_source.h"
+#include "daemon/table/key_index.h"
 #include "daemon/table/listing.h"
 #include "daemon/table/packed_record.h"
 #include "daemon/table/shared_mutex.h"
@@ -16,6 +17,7 @@
 #include <iterator>
 #include <mutex>
 #include <shared_mutex>
+#include <string_view>
 #include <vector>
 
 namespace dynakv::table {
@@ -38,12 +40,10 @@ struct Change
 {
     Applied applied = Applied::Older;
     const PackedRecord *record = nullptr; ///< The stored record; null if nothing changed.
-    PackedRecord::Owner replaced = {};    ///< Null if the key is new or nothing changed.
 };
 
-/// One of the table's 256 partitions: a btree ordered by key, the leaves of its hash tree, and a
-/// lock for both. Each slot of the btree contains the first eight bytes of its key, so that most
-/// comparisons need not read the record.
+/// One of the table's 256 partitions: a btree ordered by key, an index for single keys, the leaves
+/// of its hash tree, and a lock for all three.
 ///
 /// Thread: any for reading. Only one thread at a time may call the functions that change it.
 /// Because no other thread changes the partition, the writer reads without the lock and takes it
@@ -60,8 +60,9 @@ public:
 
     class Scan;
 
+    /// Passes a record to \a replaced before \a record takes its place, and perhaps its address.
     Change apply(const core::RecordView &record, const core::Stamp &stamp, quint8 leaf,
-                 quint64 treeKey);
+                 quint64 treeKey, const std::function<void(const PackedRecord &)> &replaced);
     /// Adds \a record after the last one. Returns null and changes nothing if its key is not
     /// greater than the last key. Only for startup, while no other thread uses the partition.
     const PackedRecord *append(const core::RecordView &record, quint8 leaf, quint64 treeKey);
@@ -79,10 +80,13 @@ public:
     bool evacuate(QByteArray &after, int visits, const Moves &moves);
 
     [[nodiscard]] qint64 size() const;
-    [[nodiscard]] std::optional<core::Record> find(QByteArrayView key) const;
-    [[nodiscard]] std::optional<core::Stamp> stampOf(QByteArrayView key) const;
-    [[nodiscard]] core::KeyState stateOf(QByteArrayView key, qint64 wallMs) const;
-    [[nodiscard]] qsizetype valueBytesOf(QByteArrayView key) const;
+    /// Returns what \a read returns for the record of \a key, or for null. The partition is locked
+    /// during the call.
+    auto withRecord(QByteArrayView key, const auto &read) const
+    {
+        const std::shared_lock lock(m_mutex);
+        return read(static_cast<const PackedRecord *>(m_index.find(key)));
+    }
     [[nodiscard]] quint64 root() const;
     [[nodiscard]] core::TreeLeaves leaves() const;
 
@@ -98,36 +102,33 @@ public:
 private:
     struct Slot
     {
-        quint64 prefix = 0;
         /// The writer replaces it in place. The order stays, because the key does.
         mutable PackedRecord *record = nullptr;
-    };
-    struct Probe
-    {
-        quint64 prefix = 0;
-        QByteArrayView key = {};
     };
     struct Less
     {
         using is_transparent = void;
-        template <typename Left, typename Right>
-        bool operator()(const Left &left, const Right &right) const
+        bool operator()(const auto &left, const auto &right) const
         {
-            return left.prefix != right.prefix ? left.prefix < right.prefix
-                                               : keyOf(left) < keyOf(right);
+            return keyOf(left) < keyOf(right);
         }
-        static QByteArrayView keyOf(const Slot &slot) { return slot.record->key(); }
-        static QByteArrayView keyOf(const Probe &probe) { return probe.key; }
+        static std::string_view keyOf(const Slot &slot) { return keyOf(slot.record->key()); }
+        static std::string_view keyOf(QByteArrayView key)
+        {
+            return {key.data(), static_cast<std::size_t>(key.size())};
+        }
     };
     using Slots = absl::btree_set<Slot, Less, PoolAllocator<Slot>>;
     using Leaves = std::vector<quint64, PoolAllocator<quint64>>;
 
-    static Probe probeOf(QByteArrayView key) { return {keyHead(key), key}; }
+    void insert(Slots::const_iterator before, PackedRecord *record);
+    void resizeIndex();
     [[nodiscard]] Slots::const_iterator seek(QByteArrayView key, bool isExclusive) const;
 
     RecordPool &m_pool;
     mutable SharedMutex m_mutex;
     Slots m_slots;
+    KeyIndex m_index;
     /// Allocated with the first record, which saves 2 KiB for each empty partition.
     Leaves m_leaves;
     quint64 m_root = 0;

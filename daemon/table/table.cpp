@@ -70,30 +70,28 @@ qint64 Table::Impl::memoryBytes()
     return sum;
 }
 
-void Table::Impl::addToStats(const core::RecordView &record, const Change &change)
+void Table::Impl::addToStats(const core::RecordView &record, const PackedRecord &held)
 {
-    records += 1;
     bytes += record.key.size() + record.value.size();
     deadBytes += DeadIndex::chargeFor(record);
+    databases.count(held, 1);
     if (record.expiresAtMs != 0) {
-        expiries.add(Expiry::of(record.expiresAtMs, change.record));
+        expiries.add(Expiry::of(record.expiresAtMs, &held));
     } else if (record.kind == core::RecordKind::Tombstone) {
         tombstones += 1;
-        tombstoneBytes += change.record->chargedBytes();
-        dead.add(change.record);
+        tombstoneBytes += held.chargedBytes();
+        dead.add(&held);
     } else if (core::isHidden(record.key)) {
         entries += 1;
-        entryBytes += change.record->chargedBytes();
+        entryBytes += held.chargedBytes();
     }
-    if (change.replaced)
-        removeFromStats(*change.replaced);
 }
 
-/// Updates the statistics after \a record was replaced or removed.
+/// Updates the statistics when \a record is replaced or removed.
 void Table::Impl::removeFromStats(const PackedRecord &record)
 {
     const bool isTombstone = record.kind() == core::RecordKind::Tombstone;
-    records -= 1;
+    databases.count(record, -1);
     defragmenting.removedBytes += qint64{sizeof record} + record.key().size() + record.valueBytes();
     bytes -= record.key().size() + record.valueBytes();
     deadBytes -= DeadIndex::chargeFor(record.view());
@@ -154,11 +152,19 @@ Applied Table::apply(const core::RecordView &record)
 {
     const std::scoped_lock lock(m_impl->writer);
     const core::KeySlot slot = core::slotOf(record.key);
-    const Change change = m_impl->partitions[slot.partition].apply(record, core::stampOf(record),
-                                                                   slot.leaf, m_impl->treeKey);
+    // The number of records must not dip while one is replaced: 0 means that the table is empty.
+    bool isNew = true;
+    const Change change = m_impl->partitions[slot.partition].apply(
+        record, core::stampOf(record), slot.leaf, m_impl->treeKey,
+        [this, &isNew](const PackedRecord &replaced) {
+            isNew = false;
+            m_impl->removeFromStats(replaced);
+        });
     if (change.applied != Applied::Newer)
         return change.applied;
-    m_impl->addToStats(record, change);
+    if (isNew)
+        ++m_impl->records;
+    m_impl->addToStats(record, *change.record);
     if (record.version.clock > m_impl->newestClock)
         m_impl->newestClock = record.version.clock;
     if (m_impl->boot != 0 && !m_impl->isUnreported[slot.partition] && !core::isHidden(record.key)) {
@@ -173,24 +179,61 @@ Applied Table::apply(const core::RecordView &record)
     return Applied::Newer;
 }
 
+auto Table::Impl::withRecord(QByteArrayView key, const auto &read) const
+{
+    return partitions[core::slotOf(key).partition].withRecord(key, read);
+}
+
 std::optional<core::Record> Table::find(QByteArrayView key) const
 {
-    return m_impl->partitions[core::slotOf(key).partition].find(key);
+    return m_impl->withRecord(key, [](const PackedRecord *held) {
+        return held ? std::optional(held->view().toRecord()) : std::nullopt;
+    });
+}
+
+void Table::readLive(QByteArrayView key, qint64 wallMs,
+                     const std::function<void(const core::Record *)> &read) const
+{
+    m_impl->withRecord(key, [&](const PackedRecord *held) {
+        if (!held || !held->isLive(wallMs))
+            return read(nullptr);
+        const auto lent = [](QByteArrayView bytes) {
+            return QByteArray::fromRawData(bytes.data(), bytes.size());
+        };
+        const core::RecordView view = held->view();
+        const core::Record record{.key = lent(view.key),
+                                  .version = view.version,
+                                  .expiresAtMs = view.expiresAtMs,
+                                  .contentType = lent(view.contentType),
+                                  .value = lent(view.value)};
+        read(&record);
+    });
 }
 
 std::optional<core::Stamp> Table::stampOf(QByteArrayView key) const
 {
-    return m_impl->partitions[core::slotOf(key).partition].stampOf(key);
+    return m_impl->withRecord(key, [](const PackedRecord *held) {
+        return held ? std::optional(held->stamp()) : std::nullopt;
+    });
 }
 
 core::KeyState Table::stateOf(QByteArrayView key, qint64 wallMs) const
 {
-    return m_impl->partitions[core::slotOf(key).partition].stateOf(key, wallMs);
+    return m_impl->withRecord(key, [wallMs](const PackedRecord *held) {
+        return held ? core::KeyState{held->version(), held->isLive(wallMs)} : core::KeyState{};
+    });
 }
 
 qsizetype Table::valueBytesOf(QByteArrayView key) const
 {
-    return m_impl->partitions[core::slotOf(key).partition].valueBytesOf(key);
+    return m_impl->withRecord(
+        key, [](const PackedRecord *held) -> qsizetype { return held ? held->valueBytes() : 0; });
+}
+
+qint64 Table::keysInDatabase(std::size_t database, qint64 wallMs) const
+{
+    const std::scoped_lock lock(m_impl->writer);
+    return m_impl->databases.values.at(database) - m_impl->expiries.expiredAt(wallMs, database);
 }
 
 core::TreeRoots Table::treeRoots() const
@@ -438,6 +481,7 @@ bool Table::purge(const core::PurgeBound &bound, int max)
         const auto removed =
             m_impl->partitions[slot.partition].remove(*due, slot.leaf, m_impl->treeKey);
         m_impl->removeFromStats(*removed);
+        --m_impl->records;
         ++m_impl->purged;
     }
     return handled == max || static_cast<int>(expired.size()) == max;
@@ -484,8 +528,10 @@ bool Table::defragment(int visits)
 void Table::drop(quint8 partition)
 {
     const std::scoped_lock lock(m_impl->writer);
-    m_impl->partitions[partition].clear(
-        [this](const PackedRecord &record) { m_impl->removeFromStats(record); });
+    m_impl->partitions[partition].clear([this](const PackedRecord &record) {
+        --m_impl->records;
+        m_impl->removeFromStats(record);
+    });
 }
 
 bool Table::setTreeKey(quint64 clusterId)

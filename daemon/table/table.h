@@ -80,6 +80,14 @@ public:
     [[nodiscard]] qint64 memoryBytes() const override;
     [[nodiscard]] core::MemoryUse memoryUse() const override;
 
+    /// Passes the value of \a key to \a read, or null if it has none at \a wallMs. The record lacks
+    /// its context. Its bytes are those of the table, so neither they nor a shallow copy may
+    /// outlive the call. The partition is locked meanwhile, so \a read must not call the table.
+    void readLive(QByteArrayView key, qint64 wallMs,
+                  const std::function<void(const core::Record *)> &read) const;
+    /// Returns the number of keys that have a value in a Redis \a database.
+    [[nodiscard]] qint64 keysInDatabase(std::size_t database, qint64 wallMs) const;
+
     /// Passes up to kSliceItems records of \a partition to \a visit, in key order from \a bound on.
     /// Then moves \a bound past the last one, so that the next call continues there. Tombstones and
     /// expired records are included. Stops early if \a visit returns false.

@@ -63,8 +63,9 @@ private:
 /// The data of a table. Table and TableLoader share it.
 struct Table::Impl
 {
-    void addToStats(const core::RecordView &record, const Change &change);
+    void addToStats(const core::RecordView &record, const PackedRecord &held);
     void removeFromStats(const PackedRecord &record);
+    auto withRecord(QByteArrayView key, const auto &read) const;
     qint64 estimate(const ListQuery &query);
     void tell(ChangeKind kind, const std::vector<Expiry> &due);
 
@@ -89,9 +90,10 @@ struct Table::Impl
     std::atomic<qint64> bytes = 0;
     std::atomic<qint64> purged = 0;
     std::atomic<quint64> newestClock = 0;
-    /// Held while writing. It also protects the tree key.
+    /// Held while writing. It also protects the tree key and the counts of the databases.
     std::mutex writer;
     quint64 treeKey = 0;
+    DatabaseCounts databases;
     /// The state of defragment(). Only the writer uses it.
     struct
     {

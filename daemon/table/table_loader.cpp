@@ -27,6 +27,7 @@ bool TableLoader::append(const core::RecordView &record)
         return false;
 
     ++m_stats.records;
+    m_databases.count(*held, 1);
     m_stats.bytes += record.key.size() + record.value.size();
     m_deadBytes += DeadIndex::chargeFor(record);
     m_newestClock = qMax(m_newestClock, record.version.clock);
@@ -64,6 +65,8 @@ void TableLoader::finish()
     m_table.tombstoneBytes += std::exchange(m_use.deletedBytes, 0);
     m_table.entryBytes += std::exchange(m_use.historyBytes, 0);
     m_table.bytes += stats.bytes;
+    std::ranges::transform(m_table.databases.values, std::exchange(m_databases, {}).values,
+                           m_table.databases.values.begin(), std::plus());
     m_table.deadBytes += std::exchange(m_deadBytes, 0);
     if (m_newestClock > m_table.newestClock)
         m_table.newestClock = m_newestClock;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/table/database_counts.h"
 #include "daemon/table/expiry_index.h"
 #include "daemon/table/table.h"
 
@@ -43,6 +44,7 @@ private:
     /// The partitions that this loader has started.
     std::bitset<core::kPartitionCount> m_isStarted = {};
     TableStats m_stats = {};
+    DatabaseCounts m_databases = {};
     core::MemoryUse m_use = {};
     qint64 m_deadBytes = 0;
     quint64 m_newestClock = 0;

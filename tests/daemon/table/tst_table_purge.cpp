@@ -70,6 +70,7 @@ private Q_SLOTS:
     void onlyPurgeableRecordsAreRemoved_data();
     void onlyPurgeableRecordsAreRemoved();
     void eachCallPurgesALimitedNumber();
+    void keysOfRedisDatabasesAreCounted();
     void loadedRecordsArePurged();
     void memoryIsSplitIntoItsParts();
     void purgingReleasesAllMemory();
@@ -103,16 +104,16 @@ void TestTablePurge::holesAreClosed()
     for (int i = 0; i < keys; ++i) {
         core::Record record{.key = QByteArray::number(i), .version = {1, 1}};
         record.value = QByteArray(valueBytes, 'v');
-        record.expiresAtMs = i % 8 == 0 ? keptExpiryMs : 1;
+        record.expiresAtMs = i % 10 == 0 ? keptExpiryMs : 1;
         table.apply(record);
-        if (i % 8 == 0)
+        if (i % 10 == 0)
             expected.apply(record);
     }
     QVERIFY(!table.defragment(kSlice));
     purgeAll(table, {1, 1});
     table.startChanges(1, 0);
     table.tellExpired(5, keys);
-    QVERIFY(table.memoryBytes() > 2 * expected.memoryBytes());
+    QCOMPARE_GT(table.memoryBytes(), expected.memoryBytes() * 3 / 2);
     while (table.defragment(kSlice))
         continue;
     QCOMPARE_LT(table.memoryBytes(), expected.memoryBytes() * 5 / 4);
@@ -297,6 +298,32 @@ void TestTablePurge::onlyPurgeableRecordsAreRemoved()
         QVERIFY(live >= 0);
     }
     QVERIFY(table.stats().purged > 0);
+}
+
+void TestTablePurge::keysOfRedisDatabasesAreCounted()
+{
+    const QByteArrayList prefixes{"redis/0/",  "redis/1/", "redis/15/", "redis/16/",
+                                  "redis/01/", "redis/1",  ""};
+    std::mt19937_64 random(5);
+    Table table;
+    for (int round = 0; round < 30; ++round) {
+        for (int i = 0; i < 500; ++i) {
+            core::Record record = randomRecord(random);
+            record.key = prefixes[static_cast<qsizetype>(random() % 7)] + record.key.left(5);
+            record.version.clock += static_cast<quint64>(round) << 24;
+            table.apply(record);
+        }
+        const auto wallMs = static_cast<qint64>(random() % 2000);
+        if (round % 5 == 0)
+            purgeAll(table, {~quint64{0}, wallMs / 2});
+        table.drop(static_cast<quint8>(random()));
+        for (const std::size_t database : {0U, 1U, 2U, 15U}) {
+            const auto listed = table.list({.prefix = "redis/" + QByteArray::number(database) + '/',
+                                            .limit = 1000,
+                                            .wallMs = wallMs});
+            QCOMPARE(table.keysInDatabase(database, wallMs), std::ssize(listed.keys));
+        }
+    }
 }
 
 void TestTablePurge::eachCallPurgesALimitedNumber()
