@@ -3,61 +3,39 @@
 
 #include "daemon/redis/glob.h"
 
-#include <QSet>
-
 #include <algorithm>
 
 namespace dynakv::redis {
 
-NameIndex::NameIndex(const Entries &entries, std::size_t lookups)
-    : m_entries(entries)
+Names::Names(const CollectionText &collection, std::span<const QByteArray> words, std::size_t step)
 {
-    constexpr std::size_t kSearchesMax = 16;
-    if (lookups <= kSearchesMax)
-        return;
-    m_table.emplace().reserve(std::ssize(entries));
-    for (std::size_t i = 0; i < entries.size(); ++i)
-        m_table->insert(entries[i].name, i);
+    Args names;
+    for (std::size_t i = 0; i < words.size(); i += step)
+        names.push_back(words[i]);
+    std::sort(names.begin(), names.end());
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+    m_all.reserve(names.size());
+    for (const std::optional<Item> &stored : collection.findAll(names))
+        m_all.push_back({names[m_all.size()], stored});
 }
 
-std::optional<std::size_t> NameIndex::find(const QByteArray &name) const
+std::size_t Names::indexOf(const QByteArray &name) const
 {
-    const std::size_t index =
-        m_table ? m_table->value(name, m_entries.size())
-                : static_cast<std::size_t>(std::ranges::find(m_entries, name, &Entry::name) -
-                                           m_entries.begin());
-    return index < m_entries.size() ? std::optional(index) : std::nullopt;
+    const auto isBefore = [&name](const Named &each) { return each.name < name; };
+    return static_cast<std::size_t>(std::ranges::partition_point(m_all, isBefore) - m_all.begin());
 }
 
-void NameIndex::add(Entries &entries, Entry entry)
+void removeSpan(const CollectionText &collection, Span span, KeyContext &keyContext, Reply &reply)
 {
-    if (m_table)
-        m_table->insert(entry.name, entries.size());
-    entries.push_back(std::move(entry));
+    if (span.begin < span.end)
+        keyContext.editCollection(collection, {.removed = {span}}, reply);
 }
 
-const Entry *findEntry(const Collection &collection, const QByteArray &name)
+Span spanAtEnd(const CollectionText &collection, bool isLast, qint64 count)
 {
-    const auto index = NameIndex(collection.entries, 1).find(name);
-    return index ? &collection.entries[*index] : nullptr;
-}
-
-Span Span::ofIndexes(qint64 first, qint64 last, std::size_t size)
-{
-    const auto count = static_cast<qint64>(size);
-    first = std::max<qint64>(first < 0 ? first + count : first, 0);
-    last = std::min(last < 0 ? last + count : last, count - 1);
-    return first > last ? Span()
-                        : Span{static_cast<std::size_t>(first), static_cast<std::size_t>(last + 1)};
-}
-
-void removeSpan(Span span, KeyContext &keyContext, Reply &reply)
-{
-    keyContext.editCollection({}, reply, [span](Entries &entries) {
-        const auto begin = entries.begin() + static_cast<std::ptrdiff_t>(span.begin);
-        entries.erase(begin, begin + span.size());
-        return span.size() > 0;
-    });
+    const Span all = collection.all();
+    return isLast ? Span{collection.moved(all.end, -count, all), all.end}
+                  : Span{all.begin, collection.moved(all.begin, count, all)};
 }
 
 std::optional<qint64> readPopCount(const QByteArray &text, Reply &reply)
@@ -71,22 +49,23 @@ std::optional<qint64> readPopCount(const QByteArray &text, Reply &reply)
 
 void tellSize(Collection::Kind kind, KeyContext &keyContext, Reply &reply)
 {
-    if (const Collection *const collection = keyContext.collection(kind, reply))
-        reply.integer(std::ssize(collection->entries));
+    if (const auto collection = keyContext.collection(kind, reply))
+        reply.integer(collection->count(collection->all()));
 }
 
 void removeNamed(Collection::Kind kind, const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (!keyContext.collection(kind, reply))
+    const auto collection = keyContext.collection(kind, reply);
+    if (!collection)
         return;
-    const QSet<QByteArray> names(args.begin() + 2, args.end());
-    std::size_t removed = 0;
-    keyContext.editCollection({}, reply, [&](Entries &entries) {
-        removed =
-            std::erase_if(entries, [&](const Entry &each) { return names.contains(each.name); });
-        return removed > 0;
-    });
-    reply.integer(static_cast<qint64>(removed));
+    CollectionText::Edit edit;
+    const Names names(*collection, std::span(args).subspan(2), 1);
+    for (const Named &each : names.all()) {
+        if (each.stored)
+            edit.removed.push_back(each.stored->span());
+    }
+    reply.integer(std::ssize(edit.removed));
+    keyContext.editCollection(*collection, std::move(edit), reply);
 }
 
 void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext, Reply &reply)
@@ -95,7 +74,7 @@ void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext
     constexpr qint64 kMatchStepsMax = 8'000'000;
     if (!toCursor(args[2]))
         return reply.error("ERR invalid cursor");
-    const Collection *const collection = keyContext.collection(kind, reply);
+    const auto collection = keyContext.collection(kind, reply);
     if (!collection)
         return;
     QByteArray pattern = "*";
@@ -109,25 +88,27 @@ void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext
             return reply.error(kNotAnInteger);
     }
     const QByteArray start = takeLiteralStart(pattern);
-    std::vector<const Entry *> found;
+    std::vector<Item> found;
     qint64 steps = 0;
-    for (const Entry &entry : collection->entries) {
-        if (!entry.name.startsWith(start))
-            continue;
-        steps += pattern.size() > 1 ? qint64{pattern.size()} * (entry.name.size() + 1) : 0;
-        if (steps > kMatchStepsMax)
-            return reply.error("ERR the pattern is too long for a collection of this size");
-        if (matchesGlob(pattern, QByteArrayView(entry.name).sliced(start.size())))
-            found.push_back(&entry);
-    }
-    keyContext.addWork(steps / 16);
+    collection->forEach(collection->all(), [&](const Item &item) {
+        const QByteArray name = item.name();
+        if (!name.startsWith(start))
+            return;
+        steps += pattern.size() > 1 ? qint64{pattern.size()} * (name.size() + 1) : 0;
+        if (steps <= kMatchStepsMax &&
+            matchesGlob(pattern, QByteArrayView(name).sliced(start.size())))
+            found.push_back(item);
+    });
+    keyContext.addWork(std::min(steps, kMatchStepsMax) / 16);
+    if (steps > kMatchStepsMax)
+        return reply.error("ERR the pattern is too long for a collection of this size");
     reply.array(2);
     reply.bulk("0");
     reply.array(std::ssize(found) * (kind == Collection::Kind::Set ? 1 : 2));
-    for (const Entry *const entry : found) {
-        reply.bulk(entry->name);
+    for (const Item &item : found) {
+        reply.bulk(item.name());
         if (kind != Collection::Kind::Set)
-            reply.bulk(kind == Collection::Kind::Hash ? entry->value : scoreText(entry->score));
+            reply.bulk(kind == Collection::Kind::Hash ? item.value() : scoreText(item.score()));
     }
 }
 

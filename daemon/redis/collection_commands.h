@@ -4,48 +4,51 @@
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/key_context.h"
 
-#include <QHash>
-
 /// What the commands for hashes, sets, sorted sets and lists have in common.
 namespace dynakv::redis {
 
 using Entry = Collection::Entry;
 using Entries = std::vector<Entry>;
+using Item = CollectionText::Item;
+using Span = CollectionText::Span;
 
-/// Finds entries by their names. The entries must outlive it, and change only through add().
-class NameIndex
+/// A name of a command, with the entry that the collection has for it.
+struct Named
+{
+    QByteArray name = {};
+    std::optional<Item> stored = {};
+};
+/// The different names of a command. It can have a name several times.
+class Names
 {
 public:
-    /// With many \a lookups it builds a hash table, and otherwise it searches.
-    NameIndex(const Entries &entries, std::size_t lookups);
+    /// The first of \a words is a name, and the next one follows at the distance \a step.
+    Names(const CollectionText &collection, std::span<const QByteArray> words, std::size_t step);
 
-    /// Returns the index of \a name, or nothing.
-    [[nodiscard]] std::optional<std::size_t> find(const QByteArray &name) const;
-    /// Appends \a entry to \a entries, which are those of this index.
-    void add(Entries &entries, Entry entry);
+    /// Returns the different names, in the order of their bytes.
+    [[nodiscard]] const std::vector<Named> &all() const { return m_all; }
+    /// Returns the index of \a name in all().
+    [[nodiscard]] std::size_t indexOf(const QByteArray &name) const;
 
 private:
-    const Entries &m_entries;
-    std::optional<QHash<QByteArray, std::size_t>> m_table = {};
-};
-
-/// Returns the entry \a name, or null.
-const Entry *findEntry(const Collection &collection, const QByteArray &name);
-
-/// The entries from `begin` up to, but not including, `end`.
-struct Span
-{
-    std::size_t begin = 0;
-    std::size_t end = 0;
-
-    /// Returns the entries from the index \a first to \a last of \a size. A negative index counts
-    /// from the end.
-    static Span ofIndexes(qint64 first, qint64 last, std::size_t size);
-    [[nodiscard]] qint64 size() const { return static_cast<qint64>(end - begin); }
+    std::vector<Named> m_all;
 };
 
 /// Removes the entries of \a span.
-void removeSpan(Span span, KeyContext &keyContext, Reply &reply);
+void removeSpan(const CollectionText &collection, Span span, KeyContext &keyContext, Reply &reply);
+/// Returns the first or last \a count entries, or all if there are fewer.
+Span spanAtEnd(const CollectionText &collection, bool isLast, qint64 count);
+/// Calls \a visit for the entries of \a span.
+void visitSpan(const CollectionText &collection, Span span, bool isReverse, const auto &visit)
+{
+    if (!isReverse)
+        return collection.forEach(span, visit);
+    while (span.end > span.begin) {
+        const Item item = collection.itemBefore(span.end);
+        visit(item);
+        span.end = item.at;
+    }
+}
 /// Reads the count of a command that pops. Otherwise it writes an error to \a reply.
 std::optional<qint64> readPopCount(const QByteArray &text, Reply &reply);
 

@@ -263,7 +263,11 @@ void handlers::keys(Args &args, Session &session)
 
 void handlers::dbsize(Args &, Session &session)
 {
-    beginSearch(Search::Kind::Count, "*", 0, session);
+    const auto count = session.store.countAlone(session.state.prefix);
+    if (!count)
+        beginSearch(Search::Kind::Count, "*", 0, session);
+    else if (session.allows(session.state.prefix, false))
+        session.reply().integer(*count);
 }
 
 void handlers::flushdb(Args &args, Session &session)

@@ -13,23 +13,21 @@ constexpr auto kHash = Collection::Kind::Hash;
 
 /// Stores the \a pairs of fields and values. Returns the number of new fields, or nothing after an
 /// error.
-std::optional<qint64> storeFields(std::span<const QByteArray> pairs, KeyContext &keyContext,
-                                  Reply &reply)
+std::optional<qint64> storeFields(const CollectionText &hash, std::span<const QByteArray> pairs,
+                                  KeyContext &keyContext, Reply &reply)
 {
-    qint64 added = 0;
-    const bool isStored = keyContext.editCollection(pairs, reply, [&](Entries &entries) {
-        NameIndex index(entries, pairs.size() / 2);
-        for (std::size_t i = 0; i < pairs.size(); i += 2) {
-            if (const auto at = index.find(pairs[i])) {
-                entries[*at].value = pairs[i + 1];
-            } else {
-                index.add(entries, {pairs[i], pairs[i + 1]});
-                ++added;
-            }
-        }
-        return true;
-    });
-    return isStored ? std::optional(added) : std::nullopt;
+    const Names names(hash, pairs, 2);
+    CollectionText::Edit edit;
+    for (const Named &each : names.all()) {
+        edit.added.push_back({each.name});
+        if (each.stored)
+            edit.removed.push_back(each.stored->span());
+    }
+    for (std::size_t i = 0; i < pairs.size(); i += 2)
+        edit.added[names.indexOf(pairs[i])].value = pairs[i + 1];
+    const qint64 added = std::ssize(edit.added) - std::ssize(edit.removed);
+    return keyContext.editCollection(hash, std::move(edit), reply) ? std::optional(added)
+                                                                   : std::nullopt;
 }
 
 std::optional<qint64> setFields(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -38,19 +36,17 @@ std::optional<qint64> setFields(const Args &args, KeyContext &keyContext, Reply 
         reply.error(wrongArity(args[0].toLower()));
         return std::nullopt;
     }
-    return keyContext.collection(kHash, reply)
-               ? storeFields(std::span(args).subspan(2), keyContext, reply)
-               : std::nullopt;
+    const auto hash = keyContext.collection(kHash, reply);
+    return hash ? storeFields(*hash, std::span(args).subspan(2), keyContext, reply) : std::nullopt;
 }
 
-void tellFields(QByteArray Entry::*part, KeyContext &keyContext, Reply &reply)
+void tellFields(QByteArray (Item::*part)() const, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const hash = keyContext.collection(kHash, reply);
+    const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    reply.array(std::ssize(hash->entries));
-    for (const Entry &entry : hash->entries)
-        reply.bulk(entry.*part);
+    reply.array(hash->count(hash->all()));
+    hash->forEach(hash->all(), [&](const Item &item) { reply.bulk((item.*part)()); });
 }
 
 } // namespace
@@ -69,42 +65,38 @@ void handlers::hmset(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::hsetnx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const hash = keyContext.collection(kHash, reply);
-    if (hash && findEntry(*hash, args[2]))
+    const auto hash = keyContext.collection(kHash, reply);
+    if (hash && hash->find(args[2]))
         reply.integer(0);
-    else if (hash && storeFields(std::span(args).subspan(2), keyContext, reply))
+    else if (hash && storeFields(*hash, std::span(args).subspan(2), keyContext, reply))
         reply.integer(1);
 }
 
 void handlers::hget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const hash = keyContext.collection(kHash, reply);
-    if (const Entry *const entry = hash ? findEntry(*hash, args[2]) : nullptr)
-        reply.bulk(entry->value);
+    const auto hash = keyContext.collection(kHash, reply);
+    if (const auto entry = hash ? hash->find(args[2]) : std::nullopt)
+        reply.bulk(entry->value());
     else if (hash)
         reply.null();
 }
 
 void handlers::hmget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const hash = keyContext.collection(kHash, reply);
+    const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    const NameIndex index(hash->entries, args.size() - 2);
-    std::vector<const QByteArray *> values;
+    const auto found = hash->findAll(std::span(args).subspan(2));
     qsizetype bytes = 0;
-    for (const QByteArray &name : std::span(args).subspan(2)) {
-        const auto at = index.find(name);
-        values.push_back(at ? &hash->entries[*at].value : nullptr);
-        bytes += at ? values.back()->size() : 0;
-    }
+    for (const std::optional<Item> &item : found)
+        bytes += item ? item->valueJson.size() - 2 : 0;
     // A large field can be named many times.
     if (bytes > std::max(keyContext.valueBytesMax(), keyContext.value().size()))
         return reply.error(kReplyTooLarge);
-    reply.array(std::ssize(values));
-    for (const QByteArray *const value : values) {
-        if (value)
-            reply.bulk(*value);
+    reply.array(std::ssize(found));
+    for (const std::optional<Item> &item : found) {
+        if (item)
+            reply.bulk(item->value());
         else
             reply.null();
     }
@@ -112,14 +104,14 @@ void handlers::hmget(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::hgetall(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const hash = keyContext.collection(kHash, reply);
+    const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    reply.map(std::ssize(hash->entries));
-    for (const Entry &entry : hash->entries) {
-        reply.bulk(entry.name);
-        reply.bulk(entry.value);
-    }
+    reply.map(hash->count(hash->all()));
+    hash->forEach(hash->all(), [&reply](const Item &item) {
+        reply.bulk(item.name());
+        reply.bulk(item.value());
+    });
 }
 
 void handlers::hdel(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -129,8 +121,8 @@ void handlers::hdel(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::hexists(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (const Collection *const hash = keyContext.collection(kHash, reply))
-        reply.integer(findEntry(*hash, args[2]) ? 1 : 0);
+    if (const auto hash = keyContext.collection(kHash, reply))
+        reply.integer(hash->find(args[2]) ? 1 : 0);
 }
 
 void handlers::hlen(const Args &, KeyContext &keyContext, Reply &reply)
@@ -140,19 +132,19 @@ void handlers::hlen(const Args &, KeyContext &keyContext, Reply &reply)
 
 void handlers::hkeys(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellFields(&Entry::name, keyContext, reply);
+    tellFields(&Item::name, keyContext, reply);
 }
 
 void handlers::hvals(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    tellFields(&Entry::value, keyContext, reply);
+    tellFields(&Item::value, keyContext, reply);
 }
 
 void handlers::hstrlen(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (const Collection *const hash = keyContext.collection(kHash, reply)) {
-        const Entry *const entry = findEntry(*hash, args[2]);
-        reply.integer(entry ? entry->value.size() : 0);
+    if (const auto hash = keyContext.collection(kHash, reply)) {
+        const auto entry = hash->find(args[2]);
+        reply.integer(entry ? entry->value().size() : 0);
     }
 }
 
@@ -161,17 +153,17 @@ void handlers::hincrby(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto amount = toInteger(args[3]);
     if (!amount)
         return reply.error(kNotAnInteger);
-    const Collection *const hash = keyContext.collection(kHash, reply);
+    const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    const Entry *const entry = findEntry(*hash, args[2]);
-    const auto old = entry ? toInteger(entry->value) : 0;
+    const auto entry = hash->find(args[2]);
+    const auto old = entry ? toInteger(entry->value()) : 0;
     qint64 sum = 0;
     if (!old)
         reply.error("ERR hash value is not an integer");
     else if (qAddOverflow(*old, *amount, &sum))
         reply.error(kOverflow);
-    else if (storeFields(Args{args[2], QByteArray::number(sum)}, keyContext, reply))
+    else if (storeFields(*hash, Args{args[2], QByteArray::number(sum)}, keyContext, reply))
         reply.integer(sum);
 }
 
@@ -180,15 +172,15 @@ void handlers::hincrbyfloat(const Args &args, KeyContext &keyContext, Reply &rep
     const auto amount = toFloat(args[3]);
     if (!amount || std::isinf(*amount))
         return reply.error(amount ? "ERR value is NaN or Infinity" : +kNotAFloat);
-    const Collection *const hash = keyContext.collection(kHash, reply);
+    const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    const Entry *const entry = findEntry(*hash, args[2]);
-    const auto old = entry ? toFloat(entry->value) : 0.0L;
+    const auto entry = hash->find(args[2]);
+    const auto old = entry ? toFloat(entry->value()) : 0.0L;
     const auto sum = old ? floatSum(*old, *amount) : std::nullopt;
     if (!sum)
         reply.error(old ? +kNotFinite : "ERR hash value is not a float");
-    else if (storeFields(Args{args[2], *sum}, keyContext, reply))
+    else if (storeFields(*hash, Args{args[2], *sum}, keyContext, reply))
         reply.bulk(*sum);
 }
 

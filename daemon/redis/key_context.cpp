@@ -45,60 +45,32 @@ bool KeyContext::expectString(Reply &reply) const
     return !m_kind;
 }
 
-const Collection *KeyContext::collection(Collection::Kind kind, Reply &reply)
+std::optional<CollectionText> KeyContext::collection(Collection::Kind kind, Reply &reply)
 {
     if (m_exists && m_kind != kind) {
         reply.error(kWrongType);
-        return nullptr;
+        return std::nullopt;
     }
-    if (!m_exists) {
-        m_collection = Collection{kind};
-        m_jsonBytesMax = 2;
-    } else if (!m_collection) {
-        // Parsing takes about 25 ms for each MiB, which other connections must not wait for.
-        if (!isLongRun && m_value.size() > core::kShortBytesMax) {
-            reachLimit("ERR the collection is too large for this thread");
-            return nullptr;
-        }
-        auto parsed = Collection::fromJson(kind, m_value);
-        if (!parsed) {
-            reply.error("ERR the stored value is damaged: " + parsed.error().message);
-            return nullptr;
-        }
-        m_collection = *std::move(parsed);
-        m_jsonBytesMax = m_value.size();
-    }
-    m_collectionWork += std::ssize(m_collection->entries);
-    return &*m_collection;
+    constexpr qsizetype kScannedBytesPerWork = 64;
+    m_collectionWork += m_value.size() / kScannedBytesPerWork;
+    return CollectionText(kind, m_value);
 }
 
-bool KeyContext::editCollection(std::span<const QByteArray> added, Reply &reply,
-                                const CollectionEdit &edit)
+bool KeyContext::editCollection(const CollectionText &collection, CollectionText::Edit edit,
+                                Reply &reply)
 {
-    // An escape has six characters. The rest is for separators, and for a number that grows.
-    constexpr qsizetype kNumberBytesMax = 400;
-    qsizetype bytesMax = m_jsonBytesMax;
-    for (const QByteArray &word : added)
-        bytesMax += 6 * word.size() + kNumberBytesMax;
-    // Only near the limit is the text written now, to know its size.
-    const bool mayExceed = !added.empty() && bytesMax > m_valueBytesMax;
-    std::optional<Collection> before = mayExceed ? m_collection : std::nullopt;
-    if (!edit(m_collection->entries))
+    if (edit.isEmpty())
         return true;
-    m_collection->sort();
-    if (mayExceed) {
-        bytesMax = m_collection->toJson().size();
-        m_collectionWork += bytesMax;
-        if (bytesMax > m_valueBytesMax) {
-            m_collection = std::move(before);
-            reply.error(kCollectionTooLarge);
-            return false;
-        }
+    const bool adds = !edit.added.empty();
+    QByteArray json = collection.edited(std::move(edit));
+    if (adds && json.size() > m_valueBytesMax) {
+        reply.error(kCollectionTooLarge);
+        return false;
     }
-    m_jsonBytesMax = bytesMax;
+    m_value = std::move(json);
     m_exists = m_hasNewValue = true;
-    m_kind = m_collection->kind;
-    if (m_collection->entries.empty())
+    m_kind = collection.kind();
+    if (m_value.isEmpty())
         remove();
     return true;
 }
@@ -106,7 +78,6 @@ bool KeyContext::editCollection(std::span<const QByteArray> added, Reply &reply,
 QByteArray &KeyContext::edit()
 {
     m_kind.reset();
-    m_collection.reset();
     m_exists = m_hasNewValue = true;
     return m_value;
 }
@@ -138,7 +109,7 @@ core::Change KeyContext::change() const
     if (!m_exists)
         return {m_live ? Kind::Delete : Kind::None};
     if (m_hasNewValue && m_kind)
-        return {Kind::Value, m_collection->toJson(), text::contentTypeOf(*m_kind), m_expiresAtMs};
+        return {Kind::Value, m_value, text::contentTypeOf(*m_kind), m_expiresAtMs};
     if (m_hasNewValue) {
         return {Kind::Value, m_value,
                 text::isStoredAsJson(m_value) ? QByteArray()

@@ -4,16 +4,14 @@
 #include "daemon/core/data/update.h"
 #include "daemon/redis/lua_sandbox.h"
 #include "daemon/redis/resp.h"
-#include "shared/text/collection.h"
-#include <span>
+#include "shared/text/collection_text.h"
 
 namespace dynakv::redis {
 
 using text::Collection;
+using text::CollectionText;
 
 /// One key while commands run on it. It has no effect outside itself.
-///
-/// A collection is parsed when a command needs it, and written once for all commands.
 ///
 /// A string is stored as JSON if it is valid JSON, no string, and has no outer white space. All
 /// others are stored as raw bytes. So REST can read counters and objects, and no byte changes.
@@ -38,27 +36,24 @@ public:
     [[nodiscard]] std::optional<Collection::Kind> kind() const { return m_kind; }
     /// Returns false if the key has a collection, and then writes WRONGTYPE to \a reply.
     [[nodiscard]] bool expectString(Reply &reply) const;
-    /// The string. Empty if the key does not exist.
+    /// The string, or the text of a collection. Empty if the key does not exist.
     [[nodiscard]] const QByteArray &value() const { return m_value; }
     /// Unix ms. 0: never.
     [[nodiscard]] qint64 expiresAtMs() const { return m_expiresAtMs; }
 
-    /// Returns the collection, which is empty if the key does not exist. Returns null if the key
-    /// has another kind, and then writes WRONGTYPE to \a reply.
-    [[nodiscard]] const Collection *collection(Collection::Kind kind, Reply &reply);
+    /// Returns the collection, which is empty if the key does not exist. Returns nothing if the key
+    /// has another kind, and then writes WRONGTYPE to \a reply. It is valid until the key changes.
+    [[nodiscard]] std::optional<CollectionText> collection(Collection::Kind kind, Reply &reply);
     /// A measure for the work of the commands on a collection, comparable to bytes.
     [[nodiscard]] qsizetype collectionWork() const { return m_collectionWork; }
     void addWork(qsizetype bytes) { m_collectionWork += bytes; }
 
     /// Creates the key if needed, and returns its string for a change. The expiry stays.
     QByteArray &edit();
-    using CollectionEdit = std::function<bool(std::vector<Collection::Entry> &entries)>;
-    /// Lets \a edit change the entries of the last collection(). It returns whether it has changed
-    /// them, and may leave them in any order. Without entries, the key is deleted. \a added are the
-    /// words whose bytes \a edit may add. If the result would be too large, nothing is changed:
-    /// then this function writes an error to \a reply, and returns false.
-    bool editCollection(std::span<const QByteArray> added, Reply &reply,
-                        const CollectionEdit &edit);
+    /// Applies \a edit to \a collection, the result of collection(). Without entries, the key is
+    /// deleted. If the result would be too large, nothing is changed: then this function writes an
+    /// error to \a reply, and returns false.
+    bool editCollection(const CollectionText &collection, CollectionText::Edit edit, Reply &reply);
     /// A time that has passed deletes the key. The key must exist.
     void expireAt(qint64 atMs);
     void persist();
@@ -89,8 +84,6 @@ private:
     QByteArray m_value = {};
     qint64 m_expiresAtMs = 0;
     std::optional<Collection::Kind> m_kind = {};
-    std::optional<Collection> m_collection = {}; ///< If it is set, m_value can be outdated.
-    qsizetype m_jsonBytesMax = 0;                ///< The text of m_collection is not larger.
     qsizetype m_collectionWork = 0;
     bool m_hasNewValue = false;
     bool m_hasNewExpiry = false;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/redis_databases.h"
+
 #include <QByteArray>
 
 /// Where the keys of Redis clients are in the store.
 namespace dynakv::redis {
 
-inline constexpr int kDatabases = 16;
+inline constexpr int kDatabases = base::api::kRedisDatabases;
 /// A loaded script is stored under this prefix and its SHA-1.
 inline constexpr char kScriptsPrefix[] = "redis/scripts/";
 /// A script or transaction without a key runs at the home of this key, and cannot change it.

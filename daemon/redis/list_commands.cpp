@@ -11,20 +11,17 @@ enum class End : quint8 { Left, Right };
 
 void pushElements(End end, const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const list = keyContext.collection(kList, reply);
-    const auto names = std::span(args).subspan(2);
-    const auto push = [&](Entries &entries) {
-        Entries added;
-        for (const QByteArray &name : names)
-            added.push_back({name});
-        if (end == End::Left)
-            entries.insert(entries.begin(), added.rbegin(), added.rend());
-        else
-            entries.insert(entries.end(), added.begin(), added.end());
-        return true;
-    };
-    if (list && keyContext.editCollection(names, reply, push))
-        reply.integer(std::ssize(list->entries));
+    const auto list = keyContext.collection(kList, reply);
+    if (!list)
+        return;
+    CollectionText::Edit edit{.listPlace = end == End::Left ? list->begin() : list->end()};
+    for (const QByteArray &name : std::span(args).subspan(2))
+        edit.added.push_back({name});
+    if (end == End::Left)
+        std::ranges::reverse(edit.added);
+    const qint64 size = list->count(list->all()) + std::ssize(edit.added);
+    if (keyContext.editCollection(*list, std::move(edit), reply))
+        reply.integer(size);
 }
 
 void popElements(End end, const Args &args, KeyContext &keyContext, Reply &reply)
@@ -33,27 +30,28 @@ void popElements(End end, const Args &args, KeyContext &keyContext, Reply &reply
         return reply.error(wrongArity(args[0].toLower()));
     const bool hasCount = args.size() == 3;
     const auto wanted = hasCount ? readPopCount(args[2], reply) : 1;
-    const Collection *const list = wanted ? keyContext.collection(kList, reply) : nullptr;
+    const auto list = wanted ? keyContext.collection(kList, reply) : std::nullopt;
     if (!list)
         return;
     if (!keyContext.exists())
         return hasCount ? reply.nullArray() : reply.null();
-    const std::size_t size = list->entries.size();
-    const std::size_t count = std::min(static_cast<std::size_t>(*wanted), size);
+    const Span span = spanAtEnd(*list, end == End::Right, *wanted);
     if (hasCount)
-        reply.array(static_cast<qint64>(count));
-    for (std::size_t i = 0; i < count; ++i)
-        reply.bulk(list->entries[end == End::Left ? i : size - 1 - i].name);
-    removeSpan(end == End::Left ? Span{0, count} : Span{size - count, size}, keyContext, reply);
+        reply.array(list->count(span));
+    visitSpan(*list, span, end == End::Right,
+              [&reply](const Item &item) { reply.bulk(item.name()); });
+    removeSpan(*list, span, keyContext, reply);
 }
 
-/// Returns the position that \a index names in \a list. A negative one counts from the end.
-std::optional<std::size_t> positionIn(const Collection &list, qint64 index)
+/// Returns the element that \a index names in \a list. A negative one counts from the end.
+std::optional<Item> elementOf(const CollectionText &list, qint64 index)
 {
-    const qint64 size = std::ssize(list.entries);
-    if (index < -size || index >= size)
-        return std::nullopt;
-    return static_cast<std::size_t>(index < 0 ? index + size : index);
+    if (index >= 0) {
+        const auto at = list.moved(list.begin(), index, list.all());
+        return at < list.end() ? std::optional(list.itemAt(at)) : std::nullopt;
+    }
+    const auto behind = list.moved(list.end(), index + 1, list.all());
+    return behind > list.begin() ? std::optional(list.itemBefore(behind)) : std::nullopt;
 }
 
 } // namespace
@@ -89,45 +87,40 @@ void handlers::lrange(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto last = toInteger(args[3]);
     if (!first || !last)
         return reply.error(kNotAnInteger);
-    const Collection *const list = keyContext.collection(kList, reply);
+    const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;
-    const Span span = Span::ofIndexes(*first, *last, list->entries.size());
-    reply.array(span.size());
-    for (std::size_t i = span.begin; i < span.end; ++i)
-        reply.bulk(list->entries[i].name);
+    const Span span = list->spanOf(*first, *last);
+    reply.array(list->count(span));
+    list->forEach(span, [&reply](const Item &item) { reply.bulk(item.name()); });
 }
 
 void handlers::lindex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const list = keyContext.collection(kList, reply);
+    const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;
     const auto index = toInteger(args[2]);
     if (!index && keyContext.exists())
         reply.error(kNotAnInteger);
-    else if (const auto at = positionIn(*list, index.value_or(0)))
-        reply.bulk(list->entries[*at].name);
+    else if (const auto item = elementOf(*list, index.value_or(0)))
+        reply.bulk(item->name());
     else
         reply.null();
 }
 
 void handlers::lset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const list = keyContext.collection(kList, reply);
+    const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;
     const auto index = toInteger(args[2]);
     if (!keyContext.exists() || !index)
         return reply.error(keyContext.exists() ? +kNotAnInteger : kNoSuchKey);
-    const auto at = positionIn(*list, *index);
-    if (!at)
+    const auto item = elementOf(*list, *index);
+    if (!item)
         return reply.error("ERR index out of range");
-    const auto replace = [&](Entries &entries) {
-        entries[*at].name = args[3];
-        return true;
-    };
-    if (keyContext.editCollection(std::span(args).subspan(3), reply, replace))
+    if (keyContext.editCollection(*list, {{item->span()}, {{args[3]}}, item->at}, reply))
         reply.ok();
 }
 
@@ -136,23 +129,19 @@ void handlers::lrem(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto count = toInteger(args[2]);
     if (!count)
         return reply.error(kNotAnInteger);
-    if (!keyContext.collection(kList, reply))
+    const auto list = keyContext.collection(kList, reply);
+    if (!list)
         return;
-    qint64 removed = 0;
-    keyContext.editCollection({}, reply, [&](Entries &entries) {
-        // A negative count removes from the end, and 0 removes all.
-        const auto goes = [&](const Entry &each) {
-            const bool isLast = *count != 0 && (removed == *count || -removed == *count);
-            return !isLast && each.name == args[3] && ++removed > 0;
-        };
-        if (*count < 0)
-            entries.erase(entries.begin(),
-                          std::remove_if(entries.rbegin(), entries.rend(), goes).base());
-        else
-            std::erase_if(entries, goes);
-        return removed > 0;
+    // A negative count removes from the end, and 0 removes all.
+    CollectionText::Edit edit;
+    visitSpan(*list, list->all(), *count < 0, [&](const Item &item) {
+        const qint64 removed = std::ssize(edit.removed);
+        const bool isDone = *count != 0 && (removed == *count || -removed == *count);
+        if (!isDone && item.name() == args[3])
+            edit.removed.push_back(item.span());
     });
-    reply.integer(removed);
+    reply.integer(std::ssize(edit.removed));
+    keyContext.editCollection(*list, std::move(edit), reply);
 }
 
 void handlers::ltrim(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -161,16 +150,13 @@ void handlers::ltrim(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto last = toInteger(args[3]);
     if (!first || !last)
         return reply.error(kNotAnInteger);
-    const Collection *const list = keyContext.collection(kList, reply);
+    const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;
-    const Span kept = Span::ofIndexes(*first, *last, list->entries.size());
+    const Span kept = list->spanOf(*first, *last);
     // As in Redis, WATCH sees a change even if the list keeps all entries.
-    keyContext.editCollection({}, reply, [kept](Entries &entries) {
-        entries.resize(kept.end);
-        entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(kept.begin));
-        return true;
-    });
+    keyContext.editCollection(*list, {{{list->begin(), kept.begin}, {kept.end, list->end()}}},
+                              reply);
     reply.ok();
 }
 

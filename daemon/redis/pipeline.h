@@ -76,7 +76,10 @@ public:
     /// Whether the last start() has left a task that lacks space for its reply.
     [[nodiscard]] bool waitsForSpace() const { return m_waitsForSpace; }
     /// Whether a task for \a key has not ended yet.
-    [[nodiscard]] bool has(const QByteArray &key) const { return m_lanes.contains(key); }
+    [[nodiscard]] bool has(const QByteArray &key) const
+    {
+        return !m_lanes.isEmpty() && m_lanes.contains(key);
+    }
     [[nodiscard]] qsizetype commandBytes() const { return m_commandBytes; }
     /// Returns the size of the replies that wait for earlier ones, and of those that are expected.
     [[nodiscard]] qsizetype replyBytes() const { return m_replyBytes; }

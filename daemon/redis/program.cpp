@@ -69,7 +69,7 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext)
         qsizetype valueBytes = 0;
         for (CommandReader reader(program.commands); const auto args = reader.next();) {
             appendSized(replies, [&] { runCommand(*args, keyContext, reply); });
-            valueBytes += keyContext.value().size();
+            valueBytes += keyContext.kind() ? 0 : keyContext.value().size();
             if (valueBytes + keyContext.collectionWork() + replies.size() >= core::kGroupBytesMax)
                 break;
         }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <cstdio>
 
 namespace dynakv::redis {
@@ -79,6 +80,8 @@ QByteArray causeOf(QByteArray error)
 
 QByteArray scoreText(double score)
 {
+    if (score != 0 && std::abs(score) < 1e17 && score == std::trunc(score))
+        return QByteArray::number(static_cast<qint64>(score)); // The same text, and much faster.
     std::array<char, 32> digits{};
     return {digits.data(), std::snprintf(digits.data(), digits.size(), "%.17g", score)};
 }

@@ -23,9 +23,9 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
 {
     // A read can see a write that is under way, and the next one can miss it. Then the client
     // computes its transaction from a value that EXEC does not check.
-    store.onRead = [this](const QByteArray &key, const Store::Found &found) {
+    store.onRead = [this](const QByteArray &key, const core::Record *live) {
         if (state.watch && state.watch->key == key && state.watch->state != Watch::kUnread &&
-            state.watch->state != KeyContext::stateOf(found.live()))
+            state.watch->state != KeyContext::stateOf(live))
             state.watch->state = Watch::kChanged;
     };
 }
@@ -190,6 +190,20 @@ Pipeline::Task Session::taskFor(const QByteArray &key, bool isWrite) const
     return {{key, {}, state.isResp3, context.valueBytesMax}, isWrite};
 }
 
+bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key,
+                        QByteArray &replies)
+{
+    const auto read = [&](const core::Record *live) {
+        KeyContext keyContext(key, live, store.wallMs(), context.valueBytesMax);
+        Reply writer(replies, state.isResp3);
+        command.onKey(args, keyContext, writer);
+    };
+    if (command.firstKey != 0)
+        return !m_pipeline.has(key) && store.readAlone(key, std::cref(read));
+    read(nullptr);
+    return true;
+}
+
 void Session::runOnKey(const Command &command, const Args &args)
 {
     if (state.transaction)
@@ -197,15 +211,10 @@ void Session::runOnKey(const Command &command, const Args &args)
     const bool hasKey = command.keysEnd(args) > 0;
     const QByteArray key = hasKey ? state.prefix + args[static_cast<std::size_t>(command.firstKey)]
                                   : QByteArray(kNoKey);
-    if (!command.has(Command::Writes) && !(hasKey && m_pipeline.has(key))) {
-        if (const auto found = hasKey ? store.readAlone(key) : Store::Found{{}, store.wallMs()}) {
-            KeyContext keyContext(key, found->live(), found->wallMs, context.valueBytesMax);
-            Reply writer = reply();
-            command.onKey(args, keyContext, writer);
-            if (!keyContext.needsMoreEffort && host.reserveReplies(replyBytes() + m_reply.size()))
-                return;
-            m_reply.clear(); // The command waits in the pipeline for space or for another thread.
-        }
+    if (!command.has(Command::Writes) && readAlone(command, args, key, m_reply)) {
+        if (hasSpaceFor(m_reply.size()))
+            return;
+        m_reply.clear(); // The command waits in the pipeline for space.
     }
     Pipeline::Task task = taskFor(key, command.has(Command::Writes));
     if (command.isHeavy(args))

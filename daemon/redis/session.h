@@ -100,6 +100,15 @@ public:
     bool allows(const QByteArray &prefix, bool isWrite);
     /// Returns a task without commands, for the stored \a key.
     [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, bool isWrite) const;
+    /// Runs a \a command that only reads the stored \a key, and appends its reply to \a replies.
+    /// Returns false instead if it has to wait for earlier commands or for other members.
+    bool readAlone(const Command &command, const Args &args, const QByteArray &key,
+                   QByteArray &replies);
+    /// Reserves the memory for a reply of \a bytes. Returns false if there is none.
+    [[nodiscard]] bool hasSpaceFor(qsizetype bytes)
+    {
+        return host.reserveReplies(replyBytes() + bytes);
+    }
     /// Runs a command with Command::onKey. After MULTI it queues the command instead.
     void runOnKey(const Command &command, const Args &args);
     void run(std::span<Pipeline::Task> tasks, Pipeline::Join join = {})

@@ -5,64 +5,65 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 
 namespace dynakv::redis {
 namespace {
 
 constexpr auto kSet = Collection::Kind::Set;
 
-const Entry &randomEntry(const Collection &set)
+/// Returns up to \a count different members, in the order of the set.
+std::vector<Item> randomMembers(const CollectionText &set, qint64 count)
 {
-    const quint64 size = set.entries.size();
-    return set.entries[QRandomGenerator::global()->bounded(size)];
-}
-
-/// Returns up to \a count different members.
-Args randomMembers(const Collection &set, qint64 count)
-{
-    Entries chosen;
-    std::sample(set.entries.begin(), set.entries.end(), std::back_inserter(chosen),
-                std::min<qint64>(count, std::ssize(set.entries)), *QRandomGenerator::global());
-    Args names;
-    for (const Entry &entry : chosen)
-        names.push_back(entry.name);
-    return names;
+    // The algorithm of Floyd needs one random number for each member that it chooses.
+    const qint64 size = set.count(set.all());
+    std::set<qint64> indexes;
+    for (qint64 last = size - std::min(count, size); last < size; ++last) {
+        if (!indexes.insert(QRandomGenerator::global()->bounded(last + 1)).second)
+            indexes.insert(last);
+    }
+    std::vector<Item> chosen;
+    CollectionText::At at = set.begin();
+    for (qint64 reached = 0; const qint64 index : indexes) {
+        at = set.moved(at, index - std::exchange(reached, index), set.all());
+        chosen.push_back(set.itemAt(at));
+    }
+    return chosen;
 }
 
 /// Answers SRANDMEMBER with a negative count, for which a member can come several times.
-void tellRepeatedMembers(const Collection &set, qint64 count, qsizetype bytesMax, Reply &reply)
+void tellRepeatedMembers(const CollectionText &set, qint64 count, qsizetype bytesMax, Reply &reply)
 {
     constexpr qsizetype kFrameBytes = 16;
-    std::vector<const Entry *> chosen;
-    for (qsizetype bytes = 0; std::ssize(chosen) < count && !set.entries.empty();) {
-        bytes += chosen.emplace_back(&randomEntry(set))->name.size() + kFrameBytes;
+    Args names;
+    set.forEach(set.all(), [&names](const Item &item) { names.push_back(item.name()); });
+    std::vector<const QByteArray *> chosen;
+    for (qsizetype bytes = 0; std::ssize(chosen) < count && !names.empty();) {
+        const quint64 index = QRandomGenerator::global()->bounded(quint64{names.size()});
+        bytes += chosen.emplace_back(&names[index])->size() + kFrameBytes;
         if (bytes > bytesMax)
             return reply.error(kReplyTooLarge);
     }
     reply.array(std::ssize(chosen));
-    for (const Entry *const entry : chosen)
-        reply.bulk(entry->name);
+    for (const QByteArray *const name : chosen)
+        reply.bulk(*name);
 }
 
 } // namespace
 
 void handlers::sadd(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (!keyContext.collection(kSet, reply))
+    const auto members = keyContext.collection(kSet, reply);
+    if (!members)
         return;
-    const auto names = std::span(args).subspan(2);
-    qint64 added = 0;
-    const auto add = [&](Entries &entries) {
-        NameIndex index(entries, names.size());
-        for (const QByteArray &name : names) {
-            if (!index.find(name)) {
-                index.add(entries, {name});
-                ++added;
-            }
-        }
-        return added > 0;
-    };
-    if (keyContext.editCollection(names, reply, add))
+    const Names names(*members, std::span(args).subspan(2), 1);
+    CollectionText::Edit edit;
+    for (const Named &each : names.all()) {
+        if (!each.stored)
+            edit.added.push_back({each.name});
+    }
+    const qint64 added = std::ssize(edit.added);
+    if (keyContext.editCollection(*members, std::move(edit), reply))
         reply.integer(added);
 }
 
@@ -73,29 +74,27 @@ void handlers::srem(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::smembers(const Args &, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const members = keyContext.collection(kSet, reply);
+    const auto members = keyContext.collection(kSet, reply);
     if (!members)
         return;
-    reply.set(std::ssize(members->entries));
-    for (const Entry &entry : members->entries)
-        reply.bulk(entry.name);
+    reply.set(members->count(members->all()));
+    members->forEach(members->all(), [&reply](const Item &item) { reply.bulk(item.name()); });
 }
 
 void handlers::sismember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (const Collection *const members = keyContext.collection(kSet, reply))
-        reply.integer(findEntry(*members, args[2]) ? 1 : 0);
+    if (const auto members = keyContext.collection(kSet, reply))
+        reply.integer(members->find(args[2]) ? 1 : 0);
 }
 
 void handlers::smismember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const members = keyContext.collection(kSet, reply);
+    const auto members = keyContext.collection(kSet, reply);
     if (!members)
         return;
-    const NameIndex index(members->entries, args.size() - 2);
     reply.array(std::ssize(args) - 2);
-    for (const QByteArray &name : std::span(args).subspan(2))
-        reply.integer(index.find(name) ? 1 : 0);
+    for (const std::optional<Item> &item : members->findAll(std::span(args).subspan(2)))
+        reply.integer(item ? 1 : 0);
 }
 
 void handlers::scard(const Args &, KeyContext &keyContext, Reply &reply)
@@ -109,21 +108,20 @@ void handlers::spop(const Args &args, KeyContext &keyContext, Reply &reply)
         return reply.error(kSyntaxError);
     const bool hasCount = args.size() == 3;
     const auto count = hasCount ? readPopCount(args[2], reply) : 1;
-    const Collection *const members = count ? keyContext.collection(kSet, reply) : nullptr;
+    const auto members = count ? keyContext.collection(kSet, reply) : std::nullopt;
     if (!members)
         return;
-    const Args names = randomMembers(*members, *count); // They are in the order of the set.
+    const std::vector<Item> chosen = randomMembers(*members, *count);
     if (hasCount)
-        reply.set(std::ssize(names));
-    else if (names.empty())
+        reply.set(std::ssize(chosen));
+    else if (chosen.empty())
         reply.null();
-    for (const QByteArray &name : names)
-        reply.bulk(name);
-    keyContext.editCollection({}, reply, [&names](Entries &entries) {
-        return std::erase_if(entries, [&names](const Entry &each) {
-                   return std::binary_search(names.begin(), names.end(), each.name);
-               }) > 0;
-    });
+    CollectionText::Edit edit;
+    for (const Item &item : chosen) {
+        reply.bulk(item.name());
+        edit.removed.push_back(item.span());
+    }
+    keyContext.editCollection(*members, std::move(edit), reply);
 }
 
 void handlers::srandmember(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -136,18 +134,18 @@ void handlers::srandmember(const Args &args, KeyContext &keyContext, Reply &repl
     if (*count == std::numeric_limits<qint64>::min())
         return reply.error("ERR value is out of range, value must between -9223372036854775807 and "
                            "9223372036854775807");
-    const Collection *const members = keyContext.collection(kSet, reply);
+    const auto members = keyContext.collection(kSet, reply);
     if (!members)
         return;
     if (*count < 0)
         return tellRepeatedMembers(*members, -*count, keyContext.valueBytesMax(), reply);
-    const Args names = randomMembers(*members, *count);
+    const std::vector<Item> chosen = randomMembers(*members, *count);
     if (args.size() == 3)
-        reply.array(std::ssize(names));
-    else if (names.empty())
+        reply.array(std::ssize(chosen));
+    else if (chosen.empty())
         reply.null();
-    for (const QByteArray &name : names)
-        reply.bulk(name);
+    for (const Item &item : chosen)
+        reply.bulk(item.name());
 }
 
 void handlers::sscan(const Args &args, KeyContext &keyContext, Reply &reply)

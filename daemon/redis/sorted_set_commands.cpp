@@ -53,26 +53,50 @@ struct Additions
     qint64 changed = 0;
     std::optional<double> lastScore = {}; ///< Nothing if the options have ruled the member out.
 
-    void apply(const AddOptions &options, const Entry &wanted, NameIndex &index, Entries &entries)
+    /// \a held: the score of the member, or nothing if it is missing.
+    void apply(const AddOptions &options, double wanted, std::optional<double> &held)
     {
-        const auto at = index.find(wanted.name);
-        if (at ? options.ifMissing : options.ifPresent)
+        if (held ? options.ifMissing : options.ifPresent)
             return;
-        if (!at) {
-            index.add(entries, wanted);
-            lastScore = wanted.score;
+        if (!held) {
+            lastScore = held = wanted;
             ++added;
             return;
         }
-        double &stored = entries[*at].score;
-        const double score = options.increments ? stored + wanted.score : wanted.score;
-        if ((options.ifLess && score >= stored) || (options.ifGreater && score <= stored))
+        const double score = options.increments ? *held + wanted : wanted;
+        if ((options.ifLess && score >= *held) || (options.ifGreater && score <= *held))
             return;
         lastScore = score;
-        if (score != stored && !std::isnan(score)) {
-            stored = score;
+        if (score != *held && !std::isnan(score)) {
+            held = score;
             ++changed;
         }
+    }
+    /// Returns the edit for the \a pairs of scores and members. \a wanted has those scores.
+    CollectionText::Edit editFor(const AddOptions &options, const CollectionText &members,
+                                 std::span<const QByteArray> pairs,
+                                 const std::vector<double> &wanted)
+    {
+        const Names names(members, pairs.subspan(1), 2);
+        std::vector<std::optional<double>> scores;
+        for (const Named &each : names.all())
+            scores.push_back(each.stored ? std::optional(each.stored->score()) : std::nullopt);
+        std::vector<bool> isChanged(scores.size());
+        for (std::size_t i = 0; i < wanted.size(); ++i) {
+            const std::size_t index = names.indexOf(pairs[2 * i + 1]);
+            const qint64 before = added + changed;
+            apply(options, wanted[i], scores[index]);
+            isChanged[index] = isChanged[index] || added + changed > before;
+        }
+        CollectionText::Edit edit;
+        for (std::size_t i = 0; i < scores.size(); ++i) {
+            const Named &each = names.all()[i];
+            if (isChanged[i])
+                edit.added.push_back({each.name, {}, *scores[i]});
+            if (isChanged[i] && each.stored)
+                edit.removed.push_back(each.stored->span());
+        }
+        return edit;
     }
 };
 
@@ -83,21 +107,17 @@ void addMembers(AddOptions options, const Args &args, KeyContext &keyContext, Re
         words = words.subspan(1);
     if (const char *const fault = options.faultWith(words.size()))
         return reply.error(fault);
-    Entries wanted;
+    std::vector<double> wanted;
     for (std::size_t i = 0; i < words.size(); i += 2) {
         const auto score = toScore(words[i]);
         if (!score)
             return reply.error(kNotAFloat);
-        wanted.push_back({words[i + 1], {}, *score});
+        wanted.push_back(*score);
     }
     Additions done;
-    const auto add = [&](Entries &entries) {
-        NameIndex index(entries, wanted.size());
-        for (const Entry &each : wanted)
-            done.apply(options, each, index, entries);
-        return done.added + done.changed > 0;
-    };
-    if (!keyContext.collection(kSortedSet, reply) || !keyContext.editCollection(words, reply, add))
+    const auto members = keyContext.collection(kSortedSet, reply);
+    if (!members ||
+        !keyContext.editCollection(*members, done.editFor(options, *members, words, wanted), reply))
         return;
     if (!options.increments)
         reply.integer(done.added + (options.countsChanges ? done.changed : 0));
@@ -131,34 +151,32 @@ struct ScoreRange
         reply.error("ERR min or max is not a float");
         return std::nullopt;
     }
-    [[nodiscard]] Span in(const Entries &entries) const
+    [[nodiscard]] Span in(const CollectionText &members) const
     {
-        const auto countUpTo = [&entries](double score, bool includes) {
-            const auto isBefore = [&](const Entry &each) {
-                return includes ? each.score <= score : each.score < score;
-            };
-            return static_cast<std::size_t>(std::ranges::partition_point(entries, isBefore) -
-                                            entries.begin());
+        const auto behind = [&members](CollectionText::At from, double score, bool includes) {
+            return members.partitionPoint(from, [=](const Item &item) {
+                return includes ? item.score() <= score : item.score() < score;
+            });
         };
-        const std::size_t begin = countUpTo(min, excludesMin);
-        return {begin, std::max(begin, countUpTo(max, !excludesMax))};
+        const CollectionText::At begin = behind(members.begin(), min, excludesMin);
+        return {begin, behind(begin, max, !excludesMax)};
     }
 };
 
 /// How the members of a reply have their scores.
 enum class Scores : quint8 { None, Flat, Pairs };
 
-void tellMembers(const Entries &entries, Span span, bool isReverse, Scores scores, Reply &reply)
+void tellMembers(const CollectionText &members, Span span, bool isReverse, Scores scores,
+                 Reply &reply)
 {
-    reply.array(span.size() * (scores == Scores::Flat ? 2 : 1));
-    for (std::size_t i = span.begin; i < span.end; ++i) {
-        const Entry &entry = entries[isReverse ? span.end - 1 - (i - span.begin) : i];
+    reply.array(members.count(span) * (scores == Scores::Flat ? 2 : 1));
+    visitSpan(members, span, isReverse, [&](const Item &item) {
         if (scores == Scores::Pairs)
             reply.array(2);
-        reply.bulk(entry.name);
+        reply.bulk(item.name());
         if (scores != Scores::None)
-            reply.score(entry.score);
-    }
+            reply.score(item.score());
+    });
 }
 
 /// The options of ZRANGE. Its older forms have the first two in their names.
@@ -197,14 +215,16 @@ struct RangeOptions
                                                 : nullptr;
     }
     /// Returns the part of \a span that LIMIT chooses.
-    [[nodiscard]] Span limited(Span span) const
+    [[nodiscard]] Span limited(const CollectionText &members, Span span) const
     {
-        const qint64 skipped = offset < 0 ? span.size() : std::min(offset, span.size());
-        const qint64 left = span.size() - skipped;
-        const qint64 count = limit < 0 ? left : std::min(limit, left);
-        const std::size_t begin =
-            span.begin + static_cast<std::size_t>(isReverse == true ? left - count : skipped);
-        return {begin, begin + static_cast<std::size_t>(count)};
+        if (offset < 0)
+            return {};
+        if (isReverse == true) {
+            const auto end = members.moved(span.end, -offset, span);
+            return {limit < 0 ? span.begin : members.moved(end, -limit, span), end};
+        }
+        const auto begin = members.moved(span.begin, offset, span);
+        return {begin, limit < 0 ? span.end : members.moved(begin, limit, span)};
     }
 };
 
@@ -222,35 +242,32 @@ void tellRange(RangeOptions options, const Args &args, KeyContext &keyContext, R
     } else if (!first || !last) {
         return reply.error(kNotAnInteger);
     }
-    const Collection *const members = keyContext.collection(kSortedSet, reply);
+    const auto members = keyContext.collection(kSortedSet, reply);
     if (!members)
         return;
-    const std::size_t size = members->entries.size();
-    Span span =
-        range ? options.limited(range->in(members->entries)) : Span::ofIndexes(*first, *last, size);
-    if (!range && isReverse)
-        span = {size - span.end, size - span.begin};
+    // From the end, the index i is -1 - i.
+    const Span span = range       ? options.limited(*members, range->in(*members))
+                      : isReverse ? members->spanOf(~*last, ~*first)
+                                  : members->spanOf(*first, *last);
     const Scores scores = reply.isResp3() ? Scores::Pairs : Scores::Flat;
-    tellMembers(members->entries, span, isReverse, options.hasScores ? scores : Scores::None,
-                reply);
+    tellMembers(*members, span, isReverse, options.hasScores ? scores : Scores::None, reply);
 }
 
 void tellRank(bool isReverse, const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const Collection *const members = keyContext.collection(kSortedSet, reply);
-    if (const Entry *const entry = members ? findEntry(*members, args[2]) : nullptr)
-        reply.integer(isReverse ? &members->entries.back() - entry
-                                : entry - members->entries.data());
+    const auto members = keyContext.collection(kSortedSet, reply);
+    if (const auto item = members ? members->find(args[2]) : std::nullopt)
+        reply.integer(members->count(isReverse ? Span{item->next, members->end()}
+                                               : Span{members->begin(), item->at}));
     else if (members)
         reply.null();
 }
 
-void tellScores(std::span<const QByteArray> names, const Collection &members, Reply &reply)
+void tellScores(std::span<const QByteArray> names, const CollectionText &members, Reply &reply)
 {
-    const NameIndex index(members.entries, names.size());
-    for (const QByteArray &name : names) {
-        if (const auto at = index.find(name))
-            reply.score(members.entries[*at].score);
+    for (const std::optional<Item> &item : members.findAll(names)) {
+        if (item)
+            reply.score(item->score());
         else
             reply.null();
     }
@@ -261,15 +278,13 @@ void popMembers(bool isGreatest, const Args &args, KeyContext &keyContext, Reply
     if (args.size() > 3)
         return reply.error(kSyntaxError);
     const auto wanted = args.size() == 3 ? readPopCount(args[2], reply) : 1;
-    const Collection *const members = wanted ? keyContext.collection(kSortedSet, reply) : nullptr;
+    const auto members = wanted ? keyContext.collection(kSortedSet, reply) : std::nullopt;
     if (!members)
         return;
-    const std::size_t size = members->entries.size();
-    const std::size_t count = std::min(static_cast<std::size_t>(*wanted), size);
-    const Span span = isGreatest ? Span{size - count, size} : Span{0, count};
-    tellMembers(members->entries, span, isGreatest,
+    const Span span = spanAtEnd(*members, isGreatest, *wanted);
+    tellMembers(*members, span, isGreatest,
                 reply.isResp3() && args.size() == 3 ? Scores::Pairs : Scores::Flat, reply);
-    removeSpan(span, keyContext, reply);
+    removeSpan(*members, span, keyContext, reply);
 }
 
 } // namespace
@@ -291,13 +306,13 @@ void handlers::zrem(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::zscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (const Collection *const members = keyContext.collection(kSortedSet, reply))
+    if (const auto members = keyContext.collection(kSortedSet, reply))
         tellScores(std::span(args).subspan(2), *members, reply);
 }
 
 void handlers::zmscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (const Collection *const members = keyContext.collection(kSortedSet, reply)) {
+    if (const auto members = keyContext.collection(kSortedSet, reply)) {
         reply.array(std::ssize(args) - 2);
         tellScores(std::span(args).subspan(2), *members, reply);
     }
@@ -311,9 +326,8 @@ void handlers::zcard(const Args &, KeyContext &keyContext, Reply &reply)
 void handlers::zcount(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto range = ScoreRange::read(args[2], args[3], reply);
-    if (const Collection *const members =
-            range ? keyContext.collection(kSortedSet, reply) : nullptr)
-        reply.integer(range->in(members->entries).size());
+    if (const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt)
+        reply.integer(members->count(range->in(*members)));
 }
 
 void handlers::zrank(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -349,12 +363,12 @@ void handlers::zrevrangebyscore(const Args &args, KeyContext &keyContext, Reply 
 void handlers::zremrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto range = ScoreRange::read(args[2], args[3], reply);
-    const Collection *const members = range ? keyContext.collection(kSortedSet, reply) : nullptr;
+    const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt;
     if (!members)
         return;
-    const Span span = range->in(members->entries);
-    removeSpan(span, keyContext, reply);
-    reply.integer(span.size());
+    const Span span = range->in(*members);
+    reply.integer(members->count(span));
+    removeSpan(*members, span, keyContext, reply);
 }
 
 void handlers::zremrangebyrank(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -363,12 +377,12 @@ void handlers::zremrangebyrank(const Args &args, KeyContext &keyContext, Reply &
     const auto last = toInteger(args[3]);
     if (!first || !last)
         return reply.error(kNotAnInteger);
-    const Collection *const members = keyContext.collection(kSortedSet, reply);
+    const auto members = keyContext.collection(kSortedSet, reply);
     if (!members)
         return;
-    const Span span = Span::ofIndexes(*first, *last, members->entries.size());
-    removeSpan(span, keyContext, reply);
-    reply.integer(span.size());
+    const Span span = members->spanOf(*first, *last);
+    reply.integer(members->count(span));
+    removeSpan(*members, span, keyContext, reply);
 }
 
 void handlers::zpopmin(const Args &args, KeyContext &keyContext, Reply &reply)

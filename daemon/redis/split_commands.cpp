@@ -23,6 +23,42 @@ void joinCounts(std::span<const QByteArray> parts, Reply &reply)
     reply.integer(std::ranges::count(parts, QByteArrayView(":1\r\n")));
 }
 
+auto joinOf(const Command &command)
+{
+    return command.name == "mget" ? joinArrays : joinCounts;
+}
+
+/// Answers MGET or EXISTS now. Returns false instead if a key has to wait, or if the reply is
+/// large.
+bool readAllAlone(const Command &command, const Args &args, Session &session)
+{
+    constexpr qsizetype kRepliesBytesMax = 256 * 1024;
+    QByteArray replies;
+    std::vector<qsizetype> ends;
+    ends.reserve(args.size());
+    Args part{args[0], {}};
+    QByteArray key = session.state.prefix;
+    for (const QByteArray &name : std::span(args).subspan(1)) {
+        part[1] = name;
+        key.resize(session.state.prefix.size());
+        if (!session.readAlone(command, part, key.append(name), replies) ||
+            replies.size() > kRepliesBytesMax)
+            return false;
+        ends.push_back(replies.size());
+    }
+    if (!session.hasSpaceFor(replies.size()))
+        return false;
+    Args parts;
+    parts.reserve(ends.size());
+    for (qsizetype begin = 0; const qsizetype end : ends) {
+        parts.push_back(QByteArray::fromRawData(replies.constData() + begin, end - begin));
+        begin = end;
+    }
+    Reply reply = session.reply();
+    joinOf(command)(parts, reply);
+    return true;
+}
+
 /// The last step of RENAME. A client that has changed the old key meanwhile keeps it.
 void deleteOldKey(const QByteArray &key, const QByteArray &state, Session &session)
 {
@@ -56,7 +92,7 @@ SplitCommand splitByKey(const Command &command, const Args &args)
         part.insert(part.end(), first, first + command.keyStep);
     }
     if (!isMset)
-        split.join = command.name == "mget" ? joinArrays : joinCounts;
+        split.join = joinOf(command);
     return split;
 }
 
@@ -65,6 +101,8 @@ void handlers::runSplit(Args &args, Session &session)
     const Command &whole = *findCommand(args[0]);
     if (whole.name == "mset" && args.size() % 2 == 0)
         return session.reject(wrongArity("mset"));
+    if (!whole.has(Command::Writes) && readAllAlone(whole, args, session))
+        return;
     SplitCommand split = splitByKey(whole, args);
     const Command &command = *findCommand(split.parts.front()[0]);
     std::vector<Pipeline::Task> tasks;

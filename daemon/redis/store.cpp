@@ -84,15 +84,25 @@ QByteArray Store::errorOf(const core::WriteOutcome &outcome) const
     return "ERR outcome unknown: the command may still take effect; " + outcome.detail;
 }
 
-std::optional<Store::Found> Store::readAlone(const QByteArray &key) const
+bool Store::readAlone(const QByteArray &key,
+                      const std::function<void(const core::Record *live)> &read) const
 {
     if (!m_view->readsAlone(key, m_monoMs))
+        return false;
+    const auto take = [&](const core::Record *live) {
+        onRead(key, live);
+        read(live);
+    };
+    m_line->context.table.readLive(key, m_wallMs, std::cref(take));
+    return true;
+}
+
+std::optional<qint64> Store::countAlone(const QByteArray &prefix) const
+{
+    if (!m_view->listsAlone(m_monoMs))
         return std::nullopt;
-    Found found{m_line->context.table.find(key), m_wallMs};
-    if (found.record && !found.record->isLive(m_wallMs))
-        found.record.reset();
-    onRead(key, found);
-    return found;
+    return m_line->context.table.keysInDatabase(base::api::redisDatabaseOf(prefix).value(),
+                                                m_wallMs);
 }
 
 qsizetype Store::valueBytesHere(const QByteArray &key) const
@@ -107,8 +117,8 @@ void Store::read(const QByteArray &key, Then<Found> then)
     // The value is copied in the task. Otherwise each connection that waits would hold one.
     later([this, key, then = std::move(then)] {
         refresh();
-        if (const auto found = readAlone(key))
-            then(*found, {});
+        if (m_view->readsAlone(key, m_monoMs))
+            found(key, m_line->context.table.find(key), m_wallMs, then);
         else
             readFromMembers({.key = key}, then);
     });
@@ -128,12 +138,18 @@ void Store::readFromMembers(core::ReadRequest request, Then<Found> then)
            [this, key, memory, then = std::move(then)](core::ReadOutcome &outcome) {
                if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
                    return then({}, refusal(outcome.isStale ? kStale : outcome.detail));
-               Found found{std::move(outcome.record), m_line->context.wallMs()};
-               if (found.record && !found.record->isLive(found.wallMs))
-                   found.record.reset();
-               onRead(key, found);
-               then(found, {});
+               found(key, std::move(outcome.record), m_line->context.wallMs(), then);
            });
+}
+
+void Store::found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
+                  const Then<Found> &then) const
+{
+    if (record && !record->isLive(wallMs))
+        record.reset();
+    const Found result{std::move(record), wallMs};
+    onRead(key, result.live());
+    then(result, {});
 }
 
 void Store::update(const Program &program, Then<Replies> then)

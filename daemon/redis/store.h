@@ -40,7 +40,8 @@ public:
     /// The client's token. It signs the writes, and pays for the memory.
     core::Author author = {};
     /// Gets the result of each read, before its caller does.
-    std::function<void(const QByteArray &key, const Found &found)> onRead = [](auto &, auto &) {};
+    std::function<void(const QByteArray &key, const core::Record *live)> onRead = [](auto &, auto) {
+    };
 
     /// \a context outlives the store, and the coordinator's last callback.
     Store(Context &context, Post post);
@@ -53,8 +54,13 @@ public:
     [[nodiscard]] const core::ClusterView &view() const { return *m_view; }
     [[nodiscard]] qint64 wallMs() const { return m_wallMs; }
 
-    /// Reads \a key from this node's table. Returns nothing without a lease.
-    [[nodiscard]] std::optional<Found> readAlone(const QByteArray &key) const;
+    /// Lends the value of \a key to \a read, see table::Table::readLive(). Without a lease, it
+    /// returns false instead.
+    bool readAlone(const QByteArray &key,
+                   const std::function<void(const core::Record *live)> &read) const;
+    /// Returns the number of keys of the database with \a prefix. Nothing: this node cannot tell
+    /// alone.
+    [[nodiscard]] std::optional<qint64> countAlone(const QByteArray &prefix) const;
     /// Returns the size of the value of \a key in this node's table.
     [[nodiscard]] qsizetype valueBytesHere(const QByteArray &key) const;
     void read(const QByteArray &key, Then<Found> then);
@@ -89,6 +95,8 @@ private:
     template <typename Request>
     void submit(Request request, auto then);
     void readFromMembers(core::ReadRequest request, Then<Found> then);
+    void found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
+               const Then<Found> &then) const;
     void listFromMembers(core::ListingRequest request, Then<core::ListedPage> then);
     [[nodiscard]] QByteArray refusal(const QByteArray &why) const;
     [[nodiscard]] QByteArray errorOf(const core::WriteOutcome &outcome) const;

@@ -3,7 +3,9 @@
 dynakv_library(dynakv_text
     SOURCES
         chunked_decoder.h chunked_decoder.cpp
+        byte_search.h byte_search.cpp
         collection.h collection.cpp
+        collection_text.h collection_text.cpp
         field_text.h field_text.cpp
         json_fault.h json_fault.cpp
         json_text.h json_text.cpp

@@ -40,23 +40,11 @@ const KindNames &namesOf(Kind kind)
     return kKindNames.at(static_cast<std::size_t>(kind));
 }
 
-/// Begins the string for bytes that are not UTF-8, and for those that begin like this themselves.
-constexpr QByteArrayView kBase64Mark = "base64:";
-
 QByteArray stringOfBytes(const QByteArray &bytes)
 {
     return base::api::isPlainText(bytes) && !bytes.startsWith(kBase64Mark)
                ? bytes
                : kBase64Mark.toByteArray() + bytes.toBase64();
-}
-
-std::optional<QByteArray> bytesOfString(QByteArrayView string)
-{
-    if (!string.startsWith(kBase64Mark))
-        return string.toByteArray();
-    auto decoded = QByteArray::fromBase64Encoding(string.sliced(kBase64Mark.size()).toByteArray(),
-                                                  QByteArray::AbortOnBase64DecodingErrors);
-    return decoded ? std::optional(std::move(*decoded)) : std::nullopt;
 }
 
 QByteArray scoreJson(double score)
@@ -124,17 +112,24 @@ private:
 
 } // namespace
 
+std::optional<QByteArray> bytesOfString(QByteArrayView string)
+{
+    if (!string.startsWith(kBase64Mark))
+        return string.toByteArray();
+    auto decoded = QByteArray::fromBase64Encoding(string.sliced(kBase64Mark.size()).toByteArray(),
+                                                  QByteArray::AbortOnBase64DecodingErrors);
+    return decoded ? std::optional(std::move(*decoded)) : std::nullopt;
+}
+
+bool Collection::isBefore(const Entry &one, const Entry &other)
+{
+    return one.score != other.score ? one.score < other.score : one.name < other.name;
+}
+
 void Collection::sort()
 {
-    const auto isBefore = [](const Entry &a, const Entry &b) {
-        return a.score != b.score ? a.score < b.score : a.name < b.name;
-    };
-    if (kind == Kind::List)
-        return;
-    // Usually only a few new entries at the end are out of order.
-    const auto tail = std::is_sorted_until(entries.begin(), entries.end(), isBefore);
-    std::sort(tail, entries.end(), isBefore);
-    std::inplace_merge(entries.begin(), tail, entries.end(), isBefore);
+    if (kind != Kind::List && !std::ranges::is_sorted(entries, isBefore))
+        std::ranges::sort(entries, isBefore);
 }
 
 QByteArray Collection::toJson() const

@@ -28,6 +28,7 @@ struct Collection
     /// have a name twice.
     std::vector<Entry> entries = {};
 
+    [[nodiscard]] static bool isBefore(const Entry &one, const Entry &other);
     /// Brings the entries into their order.
     void sort();
     /// Returns the JSON text, in one line. Equal collections have equal texts.
@@ -36,6 +37,11 @@ struct Collection
     static base::Result<Collection> fromJson(Kind kind, QByteArrayView json);
     bool operator==(const Collection &) const = default;
 };
+
+/// Begins the string for bytes that are not UTF-8, and for those that begin like this themselves.
+inline constexpr QByteArrayView kBase64Mark = "base64:";
+/// Returns the bytes that a string of a collection stands for. Nothing: its Base64 is invalid.
+std::optional<QByteArray> bytesOfString(QByteArrayView string);
 
 /// Returns the content type of \a kind, such as `application/vnd.dynakv.hash+json`.
 QByteArray contentTypeOf(Collection::Kind kind);

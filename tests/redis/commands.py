@@ -91,6 +91,10 @@ OTHERS = [line.split() for line in """
 OTHERS += [["CLIENT", "SETNAME", ""], ["CLIENT", "SETNAME", "a b"]]
 
 
+# The number of entries of the collection that the commands are made for. 0: a few.
+large_size = 0
+
+
 def key():
     if random() < 0.4:
         return choice(list(ARGUMENTS_BY_KIND))
@@ -108,14 +112,21 @@ def value():
 
 
 def index():
+    if large_size and random() < 0.7:
+        return randint(-large_size - 9, large_size + 9)
     return integer() if random() < 0.2 else randint(-8, 8)
 
 
 def member():
+    if large_size and random() < 0.9:
+        name = choice([*MEMBERS, ",", ":", '",', "]"])
+        return (name if isinstance(name, bytes) else str(name).encode()) + b"%d" % randrange(large_size // 30)
     return value() if random() < 0.03 else choice(MEMBERS[:6] if random() < 0.5 else MEMBERS)
 
 
 def score():
+    if large_size and random() < 0.7:
+        return randint(-large_size, large_size) / 4
     return choice(NOT_SCORES) if random() < 0.03 else choice(SCORES) if random() < 0.3 else randint(-5, 5)
 
 
@@ -274,6 +285,21 @@ def new_collection():
     """Gives a key its usual kind again, and enough entries for ranges."""
     kind = choice(list(ADDS))
     return [["DEL", kind], *(on_key(kind, [ADDS[kind]]) for _ in range(2)), *(on_key(kind) for _ in range(6))]
+
+
+def large_collection(kind, size):
+    """Yields pipelines that fill a collection, and work on it. It is filled again before it becomes small."""
+    global large_size
+    large_size = size
+    entry = {"hash": lambda: [member(), member()], "set": lambda: [member()], "list": lambda: [member()],
+             "zset": lambda: [choice([randint(-size, size) / 4] * 9 + [choice(SCORES)]), member()]}[kind]
+    yield [["DEL", kind]]
+    for _ in range(8):
+        filling = [[ADDS[kind], kind, *(word for _ in range(size // 4) for word in entry())] for _ in range(4)]
+        trimming = [["LTRIM", kind, 0, size]] if kind == "list" else []
+        yield [*filling, *trimming, *(on_key(kind, list(ARGUMENTS_BY_KIND[kind])) for _ in range(25))]
+    large_size = 0
+    yield [["DEL", kind]]
 
 
 def rename():

@@ -128,6 +128,9 @@ class Comparison:
 
     def run(self, count):
         self.check_stated_differences()
+        for kind in commands.ADDS:
+            for pipeline in commands.large_collection(kind, 12000):
+                self.compare(pipeline, *(connection.pipeline(pipeline) for connection in self.pairs[0]))
         while self.ran.total() < count and self.differences < MAX_DIFFERENCES and self.unavailable <= MAX_UNAVAILABLE:
             pair = random.choice(self.pairs)
             pipeline = commands.pipeline(random.randint(1, 4) if self.multi_key else 1)

@@ -95,17 +95,14 @@ private Q_SLOTS:
         QVERIFY(client.settle().startsWith("-ERR outcome unknown: both keys may exist"));
     }
 
-    void largeCollectionIsReadAtTheHome()
+    void largeCollectionIsReadWithoutOtherMembers()
     {
         SteppedNode node;
         SteppedClient client(node);
         client.send(command({"hset", "h", "f", QByteArray(200'000, 'x')}));
         node.hold();
-        QCOMPARE(client.send("type h\nhlen h\n"), "+hash\r\n");
-        QCOMPARE(node.firstWaiting().effort, core::Effort::Long);
-        node.hold(false);
-        node.finish();
-        QCOMPARE(client.settle(), ":1\r\n");
+        QCOMPARE(client.send("type h\nhlen h\nmget h none\n"),
+                 "+hash\r\n:1\r\n*2\r\n$-1\r\n$-1\r\n");
     }
 
     void transactionWithTooLargeReplySaysThatItMayHaveWritten()

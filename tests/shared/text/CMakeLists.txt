@@ -1,1 +1,1 @@
-dynakv_tests(text_tests TESTS tst_merge_patch tst_strict_json tst_typed_value LINK dynakv_text)
+dynakv_tests(text_tests TESTS tst_collection_text tst_merge_patch tst_strict_json tst_typed_value LINK dynakv_text)
