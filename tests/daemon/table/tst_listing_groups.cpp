@@ -2,6 +2,7 @@
 #include "daemon/core/data/key_hash.h"
 #include "daemon/table/table.h"
 
+#include <QElapsedTimer>
 #include <QTest>
 
 #include <map>
