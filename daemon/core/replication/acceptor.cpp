@@ -193,7 +193,8 @@ void Acceptor::beginStoring(const Record &record)
     InFlight &flight = m_inFlight[record.key];
     const qint64 growth = std::max(flight.growthBytes, m_ownMemory.growthOf(record));
     m_ownMemory.expect(growth - std::exchange(flight.growthBytes, growth));
-    ++flight.count;
+    if (++flight.count == 1 && isHidden(record.key))
+        m_hiddenInFlight.insert(record.key);
     if (flight.state.version < record.version) {
         flight.state = {record.version, record.kind == RecordKind::Value};
         flight.tag = tagOf(record);
@@ -202,9 +203,10 @@ void Acceptor::beginStoring(const Record &record)
 
 void Acceptor::endStoring(const Record &record, const Turn &turn)
 {
-    if (const auto at = m_inFlight.find(record.key); --at->second.count == 0) {
-        m_ownMemory.expect(-at->second.growthBytes);
+    if (const auto at = m_inFlight.find(record.key); --at->count == 0) {
+        m_ownMemory.expect(-at->growthBytes);
         m_inFlight.erase(at);
+        m_hiddenInFlight.erase(record.key);
     }
     for (auto [at, end] = m_promised.equal_range(record.key); at != end;)
         at = answerIfStored(at->second, turn) ? m_promised.erase(at) : std::next(at);
@@ -225,23 +227,22 @@ KeyState Acceptor::stateOf(const QByteArray &key, qint64 wallMs) const
 
 KeyState Acceptor::stateOnTheWay(const QByteArray &key) const
 {
-    const auto flying = m_inFlight.find(key);
-    return flying == m_inFlight.end() ? KeyState{} : flying->second.state;
+    return m_inFlight.value(key).state;
 }
 
 void Acceptor::visitOnTheWay(const QByteArray &prefix, int visits, const KeyVisitor &visit) const
 {
-    for (auto at = m_inFlight.lower_bound(prefix);
-         visits-- > 0 && at != m_inFlight.end() && at->first.startsWith(prefix); ++at)
-        visit(at->first, at->second.state.isLive);
+    for (auto at = m_hiddenInFlight.lower_bound(prefix);
+         visits-- > 0 && at != m_hiddenInFlight.end() && at->startsWith(prefix); ++at)
+        visit(*at, stateOnTheWay(*at).isLive);
 }
 
 Version Acceptor::newestTagOf(const QByteArray &key) const
 {
     const auto held = m_node.records.find(key);
     const auto flying = m_inFlight.find(key);
-    if (flying != m_inFlight.end() && (!held || held->version < flying->second.state.version))
-        return flying->second.tag;
+    if (flying != m_inFlight.end() && (!held || held->version < flying->state.version))
+        return flying->tag;
     return held ? tagOf(*held) : Version{};
 }
 

@@ -63,9 +63,14 @@ void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
         queue.waiting, [&queue](const Update &each) { return each.arrived > queue.begunUpTo; });
     // A promise disturbs other writers, and a condition that fails usually needs none. A write
     // that will be refused must not wait for the promise of a failing disk.
-    const auto needsBallot = [&, own = m_node.records.find(at->first)](const Update &each) {
+    std::optional<std::optional<Record>> own; // Most updates have no condition, and need no copy.
+    const auto needsBallot = [&](const Update &each) {
         const WriteRequest &write = each.what;
-        return (write.stampedVersion() || UpdateRound::mayChange(write, own, turn.wallMs())) &&
+        const bool isFree = write.is<ClientWrite>() && write.condition.isEmpty();
+        if (!isFree && !own)
+            own = m_node.records.find(at->first);
+        return (isFree || write.stampedVersion() ||
+                UpdateRound::mayChange(write, *own, turn.wallMs())) &&
                !m_refusal(write, !write.function.isEmpty(), turn);
     };
     const auto then = [this, at](const Found &found, const Turn &later) {
