@@ -119,7 +119,9 @@ std::optional<Args> CommandReader::read(qsizetype bytesMax)
 /// Returns the next line without its end. \a excess is the fault if the line is too long.
 std::optional<QByteArrayView> CommandReader::takeLine(qsizetype bytesMax, const char *excess)
 {
-    const qsizetype end = m_input.indexOf('\n', m_at);
+    // Most lines have four or five bytes, and for those a loop is faster than a library's search.
+    const char *const lineEnd = std::find(m_input.cbegin() + m_at, m_input.cend(), '\n');
+    const qsizetype end = lineEnd == m_input.cend() ? -1 : lineEnd - m_input.cbegin();
     if ((end < 0 ? m_input.size() : end) - m_at > std::min(bytesMax, kLineBytesMax))
         return fail(excess);
     if (end < 0)

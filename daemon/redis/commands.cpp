@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
+#include <unordered_map>
 
 namespace dynakv::redis {
 namespace {
@@ -181,11 +182,14 @@ const Command *findCommand(QByteArrayView name)
         return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
     });
     const std::string_view lowerName(lower.data(), static_cast<std::size_t>(name.size()));
-    const auto textOf = [](const Command &each) {
-        return std::string_view(each.name.data(), static_cast<std::size_t>(each.name.size()));
-    };
-    const Command *const found = std::ranges::lower_bound(kCommands, lowerName, {}, textOf);
-    return found != std::end(kCommands) && textOf(*found) == lowerName ? found : nullptr;
+    static const auto byName = [] {
+        std::unordered_map<std::string_view, const Command *> all;
+        for (const Command &each : kCommands)
+            all[{each.name.data(), static_cast<std::size_t>(each.name.size())}] = &each;
+        return all;
+    }();
+    const auto found = byName.find(lowerName);
+    return found != byName.end() ? found->second : nullptr;
 }
 
 bool isWord(QByteArrayView word, QByteArrayView lowerCase)

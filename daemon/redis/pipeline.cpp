@@ -16,7 +16,8 @@ constexpr qsizetype kReplyBytes = 128;
 
 qsizetype bytesOf(const Pipeline::Task &task)
 {
-    return task.program.key.size() + task.program.commands.size() + Pipeline::kTaskBytes;
+    return task.program.key.size() + task.program.commands.size() +
+           redis::bytesOf(task.plainWrite) + Pipeline::kTaskBytes;
 }
 
 } // namespace
@@ -53,11 +54,12 @@ void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
                          .trace = trace});
     m_answers.back().trace->beginWaiting();
     for (std::size_t part = 0; Task & task : tasks) {
-        m_commandBytes += bytesOf(task);
+        const qsizetype bytes = bytesOf(task);
+        m_commandBytes += bytes;
         Lane &lane = m_lanes[task.program.key];
         if (lane.empty())
             m_ready.push_back(task.program.key);
-        lane.push_back({std::move(task), &m_answers.back(), part++});
+        lane.push_back({std::move(task), &m_answers.back(), part++, bytes});
     }
 }
 
@@ -69,13 +71,17 @@ void Pipeline::start()
     m_waitsForSpace = false;
     for (; m_running < kRunningMax && readBytes < kReadBytesMax && !m_ready.empty();
          m_ready.pop_front()) {
-        const Lane &lane = m_lanes[m_ready.front()];
+        Lane &lane = m_lanes[m_ready.front()];
         const Waiting &first = lane.front();
         const bool isRefused = m_isStopping && first.answer->parts.size() == 1;
-        core::Change change = lane.size() == 1 && first.isPlain && !isRefused
-                                  ? runProgram(first.program, nullptr, m_store.wallMs())
+        core::Change change = lane.size() == 1 && !first.plainWrite.empty() && !isRefused
+                                  ? runPlainWrite(first.program, first.plainWrite, m_store.wallMs())
                                   : core::Change{};
         if (change.kind != core::Change::Kind::Value) {
+            for (Waiting &task : lane) {
+                if (!task.plainWrite.empty())
+                    appendCommand(task.program.commands, std::exchange(task.plainWrite, {}));
+            }
             const Run run = nextRun(lane);
             const bool mayRun = !isRefused && m_host.reserveReplies(m_replyBytes + run.freeBytes);
             m_waitsForSpace = !mayRun && !isRefused && (m_running > 0 || m_host.hasUnsentReplies());
@@ -92,6 +98,7 @@ void Pipeline::start()
             continue;
         }
         ++m_running;
+        writes.reserve(m_ready.size());
         writes.push_back({.key = m_ready.front(),
                           .value = std::move(change.value),
                           .contentType = std::move(change.contentType),
@@ -196,12 +203,13 @@ void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &
                                              : error);
         parts.assign(run.tasks, failure);
     }
-    Lane &lane = m_lanes[run.key];
+    const auto at = m_lanes.find(run.key);
+    Lane &lane = *at;
     for (std::size_t i = 0; i < parts.size(); ++i)
         fill(lane[i], parts[i]);
     lane.erase(lane.begin(), lane.begin() + std::ssize(parts));
     if (lane.empty())
-        m_lanes.remove(run.key);
+        m_lanes.erase(at);
     else
         m_ready.push_back(run.key);
     --m_running;
@@ -212,7 +220,7 @@ void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &
 void Pipeline::fill(const Waiting &task, QByteArrayView reply)
 {
     Answer &answer = *task.answer;
-    m_commandBytes -= bytesOf(task);
+    m_commandBytes -= task.bytes;
     --answer.missing;
     if (!answer.error.isEmpty())
         return;

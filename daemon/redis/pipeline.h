@@ -45,7 +45,9 @@ public:
     {
         Program program = {};
         bool isWrite = false;
-        bool isPlain = false; ///< See Command::isPlainWrite().
+        /// The command, if Command::isPlainWrite(). It enters the program only if it needs an
+        /// update.
+        Args plainWrite = {};
 
         /// See Command::Heavy.
         [[nodiscard]] bool isHeavy() const { return program.effort != core::Effort::Light; }
@@ -99,6 +101,7 @@ private:
     {
         Answer *answer = nullptr;
         std::size_t part = 0;
+        qsizetype bytes = 0;       ///< Its share of commandBytes().
         qsizetype neededBytes = 0; ///< The space for the replies that an earlier run has lacked.
     };
     using Lane = std::vector<Waiting>;

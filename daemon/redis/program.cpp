@@ -14,6 +14,7 @@ namespace {
 
 /// Each reply follows its size, in little-endian order.
 constexpr qsizetype kSizeBytes = sizeof(quint32);
+constexpr qsizetype kUsualRepliesBytes = 32;
 /// A transaction that handles more needs core::Effort::Long.
 constexpr qsizetype kShortRunBytesMax = 2 * core::kShortBytesMax;
 constexpr char kTooLong[] = "ERR the transaction handles more than 16 MiB; nothing was changed";
@@ -21,6 +22,8 @@ constexpr char kTooLong[] = "ERR the transaction handles more than 16 MiB; nothi
 void appendSized(QByteArray &replies, auto writeReply)
 {
     const qsizetype begin = replies.size();
+    if (begin == 0)
+        replies.reserve(kUsualRepliesBytes);
     replies.append(kSizeBytes, '\0');
     writeReply();
     qToLittleEndian(static_cast<quint32>(replies.size() - begin - kSizeBytes),
@@ -77,6 +80,20 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext)
     return keyContext.fault.isEmpty() ? replies : onlyError(keyContext.fault);
 }
 
+/// Returns the result of a \a program that has run in \a keyContext.
+core::Change changeOf(const Program &program, const KeyContext &keyContext, QByteArray replies)
+{
+    if (keyContext.needsMoreEffort)
+        return {core::Change::Kind::TooLong};
+    if (replies.size() > base::limits::kValueBytesMax)
+        return {.reply = onlyError(kReplyTooLarge)};
+    if (replies.size() > program.replyBytesMax)
+        return {.kind = core::Change::Kind::Rejected, .reply = QByteArray::number(replies.size())};
+    core::Change change = keyContext.fault.isEmpty() ? keyContext.change() : core::Change{};
+    change.reply = std::move(replies);
+    return change;
+}
+
 } // namespace
 
 void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -119,22 +136,18 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                           write.contentType,
                           write.effort,
                           std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax)};
-    return runProgram(program, live, wallMs);
-}
-
-core::Change runProgram(const Program &program, const core::Record *live, qint64 wallMs)
-{
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
     QByteArray replies = runOnKey(program, keyContext);
-    if (keyContext.needsMoreEffort)
-        return {core::Change::Kind::TooLong};
-    if (replies.size() > base::limits::kValueBytesMax)
-        return {.reply = onlyError(kReplyTooLarge)};
-    if (replies.size() > program.replyBytesMax)
-        return {.kind = core::Change::Kind::Rejected, .reply = QByteArray::number(replies.size())};
-    core::Change change = keyContext.fault.isEmpty() ? keyContext.change() : core::Change{};
-    change.reply = std::move(replies);
-    return change;
+    return changeOf(program, keyContext, std::move(replies));
+}
+
+core::Change runPlainWrite(const Program &program, const Args &args, qint64 wallMs)
+{
+    KeyContext keyContext(program.key, nullptr, wallMs, program.valueBytesMax);
+    QByteArray replies;
+    Reply reply(replies, program.isResp3);
+    appendSized(replies, [&] { runCommand(args, keyContext, reply); });
+    return changeOf(program, keyContext, std::move(replies));
 }
 
 std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live, qint64 wallMs)

@@ -33,8 +33,9 @@ struct Program
 inline constexpr char kUpdateFunction[] = "redis";
 
 core::WriteRequest toUpdate(const Program &program);
-/// Returns what \a program does with a key that has the value \a live, or none.
-core::Change runProgram(const Program &program, const core::Record *live, qint64 wallMs);
+/// Returns what the command \a args does, for which the old value does not matter. \a program has
+/// no commands.
+core::Change runPlainWrite(const Program &program, const Args &args, qint64 wallMs);
 /// Runs what toUpdate() has made. See core::UpdateFunction.
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs);
 /// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.

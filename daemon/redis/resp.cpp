@@ -34,6 +34,15 @@ void skipReply(QByteArrayView &wire)
     }
 }
 
+constexpr std::size_t kHeadBytesMax = 24;
+
+/// Writes the first line of a reply to \a text, and returns its end.
+char *writeHead(char type, qint64 number, char *text)
+{
+    *text = type;
+    return std::copy_n("\r\n", 2, std::to_chars(text + 1, text + kHeadBytesMax - 2, number).ptr);
+}
+
 } // namespace
 
 std::optional<qint64> toInteger(QByteArrayView text)
@@ -108,8 +117,15 @@ void Reply::score(double number)
 
 void Reply::bulk(QByteArrayView bytes)
 {
-    head('$', bytes.size());
-    m_wire.append(bytes).append("\r\n", 2);
+    // Each append to a QByteArray costs as much as copying a few hundred bytes.
+    std::array<char, 256> text;
+    char *end = writeHead('$', bytes.size(), text.data());
+    if (bytes.size() + 2 > text.data() + text.size() - end) {
+        m_wire.append(text.data(), end - text.data()).append(bytes).append("\r\n", 2);
+        return;
+    }
+    end = std::copy_n("\r\n", 2, std::copy(bytes.begin(), bytes.end(), end));
+    m_wire.append(text.data(), end - text.data());
 }
 
 void Reply::verbatim(const QByteArray &text)
@@ -122,11 +138,8 @@ void Reply::verbatim(const QByteArray &text)
 
 void Reply::head(char type, qint64 number)
 {
-    std::array<char, 24> text{type};
-    char *const end = std::to_chars(&text[1], &text[22], number).ptr;
-    end[0] = '\r';
-    end[1] = '\n';
-    m_wire.append(text.data(), end + 2 - text.data());
+    std::array<char, kHeadBytesMax> text;
+    m_wire.append(text.data(), writeHead(type, number, text.data()) - text.data());
 }
 
 void Reply::line(char type, QByteArrayView text)

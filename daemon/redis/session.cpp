@@ -190,6 +190,21 @@ Pipeline::Task Session::taskFor(const QByteArray &key, bool isWrite) const
     return {{key, {}, state.isResp3, context.valueBytesMax}, isWrite};
 }
 
+Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,
+                                const Args &args) const
+{
+    Pipeline::Task task = taskFor(key, command.has(Command::Writes));
+    if (command.isHeavy(args))
+        task.program.effort = core::Effort::Short;
+    if (command.isPlainWrite(args)) {
+        task.plainWrite = args;
+    } else {
+        task.program.commands.reserve(bytesOf(args));
+        appendCommand(task.program.commands, args);
+    }
+    return task;
+}
+
 bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key,
                         QByteArray &replies)
 {
@@ -216,12 +231,7 @@ void Session::runOnKey(const Command &command, const Args &args)
             return;
         m_reply.clear(); // The command waits in the pipeline for space.
     }
-    Pipeline::Task task = taskFor(key, command.has(Command::Writes));
-    if (command.isHeavy(args))
-        task.program.effort = core::Effort::Short;
-    task.isPlain = command.isPlainWrite(args);
-    task.program.commands.reserve(bytesOf(args));
-    appendCommand(task.program.commands, args);
+    Pipeline::Task task = taskFor(key, command, args);
     run({&task, 1});
 }
 

@@ -100,6 +100,9 @@ public:
     bool allows(const QByteArray &prefix, bool isWrite);
     /// Returns a task without commands, for the stored \a key.
     [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, bool isWrite) const;
+    /// Returns a task with one \a command.
+    [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, const Command &command,
+                                         const Args &args) const;
     /// Runs a \a command that only reads the stored \a key, and appends its reply to \a replies.
     /// Returns false instead if it has to wait for earlier commands or for other members.
     bool readAlone(const Command &command, const Args &args, const QByteArray &key,

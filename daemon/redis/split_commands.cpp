@@ -109,10 +109,7 @@ void handlers::runSplit(Args &args, Session &session)
     for (const Args &part : split.parts) {
         if (part.size() > 2 && part[2].size() > session.context.valueBytesMax)
             return session.reject(kValueTooLarge);
-        tasks.push_back(
-            session.taskFor(session.state.prefix + part[1], command.has(Command::Writes)));
-        tasks.back().isPlain = command.isPlainWrite(part);
-        appendCommand(tasks.back().program.commands, part);
+        tasks.push_back(session.taskFor(session.state.prefix + part[1], command, part));
     }
     session.run(tasks, std::move(split.join));
 }

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 
+#include <algorithm>
+
 namespace dynakv::text {
 namespace {
 
@@ -45,7 +47,11 @@ std::optional<QByteArray> jsonStringFor(const QByteArray &bytes)
 
 bool isStoredAsJson(const QByteArray &bytes)
 {
-    // Most texts are ruled out by their first byte, which saves the parser.
+    // Counters need no parser, and most texts are ruled out by their first byte.
+    const auto isDigit = [](char c) { return c >= '0' && c <= '9'; };
+    if (!bytes.isEmpty() && bytes.size() < 19 && bytes.front() != '0' &&
+        std::ranges::all_of(bytes, isDigit))
+        return true;
     return !bytes.isEmpty() && QByteArrayView("{[-0123456789tfn").contains(bytes.front()) &&
            isJsonValue(bytes);
 }
