@@ -39,10 +39,10 @@ constexpr Command kCommands[] = {
     {"flushall", -1, Writes | Alone, 0, 0, nullptr, h::flushall},
     {"flushdb", -1, Writes | Alone, 0, 0, nullptr, h::flushdb},
     {"get", 2, 0, 1, 0, h::get},
-    {"getdel", 2, Writes | Heavy, 1, 0, h::getdel},
-    {"getex", -2, Writes | Heavy, 1, 0, h::getex},
+    {"getdel", 2, Writes | Returns, 1, 0, h::getdel},
+    {"getex", -2, Writes | Returns, 1, 0, h::getex},
     {"getrange", 4, 0, 1, 0, h::getrange},
-    {"getset", 3, Writes | Heavy, 1, 0, h::getset},
+    {"getset", 3, Writes | Returns, 1, 0, h::getset},
     {"hdel", -3, Writes, 1, 0, h::hdel},
     {"hello", -1, Alone | NeedsNoToken, 0, 0, nullptr, h::hello},
     {"hexists", 3, 0, 1, 0, h::hexists},
@@ -66,7 +66,7 @@ constexpr Command kCommands[] = {
     {"keys", 2, Alone, 0, 0, nullptr, h::keys},
     {"lindex", 3, 0, 1, 0, h::lindex},
     {"llen", 2, 0, 1, 0, h::llen},
-    {"lpop", -2, Writes | Heavy, 1, 0, h::lpop},
+    {"lpop", -2, Writes | Returns, 1, 0, h::lpop},
     {"lpush", -3, Writes, 1, 0, h::lpush},
     {"lrange", 4, 0, 1, 0, h::lrange},
     {"lrem", 4, Writes, 1, 0, h::lrem},
@@ -89,7 +89,7 @@ constexpr Command kCommands[] = {
     {"rename", 3, Writes | Alone, 1, 1, h::rename, h::moveKey},
     {"reset", 1, Alone | NeedsNoToken | NotQueued, 0, 0, nullptr, h::reset},
     {"role", 1, 0, 0, 0, nullptr, h::role},
-    {"rpop", -2, Writes | Heavy, 1, 0, h::rpop},
+    {"rpop", -2, Writes | Returns, 1, 0, h::rpop},
     {"rpush", -3, Writes, 1, 0, h::rpush},
     {"sadd", -3, Writes, 1, 0, h::sadd},
     {"scan", -2, Alone, 0, 0, nullptr, h::scan},
@@ -104,7 +104,7 @@ constexpr Command kCommands[] = {
     {"sismember", 3, 0, 1, 0, h::sismember},
     {"smembers", 2, 0, 1, 0, h::smembers},
     {"smismember", -3, 0, 1, 0, h::smismember},
-    {"spop", -2, Writes | Heavy, 1, 0, h::spop},
+    {"spop", -2, Writes | Returns, 1, 0, h::spop},
     {"srandmember", -2, 0, 1, 0, h::srandmember},
     {"srem", -3, Writes, 1, 0, h::srem},
     {"sscan", -3, 0, 1, 0, h::sscan},
@@ -122,8 +122,8 @@ constexpr Command kCommands[] = {
     {"zcount", 4, 0, 1, 0, h::zcount},
     {"zincrby", 4, Writes, 1, 0, h::zincrby},
     {"zmscore", -3, 0, 1, 0, h::zmscore},
-    {"zpopmax", -2, Writes | Heavy, 1, 0, h::zpopmax},
-    {"zpopmin", -2, Writes | Heavy, 1, 0, h::zpopmin},
+    {"zpopmax", -2, Writes | Returns, 1, 0, h::zpopmax},
+    {"zpopmin", -2, Writes | Returns, 1, 0, h::zpopmin},
     {"zrange", -4, 0, 1, 0, h::zrange},
     {"zrangebyscore", -4, 0, 1, 0, h::zrangebyscore},
     {"zrank", 3, 0, 1, 0, h::zrank},
@@ -152,10 +152,10 @@ std::size_t Command::keysEnd(const Args &args) const
     return firstKey == 0 ? 0 : keyStep == 0 ? 2 : args.size();
 }
 
-bool Command::isHeavy(const Args &args) const
+bool Command::returnsValue(const Args &args) const
 {
     const auto returnsOld = [](const QByteArray &word) { return isWord(word, "get"); };
-    return has(Heavy) ||
+    return has(Returns) ||
            (has(Replaces) && std::any_of(args.begin() + std::abs(arity), args.end(), returnsOld));
 }
 

@@ -22,14 +22,15 @@ struct Command
 {
     enum Flag : quint8 {
         Writes = 1,
-        /// Can take long, or have a large reply. It runs in an update of its own, and not on the
-        /// node thread.
+        /// Can take long on a small value. It runs in an update of its own, and not on the node
+        /// thread.
         Heavy = 2,
         Alone = 4, ///< Begins when all earlier commands of its connection have ended.
         NeedsNoToken = 8,
         NotQueued = 16, ///< Runs immediately between MULTI and EXEC.
         Script = 32,    ///< Its third word is the number of its keys. Only the first one counts.
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
+        Returns = 128, ///< A write whose reply can be as large as the value. It has its own update.
     };
 
     QByteArrayView name = {}; ///< The name in lower case.
@@ -55,7 +56,7 @@ struct Command
         }
         return true;
     }
-    [[nodiscard]] bool isHeavy(const Args &args) const;
+    [[nodiscard]] bool returnsValue(const Args &args) const;
     /// Returns whether the old value of the key matters neither for the new one nor for the reply.
     [[nodiscard]] bool isPlainWrite(const Args &args) const;
     /// Returns the index behind the last key.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/session.h"
+#include "daemon/table/database_counts.h"
 #include "daemon/table/table.h"
 
 #include <QByteArrayList>
@@ -57,41 +58,23 @@ QByteArray statsSection(const Session &session)
            infoField("total_error_replies", context.errors.load()) + infoField("evicted_keys", "0");
 }
 
-/// Returns the first \a count partitions of \a partitions.
-core::PartitionSet firstOf(core::PartitionSet partitions, qint64 count)
-{
-    for (std::size_t i = 0; i < partitions.size(); ++i)
-        partitions[i] = partitions[i] && count-- > 0;
-    return partitions;
-}
-
 /// Returns the line about one database of the whole cluster, or nothing if it is empty. Keys are
-/// spread by their hash, so a few partitions of this node are a fair sample of a large database.
+/// spread by their hash, so the partitions of this node are a fair sample.
 QByteArray databaseLine(int database, const Session &session)
 {
-    core::ListQuery query{.prefix = prefixOf(database),
-                          .limit = base::limits::kPageKeysMax,
-                          .wallMs = session.store.wallMs(),
-                          .partitions = session.store.view().placement.readable};
-    const auto partitions = static_cast<qint64>(query.partitions.count());
-    core::Listing sample = session.context.table.list(query);
-    if (sample.keys.empty())
+    const qint64 wallMs = session.store.wallMs();
+    const auto partitions = static_cast<qint64>(session.store.view().placement.readable.count());
+    const table::DatabaseUse use =
+        session.context.table.databaseUse(static_cast<std::size_t>(database), wallMs);
+    if (use.values == 0 || partitions == 0)
         return {};
-    const qint64 keys = sample.totalEstimate * core::kPartitionCount / partitions;
-    if (sample.hasMore) {
-        query.partitions =
-            firstOf(query.partitions, 1 + core::kPartitionCount * (query.limit / 2) / keys);
-        sample = session.context.table.list(query);
-    }
-    qint64 expiring = 0;
-    qint64 ttlSumMs = 0;
-    for (const core::ListedKey &row : sample.keys) {
-        expiring += row.expiresAtMs != 0 ? 1 : 0;
-        ttlSumMs += std::clamp<qint64>(row.expiresAtMs - query.wallMs, 0, base::limits::kTtlMsMax);
-    }
-    return "db" + QByteArray::number(database) + ":keys=" + QByteArray::number(keys) + ",expires=" +
-           QByteArray::number(expiring * keys / std::max<qint64>(std::ssize(sample.keys), 1)) +
-           ",avg_ttl=" + QByteArray::number(ttlSumMs / std::max<qint64>(expiring, 1)) + "\r\n";
+    const auto inCluster = [partitions](qint64 here) {
+        return QByteArray::number(here * core::kPartitionCount / partitions);
+    };
+    const qint64 ttlMs = use.expiring > 0 ? use.expirySumS / use.expiring * 1000 - wallMs : 0;
+    return "db" + QByteArray::number(database) + ":keys=" + inCluster(use.values) +
+           ",expires=" + inCluster(use.expiring) +
+           ",avg_ttl=" + QByteArray::number(std::max<qint64>(ttlMs, 0)) + "\r\n";
 }
 
 QByteArray keyspaceSection(const Session &session)

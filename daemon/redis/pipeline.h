@@ -48,9 +48,13 @@ public:
         /// The command, if Command::isPlainWrite(). It enters the program only if it needs an
         /// update.
         Args plainWrite = {};
+        bool returnsValue = false; ///< See Command::Returns.
 
-        /// See Command::Heavy.
-        [[nodiscard]] bool isHeavy() const { return program.effort != core::Effort::Light; }
+        /// Whether it can take long, or have a large reply.
+        [[nodiscard]] bool isHeavy() const
+        {
+            return returnsValue || program.effort != core::Effort::Light;
+        }
     };
     /// The memory that a task takes besides its key and its commands.
     static constexpr qsizetype kTaskBytes = 400;

@@ -194,7 +194,8 @@ Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,
                                 const Args &args) const
 {
     Pipeline::Task task = taskFor(key, command.has(Command::Writes));
-    if (command.isHeavy(args))
+    task.returnsValue = command.returnsValue(args);
+    if (command.has(Command::Heavy))
         task.program.effort = core::Effort::Short;
     if (command.isPlainWrite(args)) {
         task.plainWrite = args;

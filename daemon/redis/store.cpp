@@ -2,6 +2,7 @@
 #include "daemon/redis/store.h"
 
 #include "daemon/core/data/request_memory.h"
+#include "daemon/table/database_counts.h"
 #include "daemon/table/table.h"
 
 #include <QRandomGenerator>
@@ -101,8 +102,8 @@ std::optional<qint64> Store::countAlone(const QByteArray &prefix) const
 {
     if (!m_view->listsAlone(m_monoMs))
         return std::nullopt;
-    return m_line->context.table.keysInDatabase(base::api::redisDatabaseOf(prefix).value(),
-                                                m_wallMs);
+    return m_line->context.table.databaseUse(base::api::redisDatabaseOf(prefix).value(), m_wallMs)
+        .values;
 }
 
 qsizetype Store::valueBytesHere(const QByteArray &key) const

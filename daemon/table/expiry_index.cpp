@@ -77,11 +77,11 @@ qint64 ExpiryIndex::expiredAt(qint64 wallMs)
     return m_expired;
 }
 
-qint64 ExpiryIndex::expiredAt(qint64 wallMs, std::size_t database)
+DatabaseUse ExpiryIndex::expiredAt(qint64 wallMs, std::size_t database)
 {
     const std::scoped_lock lock(m_mutex);
     moveBoundary(wallMs);
-    return m_expiredInDatabases.values.at(database);
+    return m_expiredInDatabases.uses.at(database);
 }
 
 qint64 ExpiryIndex::expired() const

@@ -50,8 +50,8 @@ public:
     [[nodiscard]] bool move(Expiry from, Expiry to);
     /// Returns how many values have expired at \a wallMs.
     qint64 expiredAt(qint64 wallMs);
-    /// Returns how many of them are in the Redis \a database.
-    qint64 expiredAt(qint64 wallMs, std::size_t database);
+    /// Returns those of them that are in the Redis \a database.
+    DatabaseUse expiredAt(qint64 wallMs, std::size_t database);
     /// Returns what expiredAt() returned last, corrected by the changes since.
     [[nodiscard]] qint64 expired() const;
     /// Returns the sum of PackedRecord::chargedBytes() of those values.

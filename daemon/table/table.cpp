@@ -230,10 +230,13 @@ qsizetype Table::valueBytesOf(QByteArrayView key) const
         key, [](const PackedRecord *held) -> qsizetype { return held ? held->valueBytes() : 0; });
 }
 
-qint64 Table::keysInDatabase(std::size_t database, qint64 wallMs) const
+DatabaseUse Table::databaseUse(std::size_t database, qint64 wallMs) const
 {
     const std::scoped_lock lock(m_impl->writer);
-    return m_impl->databases.values.at(database) - m_impl->expiries.expiredAt(wallMs, database);
+    DatabaseUse use = m_impl->databases.uses.at(database);
+    if (use.expiring > 0)
+        use.add(m_impl->expiries.expiredAt(wallMs, database), -1);
+    return use;
 }
 
 core::TreeRoots Table::treeRoots() const

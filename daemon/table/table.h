@@ -18,6 +18,7 @@
 namespace dynakv::table {
 
 class WatchDemand;
+struct DatabaseUse;
 
 enum class Applied : quint8 {
     Newer,     ///< The record was stored.
@@ -85,8 +86,8 @@ public:
     /// outlive the call. The partition is locked meanwhile, so \a read must not call the table.
     void readLive(QByteArrayView key, qint64 wallMs,
                   const std::function<void(const core::Record *)> &read) const;
-    /// Returns the number of keys that have a value in a Redis \a database.
-    [[nodiscard]] qint64 keysInDatabase(std::size_t database, qint64 wallMs) const;
+    /// Returns the values of a Redis \a database that have not expired at \a wallMs.
+    [[nodiscard]] DatabaseUse databaseUse(std::size_t database, qint64 wallMs) const;
 
     /// Passes up to kSliceItems records of \a partition to \a visit, in key order from \a bound on.
     /// Then moves \a bound past the last one, so that the next call continues there. Tombstones and

@@ -65,8 +65,8 @@ void TableLoader::finish()
     m_table.tombstoneBytes += std::exchange(m_use.deletedBytes, 0);
     m_table.entryBytes += std::exchange(m_use.historyBytes, 0);
     m_table.bytes += stats.bytes;
-    std::ranges::transform(m_table.databases.values, std::exchange(m_databases, {}).values,
-                           m_table.databases.values.begin(), std::plus());
+    for (std::size_t i = 0; i < m_databases.uses.size(); ++i)
+        m_table.databases.uses[i].add(std::exchange(m_databases.uses[i], {}), 1);
     m_table.deadBytes += std::exchange(m_deadBytes, 0);
     if (m_newestClock > m_table.newestClock)
         m_table.newestClock = m_newestClock;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/history.h"
 #include "daemon/core/data/key_hash.h"
+#include "daemon/table/database_counts.h"
 #include "daemon/table/table.h"
 #include "daemon/table/table_loader.h"
 #include "tests/support/map_records.h"
@@ -321,7 +322,10 @@ void TestTablePurge::keysOfRedisDatabasesAreCounted()
             const auto listed = table.list({.prefix = "redis/" + QByteArray::number(database) + '/',
                                             .limit = 1000,
                                             .wallMs = wallMs});
-            QCOMPARE(table.keysInDatabase(database, wallMs), std::ssize(listed.keys));
+            const table::DatabaseUse use = table.databaseUse(database, wallMs);
+            QCOMPARE(use.values, std::ssize(listed.keys));
+            QCOMPARE(use.values - use.expiring,
+                     std::ranges::count(listed.keys, 0, &core::ListedKey::expiresAtMs));
         }
     }
 }
