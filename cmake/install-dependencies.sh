@@ -39,6 +39,7 @@ Groups:
   commands        Redis, to compare the replies to its commands
   redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
   failover        etcd, Redis and their clients, to compare what a failed node costs
+  width           etcd, Redis, nginx and load generators, to compare the speed
   instructions    valgrind, to count the instructions of a request
   examples        Prometheus, two exporters, systemd and Python's packaging, to check deploy/ and the clients
 TEXT
@@ -79,6 +80,7 @@ packages_of() {
         echo "php-cli php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
         ;;
     failover) echo "iproute2 etcd-server etcd-client golang-go golang-etcd-server-dev redis-server python3-redis" ;;
+    width) echo "etcd-server redis-server nginx-light nghttp2-client wrk golang-go nodejs python3" ;;
     instructions) echo "valgrind python3" ;;
     examples)
         echo "prometheus prometheus-node-exporter prometheus-redis-exporter systemd"

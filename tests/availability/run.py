@@ -4,7 +4,7 @@
 
 Prints a Markdown table, and then the errors. Exits with 1 if a budget is missed, and keeps the logs of the nodes then.
 Needs Linux, iproute2 and the right to make namespaces. The waits mean something only on an idle machine.
-With --publish, the results replace the two tables in docs/benchmarks.md, even if a budget is missed.
+With --publish, the results of overload replace the table in docs/benchmarks.md, even if a budget is missed.
 """
 
 import argparse
@@ -13,7 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from events import DEAD_S, EVENTS, Cluster
+from events import EVENTS, Cluster
 from hosts import enter_namespaces
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "bench"))
@@ -22,19 +22,7 @@ from publishing import replace_block, table_head, table_line
 SIZES = [3, 5]
 COLUMNS = {"event": 34, "nodes": 5, "requests": 8, "errors": 6, "most of one client": 18, "longest wait": 12,
            "budget": 24, "result": 6}
-# The labels of the events in the two tables of docs/benchmarks.md.
-FAULT_LABELS = {
-    "rolling restart": "ten rolling restarts",
-    "growing by one node": "growing by one node",
-    "shrinking by one node": "shrinking by one node",
-    "one node killed": "one node killed",
-    "one node frozen": "one node frozen",
-    "one node cut off": "one node cut off",
-    "one node stays dead": f"one node stays dead for {DEAD_S} s",
-    "the dead node returns": "it returns",
-    "one node is sick while keys expire": f"one node is sick while keys expire, for {DEAD_S} s",
-    "the sick node recovers": "it recovers",
-}
+# The labels of the events in docs/benchmarks.md.
 OVERLOAD_LABELS = {
     "a spike of additions": "send additions at three times the peak rate",
     "slow scripts": "32 of them run slow scripts",
@@ -42,8 +30,7 @@ OVERLOAD_LABELS = {
     "slow KEYS": "40 of them send slow `KEYS`",
     "unread replies": "50 of them ask for replies of 16 MB, and read none",
 }
-PUBLISHED_CELLS = {"requests": "{0.requests:,}", "errors": "{0.errors:,}", "most for one client": "{0.most_errors}",
-                   "longest wait in s": "{0.wait_s:.2f}"}
+PUBLISHED_CELLS = {"requests": "{0.requests:,}", "errors": "{0.errors:,}", "longest wait in s": "{0.wait_s:.2f}"}
 
 
 def print_cells(*cells):
@@ -66,19 +53,13 @@ def print_details(row):
         print(f"\n{row.event}, {row.size} nodes:", *lines, sep="\n- ")
 
 
-def published_table(rows, heading, labels, columns):
-    """Returns the lines of a table in which each cell has one figure for each cluster size."""
-    lines = table_head(heading, *columns)
-    for event, label in labels.items():
-        measured = [row for row in rows if row.event == event]
-        lines.append(table_line(label, *("; ".join(map(PUBLISHED_CELLS[name].format, measured)) for name in columns)))
-    return lines
-
-
 def publish(rows):
-    replace_block("availability/run.py faults", published_table(rows, "event", FAULT_LABELS, PUBLISHED_CELLS))
-    replace_block("availability/run.py overload", published_table(rows, "what the other clients do", OVERLOAD_LABELS,
-                                                                  ["requests", "errors", "longest wait in s"]))
+    """Each cell has one figure for each cluster size."""
+    lines = table_head("what the other clients do", *PUBLISHED_CELLS)
+    for event, label in OVERLOAD_LABELS.items():
+        measured = [row for row in rows if row.event == event]
+        lines.append(table_line(label, *("; ".join(map(cell.format, measured)) for cell in PUBLISHED_CELLS.values())))
+    replace_block("availability/run.py overload", lines)
 
 
 def main():
@@ -87,7 +68,7 @@ def main():
     parser.add_argument("dynakv", type=Path)
     parser.add_argument("--events", nargs="+", choices=EVENTS, default=list(EVENTS), help="the events to run (all)")
     parser.add_argument("--nodes", nargs="+", type=int, choices=SIZES, default=SIZES, help="cluster sizes (both)")
-    parser.add_argument("--publish", action="store_true", help="replace the tables in docs/benchmarks.md")
+    parser.add_argument("--publish", action="store_true", help="replace the table in docs/benchmarks.md")
     options = parser.parse_args()
     if options.publish and (options.events != list(EVENTS) or options.nodes != SIZES):
         parser.error("--publish needs all events and both cluster sizes")

@@ -3,11 +3,10 @@
 """Measures how the processor time of a PUT grows, summed over all nodes.
 
 It varies one thing at a time. The others stay at values of 100 bytes, 32 connections, 10,000 keys and one node.
-With --publish, it draws docs/pictures/growth.svg. Needs Linux, wrk, 3 GiB of memory and 20 GiB of disk.
+Needs Linux, wrk, 3 GiB of memory and 20 GiB of disk.
 """
 
 import argparse
-import math
 import resource
 import signal
 import sys
@@ -15,7 +14,6 @@ from pathlib import Path
 
 from partitions import VALUE, Cluster, result_of, wrk
 
-PICTURE = Path(__file__).resolve().parents[2] / "docs/pictures/growth.svg"
 SECONDS = 4
 
 
@@ -68,39 +66,16 @@ def short(number):
     return next((f"{number / unit:.0f}{name}" for unit, name in [(1e6, "M"), (1e3, "k")] if number >= unit), number)
 
 
-def draw(curves):
-    """Returns one panel for each curve. All have the same logarithmic scale of time."""
-    times = [us for points in curves.values() for _, us in points]
-    low, high = math.log(min(times)), math.log(max(times))
-    parts = ['<svg xmlns="http://www.w3.org/2000/svg" width="880" height="270" font-family="sans-serif" font-size="13" '
-             'fill="#737d8c" text-anchor="middle">',
-             '<text x="440" y="16" font-weight="bold">Processor time for each write in µs, on logarithmic scales</text>']
-    for panel, (title, points) in enumerate(curves.items()):
-        left, first, last = 220 * panel + 25, points[0][0], points[-1][0]
-        places = [(round(left + 170 * math.log(x / first) / math.log(last / first)),
-                   round(210 - 160 * (math.log(us) - low) / (high - low))) for x, us in points]
-        line = " ".join(f"{x},{y}" for x, y in places)
-        parts += [f'<polyline points="{line}" fill="none" stroke="#3b78e7" stroke-width="2"/>',
-                  f'<path d="M{left} 222h170" stroke="#737d8c"/><text x="{left + 85}" y="260">{title}</text>']
-        parts += [f'<circle cx="{x}" cy="{y}" r="3" fill="#3b78e7"/><text x="{x}" y="{y - 9}">{us:,.0f}</text>'
-                  f'<text x="{x}" y="239">{short(amount)}</text>' for (x, y), (amount, us) in zip(places, points)]
-    return "\n".join(parts) + "\n</svg>\n"
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
-    parser.add_argument("--publish", action="store_true")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-    curves = {}
     for title, measure in {"bytes of a value": by_value, "connections": by_connections, "keys": by_keys,
                            "nodes": by_nodes}.items():
-        curves[title] = list(measure(options.dynakvd.resolve()))
-        print(f"{title}:", ", ".join(f"{short(x)}: {us:.0f} us" for x, us in curves[title]), flush=True)
-    if options.publish:
-        PICTURE.write_text(draw(curves))
+        points = list(measure(options.dynakvd.resolve()))
+        print(f"{title}:", ", ".join(f"{short(x)}: {us:.0f} us" for x, us in points), flush=True)
 
 
 if __name__ == "__main__":

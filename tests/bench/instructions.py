@@ -11,6 +11,7 @@ program with --record. With --keep, `callgrind_annotate` can show where the inst
 """
 
 import argparse
+import contextlib
 import json
 import os
 import re
@@ -23,24 +24,56 @@ import tempfile
 import time
 from pathlib import Path
 
-from partitions import VALUE, Cluster
+from partitions import VALUE
+from peer_servers import HOST, RedisCluster, pipeline, resp
 
 RECORD = Path(__file__).with_suffix(".json")
 REQUESTS = 1000
 TOLERANCE = 0.05
 # All work for a request begins in one of these functions. None of them calls another one.
-COUNTED = ["http::Connection::onReadable()", "base::Mailbox::drain()", "cluster::Link::read()",
-           "storage::StorageWorker::commitBatch(*"]
+COUNTED = ["*EpollPoller::EpollPoller()::*::impl(*", "*redis::Connection::pumpLater()::*::impl(*",
+           "dynakv::base::Mailbox::drain()", "dynakv::cluster::Link::read()",
+           "dynakv::storage::StorageWorker::commitBatch(*"]
 BODY = json.dumps({"value": VALUE})
-# The number of nodes, and for each kind of request its method and its query.
-KINDS = {1: {"GET": ("GET", ""), "PUT": ("PUT", "")}, 3: {"PUT with w=quorum": ("PUT", "?w=quorum")}}
+KEYS = 500
+FIELDS = 1000
 
 
-def send(node, method, query):
-    for i in range(REQUESTS):
-        status, _ = node.ask(method, f"/key/key-{i % 500:012}{query}", BODY if method == "PUT" else None)
-        if status != 200:
-            raise RuntimeError(f"{method} has failed with {status}")
+def rest(method, query=""):
+    def send(cluster):
+        for i in range(REQUESTS):
+            status, _ = cluster.nodes[0].ask(method, f"/key/key-{i % KEYS:012}{query}",
+                                             BODY if method == "PUT" else None)
+            if status != 200:
+                raise RuntimeError(f"{method} has failed with {status}")
+
+    return send
+
+
+def redis(command, depth=1):
+    """`command` makes a command from its number. They are sent in pipelines of `depth`."""
+    def send(cluster):
+        with contextlib.closing(resp.Connection(HOST, cluster.ports[0])) as connection:
+            for first in range(0, REQUESTS, depth):
+                for reply in connection.pipeline([command(i) for i in range(first, min(first + depth, REQUESTS))]):
+                    if reply.is_error() or reply.value is None:
+                        raise RuntimeError(f"{command(first)[0]} has failed with {reply}")
+
+    return send
+
+
+# The kinds of requests for each number of nodes.
+KINDS = {1: {"GET": rest("GET"), "PUT": rest("PUT"),
+             "Redis GET in pipelines of 16": redis(lambda i: ["GET", f"key:{i % KEYS:012}"], 16),
+             "Redis INCR": redis(lambda i: ["INCR", f"counter:{i % KEYS:012}"]),
+             f"Redis HGET in {FIELDS} fields": redis(lambda i: ["HGET", "hash", f"field{i % FIELDS}"])},
+         3: {"PUT with w=quorum": rest("PUT", "?w=quorum")}}
+
+
+def make_redis_keys(port):
+    for i in range(KEYS):
+        pipeline(port, [["SET", f"key:{i:012}", VALUE], ["SET", f"counter:{i:012}", 0]])
+    pipeline(port, [["HSET", "hash", *(word for i in range(FIELDS) for word in (f"field{i}", "v" * 20))]])
 
 
 def count(cluster, dumps, name, work):
@@ -63,16 +96,17 @@ def count(cluster, dumps, name, work):
 def measure(dynakvd, dumps):
     program = dumps / "dynakvd"
     command = ["valgrind", "-q", "--tool=callgrind", f"--callgrind-out-file={dumps}/out.%p",
-               *(f"--toggle-collect=dynakv::{name}" for name in COUNTED), str(dynakvd)]
+               *(f"--toggle-collect={name}" for name in COUNTED), str(dynakvd)]
     program.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
     program.chmod(0o755)
     for size, kinds in KINDS.items():
-        with Cluster(program, size, "--slow-request-ms", "0") as cluster:
-            node = cluster.nodes[0]
-            send(node, "PUT", "?timeout=60000")  # This makes the keys, and lets valgrind translate the code.
+        with RedisCluster(program, size, "--slow-request-ms", "0") as cluster:
+            rest("PUT", "?timeout=60000")(cluster)  # This makes the keys, and lets valgrind translate the code.
+            if size == 1:
+                make_redis_keys(cluster.ports[0])
             idle, idle_seconds = count(cluster, dumps, f"idle{size}", lambda: time.sleep(5))
-            for name, request in kinds.items():
-                total, seconds = count(cluster, dumps, name.replace(" ", "-"), lambda: send(node, *request))
+            for name, send in kinds.items():
+                total, seconds = count(cluster, dumps, name.replace(" ", "-"), lambda: send(cluster))
                 yield name, round((total - idle * seconds / idle_seconds) / REQUESTS)
 
 

@@ -8,7 +8,6 @@ writes   writes per second: six nodes against three
 leases   three nodes: the share of local reads, and the longest write when a node dies or stops
 history  three nodes: PUT with history against without, and the memory of one busy key
 grow     from 3 to 6 and back to 4 nodes under 5,000 writes a second
-same     three nodes against those of the program given with --before (not run by default)
 faults   kills, pauses and lost disks at random moments of moves (not run by default, 20 minutes)
 """
 
@@ -309,25 +308,6 @@ def history(program, options):
                   f"{stats['memory_bytes']} bytes in the whole table")
 
 
-def same(program, options):
-    programs = [program, options.before.resolve()]
-    ratios = []
-    # Both clusters run at the same time, so that they get the same noise. Each pair has new processes.
-    for pair in range(options.pairs):
-        step = 1 if pair % 2 else -1
-        with Cluster(programs[::step][0], 3) as first, Cluster(programs[::step][1], 3) as second:
-            nodes = [first.nodes[0], second.nodes[0]]
-            for node in nodes:
-                node.ask("PUT", "/key/bench", json.dumps({"value": VALUE}))
-            ratios.append([])
-            for path, kind in (("/key/bench", "get"), ("", "put")):
-                results = [result_of(run) for run in [wrk(node, 32, path, kind) for node in nodes]]
-                ratios[-1] += [now / before for now, before in zip(*results[::step])]
-    for name, numbers in zip(["GET rate", "GET p50", "GET p99", "PUT rate", "PUT p50", "PUT p99"], zip(*ratios)):
-        medians = sorted(statistics.median(random.choices(numbers, k=len(numbers))) for _ in range(1000))
-        print(f"  {name}: {statistics.median(numbers):.3f}, 95 % interval {medians[25]:.3f} to {medians[974]:.3f}")
-
-
 def write_steadily(ports, phase, is_over, results):
     """Sends 5,000 writes a second, whether or not the earlier ones are answered."""
     selector = selectors.DefaultSelector()
@@ -445,12 +425,11 @@ def strike(cluster, node):
 
 
 def main():
-    parts = {part.__name__: part for part in (capacity, reads, writes, leases, history, grow, same, faults)}
+    parts = {part.__name__: part for part in (capacity, reads, writes, leases, history, grow, faults)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
-    parser.add_argument("parts", nargs="*", default=list(parts)[:-2])
+    parser.add_argument("parts", nargs="*", default=list(parts)[:-1])
     parser.add_argument("--durability", default="sync", help="for `grow`; all nodes share one disk")
-    parser.add_argument("--before", type=Path)
     parser.add_argument("--pairs", type=int, default=7)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))

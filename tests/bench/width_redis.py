@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rows `redis: ...` of width.py: one node beside Redis and Valkey. The servers have one core, the load another."""
+
+import hashlib
+from typing import NamedTuple
+
+from load_tools import timed_redis, valkey_benchmark
+from partitions import VALUE
+from peer_servers import CLIENT_CORE, SERVER_CORE, RedisCluster, on_core, pipeline, start_redis, valkey_programs
+
+KEYS, COUNTERS, SMALL_COLLECTIONS, LARGE_VALUES = 400_000, 100_000, 10_000, 100
+LIMITER = ("local count = redis.call('INCR', KEYS[1]) "
+           "if count == 1 then redis.call('EXPIRE', KEYS[1], ARGV[1]) end return count")
+# In a command, each # is a random number of 12 digits, and all @ are the same one.
+WORDS = {"#": "__rand_int__", "@": "__rand_1st__", "VALUE": VALUE, "LARGE": "v" * 100_000,
+         "LIMITER": hashlib.sha1(LIMITER.encode()).hexdigest()}
+
+
+class Row(NamedTuple):
+    label: str
+    command: str
+    range: int  # The limit of the random numbers.
+    group: str = "other commands"
+    pipeline: int = 1
+    connections: int = 32
+
+    @property
+    def name(self):
+        return f"redis: {self.label}"
+
+
+def words_of(command):
+    for short, long in WORDS.items():
+        command = command.replace(short, long)
+    return command.split()
+
+
+def string_rows(keys, counters):
+    updates = "updates of small values"
+    return [
+        Row("GET", "GET key:#", keys, "reads of strings"),
+        Row("GET, pipelines of 16", "GET key:#", keys, "pipelined reads", 16),
+        Row("MGET of 20 keys", "MGET" + " key:#" * 20, keys, "reads of several keys"),
+        Row("GET of 100 kB", "GET large:#", LARGE_VALUES),
+        Row("EXISTS", "EXISTS key:#", keys),
+        Row("TTL", "TTL key:#", keys),
+        Row("PING", "PING", 1),
+        Row("INFO", "INFO", 1),
+        Row("DBSIZE", "DBSIZE", 1, "counting all keys"),
+        Row("SCAN", "SCAN 0 COUNT 1000", 1, connections=1),
+        Row("KEYS of 100 matches", "KEYS large:*", 1, connections=1),
+        Row("SET", "SET key:# VALUE", keys, "writes of strings"),
+        Row("SET, pipelines of 16", "SET key:# VALUE", keys, "pipelined writes", 16),
+        Row("MSET of 20 keys", "MSET" + " key:# VALUE" * 20, keys),
+        Row("SET of 100 kB", "SET large:# LARGE", LARGE_VALUES),
+        Row("SETRANGE", "SETRANGE key:# 10 #", keys),
+        Row("SET and DEL", "SET gone:@ VALUE ; DEL gone:@", keys),
+        Row("INCR", "INCR counter:#", counters, updates),
+        Row("INCR of one key", "INCR counter", 1),
+        Row("INCR, pipelines of 16", "INCR counter:#", counters, "pipelined updates", 16),
+        Row("EXPIRE", "EXPIRE key:# 86400", keys, updates),
+        Row("SET NX", "SET lock:# VALUE NX", 10**9, updates),
+        Row("MULTI, INCR, EXPIRE and EXEC", "MULTI ; INCR counter:@ ; EXPIRE counter:@ 86400 ; EXEC", counters),
+        Row("EVALSHA of a rate limiter", "EVALSHA LIMITER 1 limit:# 86400", counters, "scripts"),
+    ]
+
+
+def small_rows(keys):
+    reads, updates = "reads of small collections", "updates of small values"
+    return [Row(f"small {label}", command, keys, *group) for label, command, *group in [
+        ("HGET", "HGET hash:# f000000000005", reads),
+        ("SISMEMBER", "SISMEMBER set:# f000000000005", reads),
+        ("ZREVRANGE", "ZREVRANGE zset:# 0 9", reads),
+        ("HGETALL", "HGETALL hash:#"),
+        ("LRANGE", "LRANGE list:# 0 9"),
+        ("HSET", "HSET hash:# f000000000005 vvvvvvvv#", updates),
+        ("ZINCRBY", "ZINCRBY zset:# 1 f000000000005", updates),
+        ("SADD and SREM", "SADD set:@ new ; SREM set:@ new"),
+        ("RPUSH and LPOP", "RPUSH list:@ f# ; LPOP list:@")]]
+
+
+def large_rows(size):
+    """A write that adds an entry is followed by one that removes one, so the size stays."""
+    reads = {"HGET": "HGET hash{} f#", "SISMEMBER": "SISMEMBER set{} f#", "ZSCORE": "ZSCORE zset{} f#",
+             "ZRANK": "ZRANK zset{} f#", "ZREVRANGE": "ZREVRANGE zset{} 0 9", "LINDEX": f"LINDEX list{{}} {size // 2}",
+             "SCARD": "SCARD set{}"}
+    writes = {"HSET": "HSET hash{} f# vvvvvvvv#", "ZINCRBY": "ZINCRBY zset{} 1 f#",
+              "SADD and SREM": "SADD set{0} f@x ; SREM set{0} f@x",
+              "RPUSH and LPOP": "RPUSH list{0} f# ; LPOP list{0}"}
+    return [*(Row(f"{label} in {size:,}", command.format(size), size, f"{kind} in {size:,} entries")
+              for kind, commands in (("reads", reads), ("writes", writes)) for label, command in commands.items()),
+            Row(f"HGETALL of {size:,}", f"HGETALL hash{size}", 1, connections=4)]
+
+
+def fill_collections(suffix, size):
+    """Returns the commands that make one collection of each kind."""
+    names = [f"f{number:012}" for number in range(size)]
+    return [["HSET", f"hash{suffix}", *(word for name in names for word in (name, "v" * 20))],
+            ["SADD", f"set{suffix}", *names],
+            ["ZADD", f"zset{suffix}", *(word for number, name in enumerate(names) for word in (number, name))],
+            ["RPUSH", f"list{suffix}", *names]]
+
+
+def measure(bench, stack):
+    keys, counters, small = map(bench.scaled, (KEYS, COUNTERS, SMALL_COLLECTIONS))
+    rows = [*string_rows(keys, counters), *small_rows(small), *large_rows(1000), *large_rows(20_000)]
+    if not any(bench.wants(row.name) for row in rows):
+        return
+    programs = valkey_programs()
+    with on_core(SERVER_CORE):
+        cluster = stack.enter_context(RedisCluster(bench.options.dynakvd, 1))
+        ports = {"DynaKV": cluster.ports[0], "Redis": start_redis(stack, cluster.directory),
+                 "Valkey": start_redis(stack, cluster.directory, programs / "valkey-server")}
+    stack.enter_context(on_core(CLIENT_CORE))
+    collections = [*(command for number in range(small) for command in fill_collections(f":{number:012}", 10)),
+                   *fill_collections(1000, 1000), *fill_collections(20_000, 20_000)]
+    strings = {"SET key:# VALUE": keys, "SET counter:# 0": counters, "SET large:# LARGE": LARGE_VALUES}
+    for port in ports.values():
+        for command, count in strings.items():
+            valkey_benchmark(programs, port, words_of(command), count, count, "--sequential", "-c", "10", "-P", "10")
+        if pipeline(port, [*collections, ["SCRIPT", "LOAD", LIMITER], ["DBSIZE"]])[-1] != (
+                sum(strings.values()) + len(collections)):
+            raise RuntimeError("keys are missing")
+    for row in rows:
+        sides = {server: timed_redis(programs, port, words_of(row.command), row.range, bench.options.seconds,
+                                     row.pipeline, row.connections) for server, port in ports.items()}
+        bench.compare(row.name, sides.pop("DynaKV"), sides, group=row.group)
