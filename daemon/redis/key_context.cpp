@@ -51,9 +51,9 @@ std::optional<CollectionText> KeyContext::collection(Collection::Kind kind, Repl
         reply.error(kWrongType);
         return std::nullopt;
     }
-    constexpr qsizetype kScannedBytesPerWork = 64;
+    constexpr qsizetype kScannedBytesPerWork = 128;
     m_collectionWork += m_value.size() / kScannedBytesPerWork;
-    return CollectionText(kind, m_value);
+    return CollectionText(kind, m_value, &m_collectionWork);
 }
 
 bool KeyContext::editCollection(const CollectionText &collection, CollectionText::Edit edit,

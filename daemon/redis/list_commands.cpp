@@ -134,12 +134,15 @@ void handlers::lrem(const Args &args, KeyContext &keyContext, Reply &reply)
         return;
     // A negative count removes from the end, and 0 removes all.
     CollectionText::Edit edit;
-    visitSpan(*list, list->all(), *count < 0, [&](const Item &item) {
-        const qint64 removed = std::ssize(edit.removed);
-        const bool isDone = *count != 0 && (removed == *count || -removed == *count);
-        if (!isDone && item.name() == args[3])
-            edit.removed.push_back(item.span());
-    });
+    for (Span rest = list->all(); rest.begin < rest.end;) {
+        const Item item = *count < 0 ? list->itemBefore(rest.end) : list->itemAt(rest.begin);
+        rest = *count < 0 ? Span{rest.begin, item.at} : Span{item.next, rest.end};
+        if (item.name() != args[3])
+            continue;
+        edit.removed.push_back(item.span());
+        if (std::ssize(edit.removed) == *count || -std::ssize(edit.removed) == *count)
+            break;
+    }
     reply.integer(std::ssize(edit.removed));
     keyContext.editCollection(*list, std::move(edit), reply);
 }

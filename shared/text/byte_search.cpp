@@ -6,8 +6,10 @@
 #include <numeric>
 
 namespace dynakv::text {
+namespace {
 
-qsizetype countOf(char byte, QByteArrayView text)
+/// Returns the number of addresses in \a text for which \a counts returns 1.
+qsizetype countWhere(QByteArrayView text, auto counts)
 {
     constexpr qsizetype kRowBytes = 64;
     constexpr qsizetype kRowsMax = 255; // Then a sum can be full.
@@ -18,11 +20,26 @@ qsizetype countOf(char byte, QByteArrayView text)
         for (const char *const end = at + rows * kRowBytes; at != end; at += kRowBytes) {
             quint8 *const sum = sums.data();
             for (qsizetype i = 0; i < kRowBytes; ++i)
-                sum[i] = static_cast<quint8>(sum[i] + (at[i] == byte ? 1 : 0));
+                sum[i] = static_cast<quint8>(sum[i] + counts(at + i));
         }
         count = std::accumulate(sums.begin(), sums.end(), count);
     }
-    return count + std::count(at, text.end(), byte);
+    for (; at != text.end(); ++at)
+        count += counts(at);
+    return count;
+}
+
+} // namespace
+
+qsizetype countOf(char byte, QByteArrayView text)
+{
+    return countWhere(text, [byte](const char *at) { return int{*at == byte}; });
+}
+
+qsizetype countOf(char first, char second, QByteArrayView text)
+{
+    const auto isPair = [=](const char *at) { return int{at[0] == first} & int{at[1] == second}; };
+    return text.isEmpty() ? 0 : countWhere(text.chopped(1), isPair);
 }
 
 /// Compares four bytes of \a part at all positions of a block. After a false alarm, the byte that

@@ -3,12 +3,13 @@
 
 #include <QByteArrayView>
 
-/// Scans of long texts, written so that the compiler handles many bytes at a time. Qt's own take
-/// more than ten times as long.
+/// Scans of long texts, written so that the compiler handles many bytes at a time.
 namespace dynakv::text {
 
 /// Returns how often \a byte is in \a text.
 qsizetype countOf(char byte, QByteArrayView text);
+/// Returns how often \a second follows \a first.
+qsizetype countOf(char first, char second, QByteArrayView text);
 /// Returns the first position of \a part in \a text, or -1. \a part must not be empty.
 qsizetype positionOf(QByteArrayView part, QByteArrayView text);
 

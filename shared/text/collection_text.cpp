@@ -7,21 +7,25 @@
 #include <QHash>
 
 #include <algorithm>
-#include <cmath>
 #include <cstring>
 #include <limits>
+#include <numeric>
 
 namespace dynakv::text {
 namespace {
 
-/// More names share one walk through all entries. At worst, each search is such a walk too.
-constexpr std::size_t kSearchesMax = 32;
+constexpr qsizetype kWorkPerQuote = 2;
 
 /// Whether \a c can follow a closing quote. A quote after a comma that is followed by another
 /// character surely begins an entry.
 bool canFollowString(char c)
 {
     return c == ',' || c == ':' || c == ']' || c == '}';
+}
+
+bool looksLikeSyntax(const QByteArray &name)
+{
+    return !name.isEmpty() && canFollowString(name.front());
 }
 
 /// Returns the position of the first \a byte from \a from on, or the size of \a text.
@@ -77,11 +81,19 @@ QByteArrayView CollectionText::between(At from, At to) const
     return {m_json.data() + from, std::clamp(to, from, end()) - from};
 }
 
+/// Returns \a to if there is none before that.
+CollectionText::At CollectionText::nextQuote(At from, At to) const
+{
+    if (m_work)
+        *m_work += kWorkPerQuote;
+    return nextByte('"', m_json.first(to), from);
+}
+
 /// Returns the position behind the closing quote.
 CollectionText::At CollectionText::endOfString(At quote) const
 {
     do
-        quote = nextByte('"', m_json, quote + 1);
+        quote = nextQuote(quote + 1, end());
     while (quote < end() && isEscaped(m_json, quote));
     return quote + 1;
 }
@@ -123,8 +135,8 @@ CollectionText::Item CollectionText::itemBefore(At at) const
 /// the entries whose name looks like the end of a string.
 CollectionText::At CollectionText::sureEntryIn(At from, At to) const
 {
-    const QByteArrayView part = between(0, std::min(to, end() - 1));
-    for (At at = nextByte('"', part, from); at < part.size(); at = nextByte('"', part, at + 1)) {
+    const At last = std::clamp<At>(to, 0, std::max<At>(end() - 1, 0));
+    for (At at = nextQuote(from, last); at < last; at = nextQuote(at + 1, last)) {
         if (at > 0 && m_json[at - 1] == ',' && !canFollowString(m_json[at + 1]))
             return at;
     }
@@ -136,8 +148,15 @@ qint64 CollectionText::quotesIn(At from, At to) const
 {
     const QByteArrayView part = between(from, to);
     qint64 quotes = countOf('"', part);
-    for (At at = nextByte('\\', part, 0); at + 1 < part.size(); at = nextByte('\\', part, at + 2))
-        quotes -= part[at + 1] == '"' ? 1 : 0;
+    if (nextByte('\\', part, 0) == part.size())
+        return quotes;
+    // Values that are JSON themselves have many escapes. Only a quote after two backslashes needs a
+    // closer look.
+    quotes -= countOf('\\', '"', part);
+    if (const qsizetype doubled = positionOf(R"(\\")", part); doubled >= 0) {
+        for (At at = nextQuote(from + doubled, to); at < to; at = nextQuote(at + 1, to))
+            quotes += m_json[at - 1] == '\\' && !isEscaped(m_json, at) ? 1 : 0;
+    }
     return quotes;
 }
 
@@ -170,8 +189,11 @@ CollectionText::At CollectionText::moved(At at, qint64 steps, Span limits) const
     for (; steps < 0 && at > limits.begin; ++steps)
         at = itemBefore(at).at;
     for (const qsizetype jumpBytes : {32 * 1024, 1024}) {
-        while (steps > kSingleStepsMax && at < limits.end) {
-            const At behind = sureEntryIn(at + jumpBytes, limits.end);
+        while (steps > jumpBytes / kSingleStepsMax && at < limits.end) {
+            const At farthest = std::min(at + 2 * jumpBytes, limits.end);
+            const At behind = sureEntryIn(at + jumpBytes, farthest);
+            if (behind == farthest && behind != limits.end)
+                break;
             const qint64 jumped = count({at, behind});
             if (jumped > steps)
                 break;
@@ -196,75 +218,96 @@ CollectionText::Span CollectionText::spanOf(qint64 first, qint64 last) const
     return {from, std::max(from, to)};
 }
 
+/// Doubles its steps until it has passed the point, and then halves them. So even if no entry is a
+/// sure one, the time grows only with the distance from \a from.
 CollectionText::At
 CollectionText::partitionPoint(At from, const std::function<bool(const Item &)> &isBefore) const
 {
-    constexpr qsizetype kLinearBytesMax = 64;
+    constexpr qsizetype kLinearBytesMax = 128;
     At low = from; // All entries before it are before the point.
-    for (At high = end(); high - low > kLinearBytesMax;) {
-        const At middle = low + (high - low) / 2;
-        const At at = sureEntryIn(middle, high);
-        if (const auto item = at < high ? std::optional(itemAt(at)) : std::nullopt;
-            item && isBefore(*item))
-            low = item->next;
-        else
-            high = middle;
-    }
-    return walk(low, isBefore);
-}
-
-CollectionText::At CollectionText::walk(At from,
-                                        const std::function<bool(const Item &)> &isBefore) const
-{
-    while (from < end()) {
-        const Item item = itemAt(from);
-        if (!isBefore(item))
-            break;
-        from = item.next;
-    }
-    return from;
-}
-
-/// Returns where \a entry belongs, which is not before \a from. \a walks: without a binary search.
-CollectionText::At CollectionText::placeOf(const Collection::Entry &entry, At from,
-                                           bool walks) const
-{
-    const auto isBefore = [this, &entry](const Item &item) {
-        const double score = m_kind == Kind::SortedSet ? item.score() : 0;
-        return Collection::isBefore({item.name(), {}, score}, entry);
+    const auto passesSureEntry = [&](At first, At to) {
+        const At at = sureEntryIn(first, to);
+        if (at == to)
+            return false;
+        const Item item = itemAt(at);
+        low = isBefore(item) ? item.next : low;
+        return low == item.next;
     };
-    return walks ? walk(from, isBefore) : partitionPoint(from, isBefore);
+    qsizetype step = kLinearBytesMax;
+    do {
+        while (low + step < end() && passesSureEntry(low + step, std::min(low + 2 * step, end())))
+            step *= 2;
+        const At limit = std::min(low + step, end());
+        for (At high = limit; high - low > kLinearBytesMax;) {
+            if (const At middle = low + (high - low) / 2; !passesSureEntry(middle, high))
+                high = middle;
+        }
+        while (low < limit) {
+            const Item item = itemAt(low);
+            if (!isBefore(item))
+                return low;
+            low = item.next;
+        }
+        step *= 2;
+    } while (low < end());
+    return end();
+}
+
+/// Returns what decides the order of \a item.
+Collection::Entry CollectionText::keyOf(const Item &item) const
+{
+    return {item.name(), {}, m_kind == Kind::SortedSet ? item.score() : 0};
+}
+
+/// Moves \a place on to where \a entry belongs. A large entry that follows is read only once.
+void CollectionText::advance(Place &place, const Collection::Entry &entry) const
+{
+    if (place.item && !Collection::isBefore(place.key, entry))
+        return;
+    place.at = partitionPoint(place.item ? place.item->next : place.at, [&](const Item &item) {
+        return Collection::isBefore(keyOf(item), entry);
+    });
+    place.item = place.at < end() ? std::optional(itemAt(place.at)) : std::nullopt;
+    place.key = place.item ? keyOf(*place.item) : Collection::Entry();
 }
 
 std::optional<CollectionText::Item> CollectionText::find(const QByteArray &name) const
 {
-    At at = begin();
     if (m_kind != Kind::SortedSet) {
-        at = placeOf({name}, at, false);
-    } else if (at < end() && itemAt(at).name() != name) {
-        QByteArray part = Collection{Kind::Set, {{name}}}.toJson(); // ["name"] becomes ,"name":
-        part.front() = ',';
-        part.back() = ':';
-        if (canFollowString(part[2]))
-            return scanFor({&name, 1}).front();
-        const qsizetype comma = positionOf(part, m_json);
-        at = comma < 0 ? end() : comma + 1;
+        Place place{begin()};
+        advance(place, {name});
+        return place.key.name == name ? place.item : std::nullopt;
     }
-    if (at == end())
-        return std::nullopt;
-    const Item item = itemAt(at);
-    return item.name() == name ? std::optional(item) : std::nullopt;
+    if (begin() == end() || looksLikeSyntax(name))
+        return scanFor({&name, 1}).front();
+    if (const Item first = itemAt(begin()); first.name() == name)
+        return first;
+    QByteArray part = Collection{Kind::Set, {{name}}}.toJson(); // ["name"] becomes ,"name":
+    part.front() = ',';
+    part.back() = ':';
+    const qsizetype comma = positionOf(part, m_json);
+    return comma < 0 ? std::nullopt : std::optional(itemAt(comma + 1));
 }
 
 std::vector<std::optional<CollectionText::Item>>
 CollectionText::findAll(std::span<const QByteArray> names) const
 {
-    if (names.size() > kSearchesMax)
-        return scanFor(names);
-    std::vector<std::optional<Item>> found;
-    found.reserve(names.size());
-    for (const QByteArray &name : names)
-        found.push_back(find(name));
+    constexpr std::size_t kScansMax = 64; // Then one walk through all entries is faster.
+    std::vector<std::optional<Item>> found(names.size());
+    if (m_kind == Kind::SortedSet) {
+        if (names.size() > kScansMax || std::ranges::any_of(names, looksLikeSyntax))
+            return scanFor(names);
+        std::ranges::transform(names, found.begin(),
+                               [this](const QByteArray &name) { return find(name); });
+        return found;
+    }
+    std::vector<std::size_t> order(names.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::ranges::sort(order, [names](std::size_t a, std::size_t b) { return names[a] < names[b]; });
+    for (Place place{begin()}; const std::size_t i : order) {
+        advance(place, {names[i]});
+        found[i] = place.key.name == names[i] ? place.item : std::nullopt;
+    }
     return found;
 }
 
@@ -313,12 +356,11 @@ QByteArray CollectionText::edited(Edit edit) const
         copied = std::max(copied, to);
     };
     At next = addedText.begin();
-    At place = m_kind == Kind::List ? edit.listPlace : begin();
-    const bool walks = added.entries.size() > kSearchesMax;
+    Place place{m_kind == Kind::List ? edit.listPlace : begin()};
     for (const Collection::Entry &entry : added.entries) {
         if (m_kind != Kind::List)
-            place = placeOf(entry, place, walks);
-        copyUpTo(place);
+            advance(place, entry);
+        copyUpTo(place.at);
         const Item item = addedText.itemAt(next);
         append(addedText.between(item.at, item.next));
         next = item.next;

@@ -51,10 +51,12 @@ public:
         [[nodiscard]] bool isEmpty() const { return removed.empty() && added.empty(); }
     };
 
-    /// An empty \a json has no entries.
-    CollectionText(Kind kind, QByteArrayView json)
+    /// An empty \a json has no entries. Each quote that is looked at by itself adds to \a work,
+    /// which must outlive this object too.
+    CollectionText(Kind kind, QByteArrayView json, qsizetype *work = nullptr)
         : m_kind(kind)
         , m_json(json)
+        , m_work(work)
     {
     }
 
@@ -95,21 +97,31 @@ public:
     [[nodiscard]] QByteArray edited(Edit edit) const;
 
 private:
+    /// Where a series of searches in ascending order has got to.
+    struct Place
+    {
+        At at = 0;
+        std::optional<Item> item = {}; ///< The entry there, if it was read.
+        Collection::Entry key = {};    ///< Its keyOf().
+    };
+
     [[nodiscard]] bool isObject() const
     {
         return m_kind == Kind::Hash || m_kind == Kind::SortedSet;
     }
     [[nodiscard]] QByteArrayView between(At from, At to) const;
+    [[nodiscard]] At nextQuote(At from, At to) const;
     [[nodiscard]] At endOfString(At quote) const;
     [[nodiscard]] At startOfString(At closingQuote) const;
     [[nodiscard]] At sureEntryIn(At from, At to) const;
     [[nodiscard]] qint64 quotesIn(At from, At to) const;
-    [[nodiscard]] At walk(At from, const std::function<bool(const Item &)> &isBefore) const;
-    [[nodiscard]] At placeOf(const Collection::Entry &entry, At from, bool walks) const;
+    [[nodiscard]] Collection::Entry keyOf(const Item &item) const;
+    void advance(Place &place, const Collection::Entry &entry) const;
     [[nodiscard]] std::vector<std::optional<Item>> scanFor(std::span<const QByteArray> names) const;
 
     Kind m_kind;
     QByteArrayView m_json;
+    qsizetype *m_work;
 };
 
 } // namespace dynakv::text

@@ -105,6 +105,19 @@ private Q_SLOTS:
                  "+hash\r\n:1\r\n*2\r\n$-1\r\n$-1\r\n");
     }
 
+    void transactionPaysForEachWalkThroughACollection()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        redis::Args push(50'000, "e");
+        push[0] = "rpush";
+        client.send(command(push));
+        client.send("multi\n" + QByteArray("lindex e 7\n").repeated(1000));
+        QVERIFY(client.send("exec\n").startsWith("*1000\r\n"));
+        client.send("multi\n" + QByteArray("lrem e 0 missing\n").repeated(1000));
+        QVERIFY(client.send("exec\n").startsWith("-ERR the transaction handles more than"));
+    }
+
     void transactionWithTooLargeReplySaysThatItMayHaveWritten()
     {
         SteppedNode node;

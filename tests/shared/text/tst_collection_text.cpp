@@ -216,6 +216,7 @@ private Q_SLOTS:
     void scansAgreeWithQt()
     {
         QCOMPARE(countOf('"', m_json), m_json.count('"'));
+        QCOMPARE(countOf(',', '"', m_json), m_json.count(",\""));
         const QByteArray same(m_json.size(), 'a');
         QCOMPARE(countOf('a', same), same.size());
         for (int round = 0; round < 100; ++round) {
