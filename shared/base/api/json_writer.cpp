@@ -51,7 +51,7 @@ JsonWriter::~JsonWriter() = default;
 
 void JsonWriter::writeName(QByteArrayView name)
 {
-    m_writer.Key(name.isEmpty() ? "" : name.data(), static_cast<rapidjson::SizeType>(name.size()));
+    text(name); // For the writer, a name is a string.
 }
 
 JsonWriter &JsonWriter::beginObject()

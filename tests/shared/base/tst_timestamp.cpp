@@ -57,6 +57,8 @@ void TimestampTest::otherRfc3339FormsAreRead_data()
     QTest::newRow("one digit") << QByteArray("1970-01-01T00:00:00.5Z") << qint64{500};
     QTest::newRow("nine digits are rounded")
         << QByteArray("1970-01-01T00:00:00.123999999Z") << qint64{124};
+    QTest::newRow("rounded to a second")
+        << QByteArray("1970-01-01T23:59:59.9996Z") << qint64{86'400'000};
     QTest::newRow("lower case") << QByteArray("1970-01-01t00:00:00z") << qint64{0};
     QTest::newRow("east of UTC") << QByteArray("1970-01-01T02:30:00+02:30") << qint64{0};
     QTest::newRow("west of UTC") << QByteArray("1969-12-31T19:00:00.001-05:00") << qint64{1};
@@ -73,12 +75,29 @@ void TimestampTest::otherRfc3339FormsAreRead()
 void TimestampTest::invalidTimestampIsRefused_data()
 {
     QTest::addColumn<QByteArray>("text");
-    for (const char *text :
-         {"2024", "2024-02-30T00:00:00Z", "2023-02-29T00:00:00Z", "2024-13-01T00:00:00Z",
-          "2024-00-01T00:00:00Z", "2024-01-01T24:00:00Z", "2024-01-01T00:60:00Z",
-          "2024-01-01T00:00:00", "2024-01-01T00:00:00.Z", "2024-01-01 00:00:00Z",
-          "2024-01-01T00:00:00Zx", "2024-1-1T00:00:00Z", "2024-01-01T00:00:00.1234567890Z",
-          "2024-01-01T00:00:00+0100", "+024-01-01T00:00:00Z"})
+    for (const char *text : {"2024",
+                             "2024-02-30T00:00:00Z",
+                             "2023-02-29T00:00:00Z",
+                             "2024-13-01T00:00:00Z",
+                             "2024-00-01T00:00:00Z",
+                             "2024-01-01T24:00:00Z",
+                             "2024-01-01T00:60:00Z",
+                             "2024-01-01T00:00:00",
+                             "2024-01-01T00:00:00.Z",
+                             "2024-01-01 00:00:00Z",
+                             "2024-01-01T00:00:00Zx",
+                             "2024-1-1T00:00:00Z",
+                             "2024-01-01T00:00:00.1234567890Z",
+                             "2024-01-01T00:00:00+0100",
+                             "+024-01-01T00:00:00Z",
+                             "0000-01-01T00:00:00Z",
+                             "2024-01-01T00:00:60Z",
+                             "2024-01-01T00:00:00+24:00",
+                             "2024-01-01T00:00:00+01:60",
+                             "2024-01-01T00:00:00 01:00",
+                             "2024-01-01T00:00:00,5Z",
+                             "2024-01-01T00:00Z",
+                             "Z"})
         QTest::newRow(text) << QByteArray(text);
     QTest::newRow("nothing") << QByteArray();
 }
