@@ -14,6 +14,11 @@ namespace dynakv::text {
 class NameScopes
 {
 public:
+    NameScopes()
+    {
+        m_scopes.reserve(4);
+        m_names.reserve(kFew);
+    }
     void open() { m_scopes.push_back({m_names.size(), {}}); }
     void close()
     {
@@ -24,14 +29,13 @@ public:
     /// Adds a name to the innermost object. Returns false if it has that name already.
     bool add(const QByteArray &name)
     {
-        constexpr std::size_t few = 16;
         Scope &scope = m_scopes.back();
         if (!scope.many.empty())
             return scope.many.insert(name).second;
         const auto first = std::next(m_names.cbegin(), static_cast<qsizetype>(scope.begin));
         if (std::find(first, m_names.cend(), name) != m_names.cend())
             return false;
-        if (m_names.size() - scope.begin < few) {
+        if (m_names.size() - scope.begin < kFew) {
             m_names.push_back(name);
             return true;
         }
@@ -40,6 +44,8 @@ public:
     }
 
 private:
+    static constexpr std::size_t kFew = 16;
+
     struct Scope
     {
         std::size_t begin = 0; ///< Index of its first name.

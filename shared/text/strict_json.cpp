@@ -4,6 +4,8 @@
 #include "shared/text/json_fault.h"
 #include "shared/text/name_scopes.h"
 
+#include <QVarLengthArray>
+
 #include <algorithm>
 #include <cstring>
 #include <vector>
@@ -40,8 +42,9 @@ public:
         , m_levels(static_cast<std::size_t>(levels))
         , m_keptLevels(m_levels)
         , m_keepsElements(keepsElements)
+        , m_hasEscapes(source.contains('\\'))
     {
-        m_open.reserve(m_levels + 1);
+        m_values.reserve(levels > 0 ? 12 : 1);
     }
 
     bool Null() { return scalar(); }
@@ -72,7 +75,7 @@ public:
     bool Double(double) { return false; }
 
     [[nodiscard]] const std::optional<Fault> &fault() const { return m_fault; }
-    [[nodiscard]] JsonMember takeRoot() { return std::move(m_root); }
+    [[nodiscard]] JsonMember takeRoot() { return std::move(m_values.front()); }
 
 private:
     /// Refuses what the reader has just read and what had \a length bytes.
@@ -96,12 +99,14 @@ private:
     std::size_t m_levels;
     std::size_t m_keptLevels;
     bool m_keepsElements;
-    NameScopes m_names = {};             ///< The names in each open object. Arrays have none.
-    QByteArray m_name = {};              ///< The name of the next value.
-    qsizetype m_last = 0;                ///< Where the last name, bracket or value ended.
-    std::vector<JsonMember> m_open = {}; ///< The values that are kept and not complete.
+    bool m_hasEscapes;
+    NameScopes m_names;     ///< The names in each open object. Arrays have none.
+    QByteArray m_name = {}; ///< The name of the next value.
+    qsizetype m_last = 0;   ///< Where the last name, bracket or value ended.
+    /// The values that are kept and not complete, each followed by its complete parts.
+    std::vector<JsonMember> m_values = {};
+    QVarLengthArray<qsizetype, 8> m_open = {}; ///< The positions of the former in m_values.
     int m_kept = 0;
-    JsonMember m_root = {};
     std::optional<Fault> m_fault = {};
 };
 
@@ -109,6 +114,8 @@ private:
 /// bytes that are invalid in UTF-8. The source is valid UTF-8, so only an escape can produce them.
 bool Handler::isIntact(const char *text, SizeType length)
 {
+    if (!m_hasEscapes)
+        return true;
     const char *at = text;
     const char *const end = text + length;
     while ((at = static_cast<const char *>(std::memchr(at, 0xED, static_cast<size_t>(end - at))))) {
@@ -154,9 +161,10 @@ bool Handler::begin()
 {
     if (++m_kept > kMembersMax)
         return refuse("it has too many members", 0);
-    while (QByteArrayView(" \t\r\n:,").contains(m_source[m_last]))
+    while (m_source[m_last] <= ' ' || m_source[m_last] == ':' || m_source[m_last] == ',')
         ++m_last;
-    m_open.push_back({std::move(m_name), m_source.sliced(m_last), {}});
+    m_open.push_back(std::ssize(m_values));
+    m_values.push_back({std::move(m_name), m_source.sliced(m_last), {}});
     ++m_last;
     return true;
 }
@@ -164,14 +172,12 @@ bool Handler::begin()
 /// Completes a value that ends where the reader is.
 void Handler::end()
 {
-    JsonMember member = std::move(m_open.back());
+    const auto member = m_values.begin() + m_open.back();
     m_open.pop_back();
     m_last = at();
-    member.text.truncate(m_last - (member.text.data() - m_source.data()));
-    if (m_open.empty())
-        m_root = std::move(member);
-    else
-        m_open.back().parts.push_back(std::move(member));
+    member->text.truncate(m_last - (member->text.data() - m_source.data()));
+    member->parts.assign(std::move_iterator(member + 1), std::move_iterator(m_values.end()));
+    m_values.erase(member + 1, m_values.end());
 }
 
 /// Returns a name, without a copy if it has no escapes in the source.
@@ -180,7 +186,7 @@ QByteArray Handler::nameFrom(const char *text, qsizetype length) const
     const qsizetype begin = at() - 1 - length;
     if (begin > 0 && m_source[begin - 1] == '"') {
         const char *verbatim = m_source.data() + begin;
-        if (std::memcmp(verbatim, text, static_cast<std::size_t>(length)) == 0)
+        if (!m_hasEscapes || std::memcmp(verbatim, text, static_cast<std::size_t>(length)) == 0)
             return QByteArray::fromRawData(verbatim, length);
     }
     return {text, length};
