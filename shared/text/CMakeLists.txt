@@ -10,6 +10,7 @@ dynakv_library(dynakv_text
         json_fault.h json_fault.cpp
         json_text.h json_text.cpp
         line_diff.h line_diff.cpp
+        member_reader.h member_reader.cpp
         merge_patch.h merge_patch.cpp
         name_scopes.h
         strict_json.h strict_json.cpp json_string.cpp

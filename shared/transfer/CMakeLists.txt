@@ -8,5 +8,6 @@ dynakv_library(dynakv_transfer
         gzip_source.h gzip_source.cpp
         import_source.h import_source.cpp
         json_objects.h json_objects.cpp
+        sha256.h sha256.cpp
         spool.h spool.cpp
-    LINK dynakv_text dynakv_base Qt6::Core ZLIB::ZLIB)
+    LINK dynakv_text dynakv_base Qt6::Core OpenSSL::Crypto ZLIB::ZLIB)

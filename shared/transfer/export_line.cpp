@@ -2,7 +2,7 @@
 #include "shared/transfer/export_line.h"
 
 #include "shared/text/field_text.h"
-#include "shared/text/strict_json.h"
+#include "shared/text/member_reader.h"
 #include "shared/text/typed_value.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/base/api/json_writer.h"
@@ -12,7 +12,6 @@
 #include <QList>
 
 #include <algorithm>
-#include <initializer_list>
 #include <limits>
 #include <vector>
 
@@ -23,6 +22,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 using text::JsonMember;
+using text::MemberReader;
 namespace limits = base::limits;
 
 constexpr qsizetype kVersionBytesMax = 64;
@@ -32,85 +32,6 @@ Error invalid(const QByteArray &why)
 {
     return {ErrorCode::Invalid, why};
 }
-
-/// Reads the members of one line by name and keeps the first error.
-class MemberReader
-{
-public:
-    explicit MemberReader(const std::vector<JsonMember> &members)
-        : m_members(members)
-    {
-    }
-
-    [[nodiscard]] bool has(QByteArrayView name) const
-    {
-        return text::findMember(m_members, name) != nullptr;
-    }
-    QByteArray text(const char *name)
-    {
-        const JsonMember *const member = text::findMember(m_members, name);
-        auto text = member ? text::fromJsonString(member->text) : std::nullopt;
-        if (!text)
-            fail(QByteArray("its member '") + name + "' is not a string");
-        return std::move(text).value_or(QByteArray());
-    }
-    QByteArray bytes(const char *name)
-    {
-        auto decoded =
-            QByteArray::fromBase64Encoding(text(name), QByteArray::AbortOnBase64DecodingErrors);
-        if (!decoded)
-            fail(QByteArray("its member '") + name + "' is not base64");
-        return std::move(*decoded);
-    }
-    /// Returns the bytes of \a name or, if they are not text, of \a base64Name. One must exist.
-    QByteArray textOrBytes(const char *name, const char *base64Name)
-    {
-        if (has(name) == has(base64Name)) {
-            fail(QByteArray("it needs exactly one of '") + name + "' and '" + base64Name + "'");
-            return {};
-        }
-        return has(name) ? text(name) : bytes(base64Name);
-    }
-    qint64 timestamp(const char *name)
-    {
-        const auto time = base::api::timestampFromText(text(name));
-        if (!time || *time < 0)
-            fail(QByteArray("its member '") + name + "' is not an RFC 3339 timestamp");
-        return time ? *time : 0;
-    }
-    qint64 number(const char *name)
-    {
-        const JsonMember *const member = text::findMember(m_members, name);
-        const auto number = member ? text::decimalFrom(member->text) : std::nullopt;
-        if (!number)
-            fail(QByteArray("its member '") + name + "' is not a whole number");
-        return number.value_or(0);
-    }
-    [[nodiscard]] QByteArrayView source(QByteArrayView name) const
-    {
-        const JsonMember *const member = text::findMember(m_members, name);
-        return member ? member->text : QByteArrayView();
-    }
-    /// Refuses unknown members, because an import would lose them.
-    void allowOnly(std::initializer_list<const char *> known)
-    {
-        for (const JsonMember &member : m_members) {
-            if (std::ranges::none_of(known, [&](const char *name) { return member.name == name; }))
-                fail("its member '" + member.name.left(64).toPercentEncoding() + "' is unknown");
-        }
-    }
-    void fail(const QByteArray &why, ErrorCode code = ErrorCode::Invalid)
-    {
-        if (ok())
-            m_fault = {code, why};
-    }
-    [[nodiscard]] bool ok() const { return m_fault.message.isEmpty(); }
-    [[nodiscard]] const Error &error() const { return m_fault; }
-
-private:
-    const std::vector<JsonMember> &m_members;
-    Error m_fault = {};
-};
 
 void readSettings(MemberReader &reader, ExportHeader &header)
 {

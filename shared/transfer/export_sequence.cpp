@@ -75,12 +75,14 @@ base::Result<void> ExportSequence::check(const ExportLine &line) const
 
 base::Result<ExportLine> ExportSequence::take(QByteArrayView line)
 {
-    const QByteArray place = "line " + QByteArray::number(m_lines + 1) + ": ";
+    const auto place = [this]() -> QByteArray {
+        return "line " + QByteArray::number(m_lines + 1) + ": ";
+    };
     auto parsed = parseExportLine(line);
     if (!parsed)
-        return {parsed.error().code, place + parsed.error().message};
+        return {parsed.error().code, place() + parsed.error().message};
     if (const auto checked = check(*parsed); !checked)
-        return {checked.error().code, place + checked.error().message};
+        return {checked.error().code, place() + checked.error().message};
     if (const auto *header = std::get_if<ExportHeader>(&*parsed)) {
         m_header = *header;
     } else if (const auto *record = std::get_if<ExportRecord>(&*parsed)) {
@@ -91,8 +93,8 @@ base::Result<ExportLine> ExportSequence::take(QByteArrayView line)
         m_isComplete = true;
     }
     if (!m_isComplete) {
-        m_hash.addData(line);
-        m_hash.addData("\n");
+        m_hash.add(line);
+        m_hash.add("\n");
     }
     ++m_lines;
     return parsed;

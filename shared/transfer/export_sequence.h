@@ -2,8 +2,7 @@
 #pragma once
 
 #include "shared/transfer/export_line.h"
-
-#include <QCryptographicHash>
+#include "shared/transfer/sha256.h"
 
 #include <functional>
 #include <optional>
@@ -66,12 +65,12 @@ public:
     /// Empty if there is none.
     [[nodiscard]] const QByteArray &lastKey() const { return m_lastKey; }
     /// Returns the trailer for the lines so far. Call it only once, at the end.
-    [[nodiscard]] ExportTrailer trailer() const { return {m_records, m_hash.result().toHex()}; }
+    [[nodiscard]] ExportTrailer trailer() const { return {m_records, m_hash.toHex()}; }
 
 private:
     base::Result<void> check(const ExportLine &line) const;
 
-    QCryptographicHash m_hash{QCryptographicHash::Sha256};
+    Sha256 m_hash;
     ExportHeader m_header = {};
     Coverage m_coverage = {};
     QByteArray m_lastKey = {};

@@ -116,13 +116,13 @@ Result<std::optional<ExportRecord>> ImportSource::next()
             return record.error();
         if (!*record)
             continue;
-        m_hash.addData(**object);
+        m_hash.add(**object);
         ++m_records;
         return record;
     }
     std::optional record = std::move(m_members.front());
     m_members.pop_front();
-    m_hash.addData(text::toJsonString(record->key) + record->value);
+    m_hash.add(text::toJsonString(record->key) + record->value);
     ++m_records;
     return record;
 }

@@ -49,7 +49,7 @@ public:
     /// Returns whether only the end of the file says if it is complete. Call it after next().
     [[nodiscard]] bool isJudgedByEnd() const { return m_export.hasHeader() || m_isOfEtcd; }
     /// Returns the SHA-256 of the records so far. Call it only once, at the end.
-    [[nodiscard]] QByteArray sha256() const { return m_hash.result().toHex(); }
+    [[nodiscard]] QByteArray sha256() const { return m_hash.toHex(); }
 
 private:
     base::Result<std::optional<ExportRecord>> parse(QByteArrayView object);
@@ -58,7 +58,7 @@ private:
     JsonObjects m_objects;
     std::deque<ExportRecord> m_members = {}; ///< The rest of the last object, for Object.
     ExportSequence m_export = {};            ///< Only used if the file is an export.
-    QCryptographicHash m_hash{QCryptographicHash::Sha256};
+    Sha256 m_hash;
     qint64 m_records = 0;
     QByteArray m_whyLeftOut = {};
     qint64 m_flagged = 0;

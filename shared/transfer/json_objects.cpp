@@ -62,8 +62,13 @@ bool JsonObjects::scan()
         m_isFound = false;
         m_begin = -1;
     }
-    while (!m_isFound && !m_fault && m_at < m_buffer.size())
+    while (!m_isFound && !m_fault && m_at < m_buffer.size()) {
         take(m_buffer.at(m_at++));
+        if (m_isInString && !m_isEscaped && m_objectDepth >= 0) // Only three bytes matter there.
+            m_at = std::find_if(m_buffer.cbegin() + m_at, m_buffer.cend(),
+                                [](char c) { return c == '"' || c == '\\' || c == '\n'; }) -
+                   m_buffer.cbegin();
+    }
     return m_isFound || m_fault;
 }
 
