@@ -22,6 +22,7 @@ void addValues(core::ListedPage &page, const core::ListRequest &request, const t
     const core::ListQuery &query = request.query;
     core::Listing &listing = page.listing;
     qsizetype bytes = 0;
+    page.values.reserve(listing.keys.size());
     for (std::size_t i = 0; i < listing.keys.size(); ++i) {
         auto record = table.find(listing.keys[i].key);
         if (!record || !(query.hasDead || record->isLive(query.wallMs)))

@@ -3,6 +3,7 @@
 
 #include "daemon/core/data/history.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace dynakv::table {
@@ -99,8 +100,7 @@ void ListingCursor::skip(QByteArrayView prefix)
 
 ListingMerge::ListingMerge(std::span<const Partition> partitions, const ListQuery &query,
                            const Bound &start)
-    : m_prefixBytes(query.prefix.size())
-    , m_order(query.order)
+    : m_order(query.order)
 {
     // Keys are spread by hash: a partition rarely gives much more than its share of the rows.
     const auto limit = static_cast<std::size_t>(query.limit);
@@ -113,6 +113,10 @@ ListingMerge::ListingMerge(std::span<const Partition> partitions, const ListQuer
         if (cursor.hasRow())
             m_cursors.push_back(std::move(cursor));
     }
+    if (!m_cursors.empty())
+        m_common = m_cursors.front().bytes().toByteArray();
+    for (const ListingCursor &cursor : m_cursors)
+        shortenCommon(cursor.bytes());
     m_heap.reserve(m_cursors.size());
     for (ListingCursor &cursor : m_cursors)
         m_heap.push_back(entryOf(cursor));
@@ -132,9 +136,18 @@ void ListingMerge::drop()
     }
 }
 
+/// Cuts m_common where \a row differs from it. Returns whether it has become shorter.
+bool ListingMerge::shortenCommon(QByteArrayView row)
+{
+    if (row.startsWith(m_common))
+        return false;
+    m_common.truncate(std::ranges::mismatch(row, std::as_const(m_common)).in1 - row.begin());
+    return true;
+}
+
 ListingMerge::Entry ListingMerge::entryOf(ListingCursor &cursor) const
 {
-    const quint64 head = keyHead(cursor.bytes().sliced(m_prefixBytes));
+    const quint64 head = keyHead(cursor.bytes().sliced(m_common.size()));
     return {m_order == Order::Ascending ? head : ~head, &cursor};
 }
 
@@ -150,7 +163,10 @@ void ListingMerge::dropFront()
 {
     ListingCursor &cursor = *m_heap.front().cursor;
     cursor.drop();
-    if (cursor.hasRow()) {
+    if (cursor.hasRow() && shortenCommon(cursor.bytes())) {
+        for (Entry &entry : m_heap)
+            entry = entryOf(*entry.cursor);
+    } else if (cursor.hasRow()) {
         m_heap.front() = entryOf(cursor);
     } else {
         m_heap.front() = m_heap.back();

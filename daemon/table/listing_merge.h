@@ -80,16 +80,17 @@ public:
 private:
     struct Entry
     {
-        /// The keyHead() after the listing's prefix. Inverted for a descending order.
+        /// The keyHead() after `m_common`. Inverted for a descending order.
         quint64 head = 0;
         ListingCursor *cursor = nullptr;
     };
+    bool shortenCommon(QByteArrayView row);
     [[nodiscard]] Entry entryOf(ListingCursor &cursor) const;
     [[nodiscard]] bool isBefore(const Entry &left, const Entry &right) const;
     void dropFront();
     void sink(std::size_t index);
 
-    qsizetype m_prefixBytes = 0;
+    QByteArray m_common; ///< The rows of all cursors begin with it.
     Order m_order = Order::Ascending;
     std::vector<ListingCursor> m_cursors;
     std::vector<Entry> m_heap; ///< The cursor with the next row comes first.

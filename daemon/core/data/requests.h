@@ -328,6 +328,8 @@ struct ListingOutcome
     bool isStale = false;                ///< A member has listed that may lack acknowledged writes.
     int withoutMajority = 0; ///< MajorityLister: partitions that no majority has listed.
     int unread = 0;          ///< Partitions that no member has listed.
+    /// MajorityLister: the keys, also deleted ones, on which the members that were asked differ.
+    int keysDiffering = 0;
     bool operator==(const ListingOutcome &) const = default;
 };
 

@@ -7,20 +7,28 @@
 namespace dynakv::core {
 namespace {
 
+/// Returns the records of all \a pages in the order of their keys.
+std::vector<Record *> mergedRecordsOf(std::vector<ListedPage> &pages)
+{
+    std::vector<Record *> records;
+    for (ListedPage &page : pages) {
+        for (Record &record : page.values)
+            records.push_back(&record);
+        std::ranges::inplace_merge(records, records.end() - std::ssize(page.values), {},
+                                   &Record::key);
+    }
+    return records;
+}
+
 /// Returns the live values among the newest records of \a pages. The result ends where the first
 /// page ends that has more: beyond that key, a member may have a newer record.
-ListedPage newestOf(const ListQuery &query, std::vector<ListedPage> pages, qint64 wallMs)
+ListingOutcome newestOf(const ListQuery &query, std::vector<ListedPage> pages,
+                        const std::array<int, kPartitionCount> &asked, qint64 wallMs)
 {
     constexpr qint64 kEstimateMax = qint64{1} << 40; // A peer can send any number.
-    ListedPage joined;
-    Listing &listing = joined.listing;
-    std::map<QByteArray, Record *> newest;
-    for (ListedPage &page : pages) {
-        for (Record &record : page.values) {
-            Record *&best = newest[record.key];
-            if (best == nullptr || stampOf(*best) < stampOf(record))
-                best = &record;
-        }
+    ListingOutcome outcome{ListedPage()};
+    Listing &listing = outcome.page->listing;
+    for (const ListedPage &page : pages) {
         listing.totalEstimate += std::min(page.listing.totalEstimate, kEstimateMax);
         if (!page.listing.hasMore)
             continue;
@@ -28,21 +36,31 @@ ListedPage newestOf(const ListQuery &query, std::vector<ListedPage> pages, qint6
         if (!std::exchange(listing.hasMore, true) || last < listing.lastRow)
             listing.lastRow = last;
     }
-    for (const auto &[key, record] : newest) {
-        if (listing.hasMore && key > listing.lastRow)
+    const std::vector<Record *> records = mergedRecordsOf(pages);
+    for (auto next = records.begin(); next != records.end();) {
+        Record *best = *next;
+        if (listing.hasMore && best->key > listing.lastRow)
             break;
         if (std::ssize(listing.keys) == query.limit) {
             listing.hasMore = true;
             listing.lastRow = listing.keys.back().key;
             break;
         }
-        if (!record->isLive(wallMs))
+        int holders = 1;
+        while (++next != records.end() && (*next)->key == best->key) {
+            const auto order = stampOf(**next) <=> stampOf(*best);
+            holders += order == 0 ? 1 : 0;
+            if (order > 0)
+                best = *next;
+        }
+        outcome.keysDiffering += holders < asked[slotOf(best->key).partition] ? 1 : 0;
+        if (!best->isLive(wallMs))
             continue;
         listing.keys.push_back(
-            {key, tagOf(*record), record->value.size(), record->expiresAtMs, record->aheadS});
-        joined.values.push_back(std::move(*record));
+            {best->key, tagOf(*best), best->value.size(), best->expiresAtMs, best->aheadS});
+        outcome.page->values.push_back(std::move(*best));
     }
-    return joined;
+    return outcome;
 }
 
 } // namespace
@@ -100,7 +118,8 @@ void MajorityLister::proceed(Listings::iterator at, const Turn &turn)
     }
     if (!at->questions.empty())
         return;
-    ListingOutcome outcome{newestOf(at->what.query, std::move(at->pages), turn.wallMs())};
+    ListingOutcome outcome =
+        newestOf(at->what.query, std::move(at->pages), at->asked, turn.wallMs());
     for (std::size_t i = 0; i < kPartitionCount; ++i) {
         outcome.withoutMajority += lacksMajority(i) ? 1 : 0;
         outcome.unread += at->asked[i] == 0 ? 1 : 0;

@@ -39,6 +39,7 @@ struct ListRequest
     bool isStale = false;       ///< The page may lack acknowledged writes.
     qint64 withoutMajority = 0; ///< With `majority`: the partitions that had no majority.
     qint64 unread = 0;          ///< The partitions that no member has listed.
+    qint64 differing = 0;       ///< With `majority`: the keys on which its members differ.
 
     [[nodiscard]] bool isSearch() const { return !search.isEmpty() || !valueSearch.isEmpty(); }
 };
@@ -134,6 +135,8 @@ HttpResponse pageResponse(const ListRequest &request, const table::Listing &list
         json.integer("partitions_without_majority", request.withoutMajority);
     if (request.list.hasDead || request.mayBePartial)
         json.integer("partitions_unread", request.unread);
+    if (request.list.hasDead)
+        json.integer("keys_differing", request.differing);
     json.integer("total_estimate", listing.totalEstimate);
     HttpResponse response = jsonResponse(json.endObject().take());
     response.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
@@ -155,21 +158,21 @@ ReadLive readFrom(const std::vector<core::Record> &values)
 }
 
 /// Returns the page that other members listed.
-HttpResponse listedResponse(const ListRequest &request, core::ListedPage page,
+HttpResponse listedResponse(const ListRequest &request, const core::ListedPage &page,
                             const EventId &eventId)
 {
+    if (!request.isSearch())
+        return pageResponse(request, page.listing,
+                            request.hasValues ? readFrom(page.values) : ReadLive(), eventId);
     KeySearch search(request.search, request.valueSearch, request.list.limit);
-    if (request.isSearch()) {
-        search.add(page.listing, readFrom(page.values));
-        page.listing = search.found();
-        QSet<QByteArray> found;
-        for (const table::ListedKey &row : page.listing.keys)
-            found.insert(row.key);
-        std::erase_if(page.values, [&](const auto &each) { return !found.contains(each.key); });
-    }
-    return pageResponse(request, page.listing,
-                        request.hasValues ? readFrom(page.values) : ReadLive(), eventId,
-                        search.searched());
+    search.add(page.listing, readFrom(page.values));
+    QSet<QByteArray> found;
+    for (const table::ListedKey &row : search.found().keys)
+        found.insert(row.key);
+    std::vector<core::Record> values = page.values;
+    std::erase_if(values, [&](const auto &each) { return !found.contains(each.key); });
+    return pageResponse(request, search.found(), request.hasValues ? readFrom(values) : ReadLive(),
+                        eventId, search.searched());
 }
 
 /// Lists \a list from a majority of each partition.
@@ -184,6 +187,7 @@ HandlerResult listFromMajority(const ListRequest &request, const table::ListQuer
         ListRequest listed = request;
         listed.isStale = outcome.withoutMajority > 0;
         listed.withoutMajority = outcome.withoutMajority;
+        listed.differing = outcome.keysDiffering;
         listed.unread = outcome.unread;
         return listedResponse(listed, *outcome.page, eventId);
     };

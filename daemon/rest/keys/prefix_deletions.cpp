@@ -105,28 +105,33 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         job.hasGivenUp = true;
         return why + "; repeat the request";
     };
-    for (bool hasMore = true; hasMore;) {
+    const auto listNext = [&] {
+        query.wallMs = m_wallMs();
+        return list(query, order.options.timeoutMs);
+    };
+    for (std::optional next = listNext(); next;) {
         if (core::isRevoked(m_coordinator.clusterView()->revokedTokens, order.token))
             return "the token was revoked";
         if (isCancelled(job.id))
             return "it was stopped on request";
-        query.wallMs = m_wallMs();
-        const core::ListingOutcome found = list(query, order.options.timeoutMs);
+        const core::ListingOutcome found = *std::exchange(next, std::nullopt);
         if (!found.page)
             return failure(found.detail);
         if (found.isStale && !order.acceptsStale)
             return failure(kKeysUnknown);
         const table::Listing &page = found.page->listing;
-        hasMore = page.hasMore;
         std::vector<core::WriteRequest> group;
         for (const table::ListedKey &listed : page.keys) {
             query.after = listed.key;
             if (listed.version.clock < order.options.deletionClock())
                 group.emplace_back(order.options).key = listed.key;
         }
-        if (group.empty())
+        const auto wait = group.empty() ? nullptr : submit(core::WriteGroup{std::move(group)});
+        if (page.hasMore) // While the group is being stored.
+            next = listNext();
+        if (!wait)
             continue;
-        const auto outcomes = submitAndWait(core::WriteGroup{std::move(group)});
+        const auto outcomes = wait();
         if (!outcomes)
             return kNodeStopped;
         for (const core::WriteOutcome &outcome : *outcomes) {
@@ -145,13 +150,12 @@ core::ListingOutcome PrefixDeletions::list(const core::ListQuery &query, int tim
 {
     if (m_coordinator.clusterView()->listsAlone(m_coordinator.monoMs()))
         return {core::ListedPage{m_table.list(query)}};
-    return submitAndWait(core::ListingRequest{query, false, timeoutMs})
-        .value_or(core::ListingOutcome{{}, kNodeStopped});
+    return submit(core::ListingRequest{query, false, timeoutMs})().value_or(
+        core::ListingOutcome{{}, kNodeStopped});
 }
 
-/// Returns nothing after stop().
 template <typename Request>
-std::optional<typename Request::Outcome> PrefixDeletions::submitAndWait(Request request)
+std::function<std::optional<typename Request::Outcome>()> PrefixDeletions::submit(Request request)
 {
     const auto answer = std::make_shared<std::optional<typename Request::Outcome>>();
     m_coordinator.submit(std::move(request), [shared = m_shared, answer](auto outcome) {
@@ -159,9 +163,11 @@ std::optional<typename Request::Outcome> PrefixDeletions::submitAndWait(Request 
         *answer = std::move(outcome);
         shared->changed.notify_one();
     });
-    std::unique_lock lock(m_shared->mutex);
-    m_shared->changed.wait(lock, [&] { return *answer || m_shared->isStopping; });
-    return m_shared->isStopping ? std::nullopt : std::move(*answer);
+    return [this, answer] {
+        std::unique_lock lock(m_shared->mutex);
+        m_shared->changed.wait(lock, [&] { return *answer || m_shared->isStopping; });
+        return m_shared->isStopping ? std::nullopt : std::move(*answer);
+    };
 }
 
 void PrefixDeletions::publish(const PrefixDeletion &job)

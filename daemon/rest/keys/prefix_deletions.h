@@ -79,8 +79,9 @@ private:
 
     QByteArray carryOut(const Order &order, PrefixDeletion &job);
     core::ListingOutcome list(const core::ListQuery &query, int timeoutMs);
+    /// Returns a function that waits for the outcome. That returns nothing after stop().
     template <typename Request>
-    std::optional<typename Request::Outcome> submitAndWait(Request request);
+    std::function<std::optional<typename Request::Outcome>()> submit(Request request);
     [[nodiscard]] bool isCancelled(quint64 id) const;
     void publish(const PrefixDeletion &job);
 

@@ -15,6 +15,7 @@ struct Backup
     std::map<QByteArray, QByteArray> values = {};
     int withoutMajority = 0;
     int unread = 0;
+    int keysDiffering = 0;
     bool isDone = false;
 };
 
@@ -34,6 +35,7 @@ Backup backUp(
             backup.values[record.key] = record.value;
         backup.withoutMajority = std::max(backup.withoutMajority, outcome.withoutMajority);
         backup.unread = std::max(backup.unread, outcome.unread);
+        backup.keysDiffering += outcome.keysDiffering;
         backup.isDone = !outcome.page->listing.hasMore;
         query.after = outcome.page->listing.lastRow;
     }
@@ -107,6 +109,26 @@ private Q_SLOTS:
                          QByteArray(QByteArray::number(seed) + ": " + key).constData());
         }
         QCOMPARE_GT(checked, kSeeds * 3 / 4);
+    }
+
+    void pagesCountKeysOnWhichMembersDiffer()
+    {
+        split::Split cluster(1);
+        QVERIFY(cluster.begin(3));
+        for (const char *key : {"same", "changed", "deleted"})
+            cluster.put(1, key, "1", kMajority);
+        cluster.run(1000);
+        QCOMPARE(backUp(cluster, 0).keysDiffering, 0);
+        cluster.setDelay([](int, int to, const Message &message) {
+            const bool hasRecords = std::holds_alternative<Push>(message) ||
+                                    std::holds_alternative<FetchReply>(message);
+            return std::optional(to == 0 && hasRecords ? 1500 : 0);
+        });
+        cluster.put(1, "changed", "2", kMajority);
+        cluster.put(1, "new", "2", kMajority);
+        cluster.remove(1, "deleted", kMajority);
+        cluster.run(300);
+        QCOMPARE(backUp(cluster, 0).keysDiffering, 3);
     }
 
     void backupSaysWhatItLacks()
