@@ -74,6 +74,8 @@ QByteArray oneLine(const QByteArray &text)
 
 QByteArray keyText(const QByteArray &key)
 {
+    if (std::ranges::all_of(key, [](char c) { return c >= ' ' && c <= '~'; }))
+        return key;
     QByteArray text;
     text.reserve(key.size());
     for (const char c : key) {

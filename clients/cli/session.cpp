@@ -110,8 +110,9 @@ Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, clien
 {
     client::ListQuery query{
         .prefix = prefix, .limit = base::limits::kPageKeysMax, .hasValues = true};
+    client::PageReader pages(*m_client);
     while (true) {
-        Response response = ask(client::listRequest(query));
+        Response response = askPage(pages, query);
         const auto page = client::resultOf(response, client::readValuePage);
         response.failure = page.failure;
         if (!isDone(response))
@@ -122,6 +123,11 @@ Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, clien
         if (query.after.isEmpty())
             return response;
     }
+}
+
+Response askPage(client::PageReader &pages, const client::ListQuery &query, bool isLast)
+{
+    return awaitResponse([&](QObject *, auto done) { pages.read(query, done, isLast); });
 }
 
 client::Result<client::Value> Session::readSettled(const QByteArray &key)

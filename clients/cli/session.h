@@ -3,6 +3,7 @@
 
 #include "shared/client/api.h"
 #include "shared/client/node_job.h"
+#include "shared/client/page_reader.h"
 #include "shared/console/exit_code.h"
 
 #include <memory>
@@ -98,6 +99,8 @@ private:
 };
 
 bool isDone(const Response &response);
+/// Waits for client::PageReader::read().
+Response askPage(client::PageReader &pages, const client::ListQuery &query, bool isLast = false);
 /// Prints why the request failed and returns the exit code for it.
 ExitCode fail(const Response &response);
 /// The same for a result without a value.

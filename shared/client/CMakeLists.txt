@@ -14,6 +14,7 @@ dynakv_library(dynakv_client
         history.h history.cpp
         node_job.h node_job.cpp
         node_list.h node_list.cpp
+        page_reader.h page_reader.cpp
         request.h request.cpp
         response_reader.h response_reader.cpp
         rest_client.h rest_client.cpp rest_client_keys.cpp

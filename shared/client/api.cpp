@@ -112,6 +112,7 @@ Request listRequest(const ListQuery &query)
     addParameter(request.target, "history", query.hasHistory ? "true" : "");
     addParameter(request.target, "reverse", query.isReverse ? "true" : "");
     addParameter(request.target, "values", query.hasValues ? "true" : "");
+    addParameter(request.target, "majority", query.isOfMajority ? "true" : "");
     return request;
 }
 

@@ -220,6 +220,7 @@ Call::Verdict Call::takeResponse(Response &response)
     response.ttlSeconds = reader.field("dynakv-ttl").toLongLong();
     response.requestId = reader.field("x-request-id");
     response.durability = reader.field("dynakv-durability");
+    response.link = reader.field("link");
     response.isStale = !m_request.isWrite() && reader.field("dynakv-stale") == "true";
     if (response.status >= 300)
         response.failure = failureFromResponse(response);

@@ -6,6 +6,7 @@
 #include "shared/client/api.h"
 
 #include <QDateTime>
+#include <QPointer>
 
 #include <algorithm>
 #include <utility>
@@ -19,7 +20,9 @@ Exporter::Exporter(RestClient &client, Options options)
     , m_file(base::realFileSystem(), m_options.path, !m_mayBeStale)
     , m_query{.prefix = m_options.prefix,
               .limit = base::limits::kPageKeysMax,
-              .hasHistory = m_options.isBackup}
+              .hasHistory = m_options.isBackup,
+              .hasValues = true,
+              .isOfMajority = true}
 {
 }
 
@@ -99,9 +102,8 @@ void Exporter::open(const transfer::ExportHeader &header)
 
 void Exporter::requestPage()
 {
-    m_client.valuesOfMajority(m_query, this, [this](const Result<ValuePage> &answer) {
-        if (m_isOver)
-            return;
+    m_pages.read(m_query, [this](const Response &response) {
+        const Result<ValuePage> answer = resultOf(response, readValuePage);
         if (!answer.ok()) {
             Q_EMIT requestFailed(answer.failure);
             return;
@@ -110,12 +112,11 @@ void Exporter::requestPage()
         m_coverage.add(page.coverage);
         m_total = std::max(m_total, page.totalEstimate);
         m_query.after = page.next;
-        if (!page.next.isEmpty()) // The node reads the next page while this one is written.
-            requestPage();
-        if (const auto written = write(page); !written) {
-            m_isOver = true;
+        const QPointer<Exporter> alive(this);
+        if (const auto written = write(page); !written)
             Q_EMIT fileFailed(written.error());
-        }
+        else if (alive && !page.next.isEmpty())
+            requestPage();
     });
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/client/page_reader.h"
 #include "shared/client/rest_client.h"
 #include "shared/transfer/export_file.h"
 
@@ -63,12 +64,12 @@ private:
     const Options m_options;
     const bool m_mayBeStale;
     transfer::ExportFile m_file;
+    PageReader m_pages{m_client};
     ListQuery m_query = {};
     transfer::Coverage m_coverage = {};
     qint64 m_total = 0;
     qint64 m_entries = 0;
     bool m_hasBegun = false;
-    bool m_isOver = false;
 };
 
 } // namespace dynakv::client

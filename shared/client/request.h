@@ -66,6 +66,7 @@ struct Response
     QByteArray requestId = {};  ///< The `X-Request-Id` header, which every node sends.
     QByteArray durability = {}; ///< The `DynaKV-Durability` header.
     bool isStale = false;       ///< The `DynaKV-Stale` header: acknowledged writes may be missing.
+    QByteArray link = {};       ///< The `Link` header, which names the next page of a listing.
     Failure failure = {};
     base::Endpoint node = {};
     int latencyMs = 0;

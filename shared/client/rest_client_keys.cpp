@@ -48,10 +48,8 @@ void RestClient::values(ListQuery query, QObject *context, Callback<ValuePage> d
 
 void RestClient::valuesOfMajority(ListQuery query, QObject *context, Callback<ValuePage> done)
 {
-    query.hasValues = true;
-    Request request = listRequest(query);
-    addParameter(request.target, "majority", "true");
-    send(std::move(request), readValuePage, context, std::move(done));
+    query.isOfMajority = true;
+    values(std::move(query), context, std::move(done));
 }
 
 void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> done,

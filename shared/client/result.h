@@ -87,6 +87,7 @@ struct ListQuery
     QByteArray valueSearch = {}; ///< Works like `search`, but looks in the values.
     bool mayBePartial = false;   ///< In an outage, the keys that can be reached are enough.
     bool isShown = false;        ///< See Request::isShown.
+    bool isOfMajority = false;   ///< Each partition is read from a majority of its members.
 };
 
 struct ListedValue
@@ -103,6 +104,8 @@ struct ValuePage
     qint64 totalEstimate = 0;
     QByteArray next = {};
     transfer::Coverage coverage = {}; ///< The coverage of a page that was read from a majority.
+    /// A majority has stored each key as the page shows it, and the deletion of those it omits.
+    bool isOnMajority = false;
     bool operator==(const ValuePage &) const = default;
 };
 

@@ -5,7 +5,7 @@
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
-#include "shared/text/strict_json.h"
+#include "shared/text/member_reader.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
@@ -71,6 +71,70 @@ QByteArray withoutValues(QByteArrayView body, const std::vector<text::JsonMember
     return text.append(body.sliced(copied));
 }
 
+/// Reads the key or the prefix in a row of a page.
+QByteArray nameOfRow(text::MemberReader &row, QByteArrayView name, QByteArrayView base64Name)
+{
+    QByteArray bytes = row.textOrBytes(name, base64Name);
+    if (bytes.isEmpty() || bytes.size() > base::limits::kKeyBytesMax)
+        row.fail("a key has 1 to 1024 bytes");
+    return bytes;
+}
+
+base::api::KeyEntry keyEntryFrom(text::MemberReader &row)
+{
+    return {nameOfRow(row, "key", "key_b64"), row.text("version"), row.number("size"),
+            row.timestamp("updated_at"),
+            row.has("expires_at") ? std::optional(row.timestamp("expires_at")) : std::nullopt};
+}
+
+base::api::PrefixEntry prefixEntryFrom(text::MemberReader &row)
+{
+    return {nameOfRow(row, "prefix", "prefix_b64"), row.number("count"),
+            row.source("estimated") == "true"};
+}
+
+/// Returns what \a read makes of each row of the array \a rows, which may be null.
+template <typename Row>
+std::vector<Row> rowsFrom(const text::JsonMember *rows, text::MemberReader &page,
+                          Row (*read)(text::MemberReader &))
+{
+    std::vector<Row> result;
+    if (!rows)
+        return result;
+    result.reserve(rows->parts.size());
+    for (const text::JsonMember &row : rows->parts) {
+        text::MemberReader reader(row.parts);
+        result.push_back(read(reader));
+        if (!reader.ok())
+            page.fail("a row is wrong: " + reader.error().message);
+    }
+    return result;
+}
+
+/// Reads a page from its \a members, which were parsed down to the members of its rows.
+base::Result<KeyPage> keyPageFrom(const base::Result<std::vector<text::JsonMember>> &members)
+{
+    if (!members)
+        return unexpectedResponse("a page of keys");
+    text::MemberReader reader(*members);
+    if (!reader.source("keys").startsWith('['))
+        return unexpectedResponse("a page of keys");
+    const auto countOf = [&](const char *name) {
+        return reader.has(name) ? reader.number(name) : 0;
+    };
+    KeyPage page{rowsFrom(text::findMember(*members, "keys"), reader, keyEntryFrom),
+                 reader.number("total_estimate"),
+                 reader.has("next") ? reader.text("next") : QByteArray(),
+                 rowsFrom(text::findMember(*members, "prefixes"), reader, prefixEntryFrom),
+                 countOf("searched"),
+                 countOf("partitions_unread")};
+    if (std::ssize(page.keys) + std::ssize(page.prefixes) > base::limits::kPageKeysMax)
+        reader.fail("it has too many rows");
+    if (!reader.ok())
+        return {base::ErrorCode::Invalid, "key page: " + reader.error().message};
+    return page;
+}
+
 } // namespace
 
 QJsonObject objectOf(const Response &response)
@@ -85,7 +149,7 @@ base::Result<ClusterStatus> readCluster(const Response &response)
 
 base::Result<KeyPage> readPage(const Response &response)
 {
-    return base::api::keyPageFromJson(objectOf(response));
+    return keyPageFrom(text::parseJsonObject(response.body, 3));
 }
 
 base::Result<Value> readValue(const Response &response)
@@ -129,18 +193,17 @@ base::Result<Value> readStoredValue(const Response &response)
 base::Result<ValuePage> readValuePage(const Response &response)
 {
     const auto members = text::parseJsonObject(response.body, 3);
-    const text::JsonMember *const keys = members ? text::findMember(*members, "keys") : nullptr;
-    if (!keys)
-        return unexpectedResponse("a page of keys");
-    const QByteArray keysOnly = withoutValues(response.body, keys->parts);
-    const QJsonDocument document = QJsonDocument::fromJson(keysOnly);
-    auto page = base::api::keyPageFromJson(document.object());
+    auto page = keyPageFrom(members);
     if (!page)
         return page.error();
+    const text::JsonMember *const keys = text::findMember(*members, "keys");
+    const text::MemberReader reader(*members);
     ValuePage result;
     result.totalEstimate = page->totalEstimate;
-    result.coverage = {document[u"partitions_without_majority"].toInteger(),
-                       document[u"partitions_unread"].toInteger()};
+    result.coverage = {reader.source("partitions_without_majority").toLongLong(),
+                       page->partitionsUnread};
+    result.isOnMajority =
+        reader.source("keys_differing") == "0" && result.coverage.withoutMajority == 0;
     result.next = std::move(page->next);
     result.keys.reserve(page->keys.size());
     for (std::size_t i = 0; i < page->keys.size(); ++i) {
@@ -241,14 +304,17 @@ base::Result<std::vector<LineResult>> readLines(const Response &response)
     for (const QByteArray &line : response.body.split('\n')) {
         if (line.isEmpty())
             continue;
-        const QJsonObject object = QJsonDocument::fromJson(line).object();
-        const QJsonValue error = object.value(QLatin1String("error"));
+        const auto members = text::parseJsonObject(line, 2);
+        if (!members)
+            return unexpectedResponse("a list of results, one per line");
+        const text::MemberReader reader(*members);
+        const text::JsonMember *const error = text::findMember(*members, "error");
+        const auto ofError = [error](const char *name) {
+            return error ? text::stringMember(error->parts, name) : QByteArray();
+        };
         const LineResult &answer = answers.emplace_back(
-            LineResult{object.value(QLatin1String("status")).toInt(),
-                       object.value(QLatin1String("version")).toString().toUtf8(),
-                       error[QLatin1String("detail")].toString().toUtf8(),
-                       object.contains(QLatin1String("outcome")),
-                       error[QLatin1String("code")].toString().toUtf8()});
+            LineResult{reader.source("status").toInt(), text::stringMember(*members, "version"),
+                       ofError("detail"), reader.has("outcome"), ofError("code")});
         if (answer.status == 0)
             return unexpectedResponse("a list of results, one per line");
     }

@@ -103,6 +103,7 @@ void RoundTrip::send(QTcpSocket *socket)
         end(isClosed && m_response.endsAtClose() ? std::nullopt : std::optional(fault));
     });
     socket->write(std::exchange(m_unsent, {}));
+    socket->flush(); // The node can begin, even if the caller keeps the event loop waiting.
 }
 
 void RoundTrip::receive()

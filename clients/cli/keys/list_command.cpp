@@ -106,31 +106,33 @@ ExitCode runList(Session &session, const ListOptions &options)
     qint64 left = options.limit < 0 ? std::numeric_limits<qint64>::max() : options.limit;
     QByteArray after;
     bool isEmpty = true;
+    client::PageReader pages(session.client());
     do {
-        const client::Request request =
-            client::listRequest({.prefix = session.prefixToRead(options.prefix),
-                                 .from = options.from,
-                                 .after = after,
-                                 .limit = int(std::min<qint64>(left, base::limits::kPageKeysMax)),
-                                 .delimiter = options.delimiter,
-                                 .search = options.search,
-                                 .isReverse = options.isReverse,
-                                 .hasValues = options.hasValues,
-                                 .valueSearch = options.valueSearch,
-                                 .isShown = true});
-        const Response response = session.ask(request);
+        const client::ListQuery query{.prefix = session.prefixToRead(options.prefix),
+                                      .from = options.from,
+                                      .after = after,
+                                      .limit =
+                                          int(std::min<qint64>(left, base::limits::kPageKeysMax)),
+                                      .delimiter = options.delimiter,
+                                      .search = options.search,
+                                      .isReverse = options.isReverse,
+                                      .hasValues = options.hasValues,
+                                      .valueSearch = options.valueSearch,
+                                      .isShown = true};
+        const Response response = askPage(pages, query, left < qint64{2} * query.limit);
         if (!isDone(response))
             return fail(response);
         auto page = options.isJson ? jsonPage(response) : textPage(response, options);
         if (!page)
             return failToRead(response, page.error());
         // Keys and groups come as two lists, each in order.
-        std::ranges::stable_sort(page->lines, [&](const Line &a, const Line &b) {
-            return options.isReverse ? b.name < a.name : a.name < b.name;
-        });
+        if (!options.delimiter.isEmpty())
+            std::ranges::stable_sort(page->lines, [&](const Line &a, const Line &b) {
+                return options.isReverse ? b.name < a.name : a.name < b.name;
+            });
         QByteArray text;
         for (const Line &line : page->lines)
-            text += line.text + '\n';
+            text.append(line.text).append('\n');
         print(text);
         isEmpty = isEmpty && page->lines.empty();
         left -= static_cast<qint64>(page->lines.size());

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/result.h"
-
 #include <QByteArray>
-#include <QJsonObject>
 
 #include <optional>
 #include <vector>
@@ -48,6 +45,5 @@ class JsonWriter;
 /// Adds the members of a row to the open object of \a json.
 void writeMembers(JsonWriter &json, const KeyEntry &entry);
 void writeMembers(JsonWriter &json, const PrefixEntry &entry);
-Result<KeyPage> keyPageFromJson(const QJsonObject &object);
 
 } // namespace dynakv::base::api

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/api/json_writer.h"
-#include "shared/base/api/key_page.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/limits.h"
 
@@ -16,25 +15,6 @@ namespace {
 QJsonObject objectOf(const ClusterStatus &status)
 {
     return QJsonDocument::fromJson(toJson(status)).object();
-}
-
-QJsonObject objectOf(const KeyPage &page)
-{
-    JsonWriter json;
-    const auto writeRows = [&json](const char *name, const auto &rows) {
-        json.beginArray(name);
-        for (const auto &row : rows) {
-            writeMembers(json.beginObject(), row);
-            json.endObject();
-        }
-        json.endArray();
-    };
-    json.beginObject().integer("total_estimate", page.totalEstimate);
-    writeRows("keys", page.keys);
-    writeRows("prefixes", page.prefixes);
-    if (!page.next.isEmpty())
-        json.text("next", page.next);
-    return QJsonDocument::fromJson(json.endObject().take()).object();
 }
 
 ClusterStatus exampleStatus()
@@ -83,17 +63,6 @@ ClusterStatus exampleStatus()
     return status;
 }
 
-KeyPage examplePage()
-{
-    KeyPage page;
-    page.keys = {{"a", "v1", 0, 1709210096789, std::nullopt},
-                 {QByteArray("\xFF\x00", 2), "v2", 1 << 20, 0, 4107542400000}};
-    page.prefixes = {{"dir/", 17, false}, {"\xFE/", 5000, true}};
-    page.totalEstimate = 1'000'000;
-    page.next = "b3BhcXVl";
-    return page;
-}
-
 } // namespace
 
 class ApiValuesTest final : public QObject
@@ -106,10 +75,6 @@ private Q_SLOTS:
     void invalidClusterStatusIsRefused_data();
     void invalidClusterStatusIsRefused();
     void tooManyMembersAreRefused();
-    void keyPageRoundTrips();
-    void lastPageHasNoCursor();
-    void invalidKeyPageIsRefused_data();
-    void invalidKeyPageIsRefused();
     void problemIsRead();
     void writerReplacesInvalidTextAndWritesLines();
     void invalidProblemIsRefused_data();
@@ -182,50 +147,6 @@ void ApiValuesTest::tooManyMembersAreRefused()
     ClusterStatus status = exampleStatus();
     status.members.assign(dynakv::base::limits::kMembersMax + 1, status.members.front());
     QVERIFY(!clusterStatusFromJson(objectOf(status)).ok());
-}
-
-void ApiValuesTest::keyPageRoundTrips()
-{
-    const auto read = keyPageFromJson(objectOf(examplePage()));
-    QVERIFY(read.ok());
-    QCOMPARE(*read, examplePage());
-}
-
-void ApiValuesTest::lastPageHasNoCursor()
-{
-    KeyPage page = examplePage();
-    page.next.clear();
-    QCOMPARE(*keyPageFromJson(objectOf(page)), page);
-}
-
-void ApiValuesTest::invalidKeyPageIsRefused_data()
-{
-    QTest::addColumn<QByteArray>("json");
-    const QByteArray entry = R"("version":"v","size":1,"updated_at":"2024-01-01T00:00:00.000Z")";
-    const auto wrap = [](const QByteArray &fields) {
-        return R"({"total_estimate":1,"keys":[{)" + fields + "}]}";
-    };
-    QTest::newRow("empty") << QByteArray("{}");
-    QTest::newRow("no estimate") << QByteArray(R"({"keys":[]})");
-    QTest::newRow("no key") << wrap(entry);
-    QTest::newRow("an empty key") << wrap(R"("key":"",)" + entry);
-    QTest::newRow("a key that is too long")
-        << wrap("\"key\":\"" + QByteArray(1025, 'k') + "\"," + entry);
-    QTest::newRow("no version") << wrap(
-        R"("key":"k","size":1,"updated_at":"2024-01-01T00:00:00Z")");
-    QTest::newRow("an empty prefix")
-        << QByteArray(R"({"total_estimate":1,"keys":[],"prefixes":[{"prefix":"","count":1}]})");
-    QTest::newRow("a prefix without a count")
-        << QByteArray(R"({"total_estimate":1,"keys":[],"prefixes":[{"prefix":"a/"}]})");
-    QTest::newRow("a bad expiry") << wrap(R"("key":"k","expires_at":5,)" + entry);
-}
-
-void ApiValuesTest::invalidKeyPageIsRefused()
-{
-    QFETCH(QByteArray, json);
-    const QJsonDocument document = QJsonDocument::fromJson(json);
-    QVERIFY(document.isObject());
-    QVERIFY(!keyPageFromJson(document.object()).ok());
 }
 
 void ApiValuesTest::problemIsRead()
