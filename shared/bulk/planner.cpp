@@ -22,6 +22,34 @@ std::size_t hashOf(const QByteArray &key)
     return qHash(key, QHashSeed::globalSeed());
 }
 
+/// Returns the value of a \a row with its times.
+client::Value storedValueOf(const client::ListedValue &row)
+{
+    client::Value value = row.value;
+    value.updatedAtMs = row.entry.updatedAtMs;
+    value.expiresAtMs = row.entry.expiresAtMs.value_or(0);
+    return value;
+}
+
+/// Compares and removes those of the sorted \a changes that the \a page reaches, which begins at
+/// the first of them. Returns their number.
+std::size_t compareAll(std::vector<Change *> &changes, const client::ValuePage &page)
+{
+    auto row = page.keys.begin();
+    std::size_t count = 0;
+    for (Change *const change : changes) {
+        while (row != page.keys.end() && row->entry.key < change->key)
+            ++row;
+        if (row == page.keys.end() && !page.next.isEmpty())
+            break;
+        const bool exists = row != page.keys.end() && row->entry.key == change->key;
+        change->compareWith(exists ? std::optional(storedValueOf(*row)) : std::nullopt);
+        ++count;
+    }
+    changes.erase(changes.begin(), changes.begin() + static_cast<qsizetype>(count));
+    return count;
+}
+
 } // namespace
 
 /// A page of the source while its keys are read.
@@ -29,6 +57,7 @@ struct Planner::Comparison
 {
     Page page;
     client::Callback<Page> done;
+    std::vector<Change *> unread = {};
     std::vector<Change *> large = {}; ///< Their values did not fit into the response of the batch.
 };
 
@@ -103,8 +132,6 @@ void Planner::readSource(const client::Callback<Page> &done)
 
 void Planner::compare(const std::shared_ptr<Comparison> &comparison)
 {
-    std::vector<Change *> asked;
-    std::vector<QByteArray> keys;
     for (const auto &[key, why] : comparison->page.leftOut)
         spare(key);
     for (Change &change : comparison->page.changes) {
@@ -115,15 +142,49 @@ void Planner::compare(const std::shared_ptr<Comparison> &comparison)
         if (base::api::isHidden(change.key))
             continue;
         spare(change.key);
-        if (*m_wasEmpty) {
+        if (*m_wasEmpty)
             change.compareWith({});
-        } else {
-            asked.push_back(&change);
-            keys.push_back(change.key);
-        }
+        else
+            comparison->unread.push_back(&change);
     }
+    if (std::ranges::is_sorted(comparison->unread, {}, &Change::key))
+        compareWithList(comparison);
+    else
+        readKeys(comparison);
+}
+
+/// A listed key costs the cluster about a quarter of one that is read by its name. So keys in
+/// ascending order are listed, as long as that share of the rows is wanted.
+void Planner::compareWithList(const std::shared_ptr<Comparison> &comparison)
+{
+    constexpr std::size_t kListedKeysMin = 50;
+    const std::size_t rows = std::min(comparison->unread.size(), Page::kKeysMax);
+    if (rows < kListedKeysMin || !m_mayList || m_isStale)
+        return readKeys(comparison);
+    const auto take = [=, this](const client::Result<client::ValuePage> &listed) {
+        m_mayList = listed.ok();
+        // A key must not count as unchanged if only a minority has it. A read stores it on more.
+        if (!listed.ok() || !listed.value->isOnMajority)
+            return readKeys(comparison);
+        const std::size_t compared = compareAll(comparison->unread, *listed.value);
+        if (4 * compared < rows)
+            readKeys(comparison);
+        else
+            compareWithList(comparison);
+    };
+    m_client.valuesOfMajority({.prefix = m_options.prefix,
+                               .from = comparison->unread.front()->key,
+                               .limit = static_cast<int>(rows)},
+                              this, take);
+}
+
+void Planner::readKeys(const std::shared_ptr<Comparison> &comparison)
+{
+    const std::vector<Change *> &asked = comparison->unread;
     if (asked.empty())
         return finish(*comparison);
+    std::vector<QByteArray> keys;
+    std::ranges::transform(asked, std::back_inserter(keys), &Change::key);
     const auto take = [=, this](const client::Response &response) {
         constexpr int kDoesNotFit = 413;
         const auto reads = client::resultOf(response, client::readKeyReads);
@@ -187,13 +248,10 @@ void Planner::listOthers(const client::Callback<Page> &done)
         m_isStale |= listed.value->coverage.withoutMajority > 0;
         m_after = listed.value->next;
         Page page{.isLast = m_after.isEmpty()};
-        for (auto [entry, value] : listed.value->keys) {
-            if (m_spared.contains(hashOf(entry.key)))
-                continue;
-            value.updatedAtMs = entry.updatedAtMs;
-            value.expiresAtMs = entry.expiresAtMs.value_or(0);
-            page.changes.emplace_back(Change{.key = entry.key, .isStale = m_isStale})
-                .compareWith(std::move(value));
+        for (const client::ListedValue &row : listed.value->keys) {
+            if (!m_spared.contains(hashOf(row.entry.key)))
+                page.changes.emplace_back(Change{.key = row.entry.key, .isStale = m_isStale})
+                    .compareWith(storedValueOf(row));
         }
         done({std::move(page)});
     };

@@ -82,6 +82,8 @@ private:
 
     void readSource(const client::Callback<Page> &done);
     void compare(const std::shared_ptr<Comparison> &comparison);
+    void compareWithList(const std::shared_ptr<Comparison> &comparison);
+    void readKeys(const std::shared_ptr<Comparison> &comparison);
     void readLargeValues(const std::shared_ptr<Comparison> &comparison);
     void finish(Comparison &comparison);
     void listOthers(const client::Callback<Page> &done);
@@ -92,6 +94,7 @@ private:
     Source m_source;
     std::optional<bool> m_wasEmpty = {}; ///< The prefix had no keys at the start, so none is read.
     bool m_hasSourceEnded = false;
+    bool m_mayList = true;       ///< No listing for a comparison has failed.
     bool m_isStale = false;      ///< A response was stale, see Change::isStale.
     QByteArray m_after = {};     ///< The cursor of the listing for pruning.
     QSet<std::size_t> m_spared;  ///< The hashes of the keys that are not pruned.

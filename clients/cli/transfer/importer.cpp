@@ -8,6 +8,7 @@
 #include "shared/client/result_reader.h"
 #include "shared/console/terminal.h"
 
+#include <QCryptographicHash>
 #include <QDateTime>
 
 #include <algorithm>
@@ -365,7 +366,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
     m_futureEntries = transfer::FutureEntries(nowMs);
     m_planner = std::make_unique<bulk::Planner>(
         m_session.client(), bulk::Planner::Options{options().prefix, options().prunes},
-        [this](const auto &done) { done(readPage()); });
+        [this](const auto &done) { supplyPage(done); });
     if (const auto opened = openAfter(m_progress.records); !opened)
         return end(opened.error());
     m_nodeTime = [bootMs] { return bootMs + sinceBootMs(); };
@@ -426,6 +427,15 @@ client::Result<bulk::Page> Importer::readPage()
     if (page.changes.empty() && !m_readError.isEmpty())
         return bulk::failedPage(m_readError);
     return {std::move(page)};
+}
+
+/// Reads the next page of a file while the cluster is asked for the keys of this one.
+void Importer::supplyPage(const client::Callback<bulk::Page> &done)
+{
+    const auto page = m_nextPage ? *std::exchange(m_nextPage, std::nullopt) : readPage();
+    done(page);
+    if (!isStream() && page.ok() && !page.value->isLast)
+        m_nextPage = readPage();
 }
 
 /// Compares the next page while the writer sends the last one.

@@ -55,6 +55,7 @@ private:
 
     void pump();
     [[nodiscard]] client::Result<bulk::Page> readPage();
+    void supplyPage(const client::Callback<bulk::Page> &done);
     void planMore();
     void show(const bulk::Change &change);
     void finishDryRun();
@@ -73,6 +74,7 @@ private:
     QByteArray m_readError = {}; ///< It follows the records of the last page.
     std::unique_ptr<bulk::Planner> m_planner;
     std::deque<bulk::Change> m_planned; ///< The changes that the writer has not got yet.
+    std::optional<client::Result<bulk::Page>> m_nextPage = {}; ///< It was read ahead.
     bool m_isPlanning = false;
     std::unique_ptr<bulk::ChangeWriter> m_writer;
     std::function<qint64()> m_nodeTime;                 ///< The Unix time of the cluster.

@@ -1,3 +1,3 @@
 dynakv_tests(bulk_tests
-    TESTS tst_change_writer tst_folder_source
+    TESTS tst_change_writer tst_folder_source tst_bulk_planner
     LINK dynakv_bulk dynakv_fake_cluster)
