@@ -7,6 +7,7 @@
 #include "clients/cli/locks/process_group.h"
 #include "clients/cli/output.h"
 #include "shared/bulk/folder_source.h"
+#include "shared/client/result_reader.h"
 #include "shared/client/watch.h"
 
 #include <QElapsedTimer>
@@ -49,7 +50,13 @@ public:
     ExitCode keepCurrent();
 
 private:
+    using Paths = PulledFolder::Paths;
+    using Values = std::map<QByteArray, client::Value>;
+
+    std::optional<Values> readSome(const Paths &paths);
     ExitCode pull();
+    ExitCode write(const Values &values, const std::optional<Paths> &only);
+    void note(const client::Event &event);
     ExitCode runCommand();
     void waitForGroup();
     /// Prints \a text unless the last attempt has failed too, and returns \a code.
@@ -61,10 +68,12 @@ private:
     bool m_hasChanged; ///< Files have changed since the command last ran.
     bool m_hasPulled = false;
     bool m_hasMetOtherCluster = false;
-    bool m_isOutdated = true; ///< Keys may have changed since the last pull began.
+    bool m_isOutdated = true;            ///< Keys may have changed since the last pull began.
+    std::optional<Paths> m_changed = {}; ///< Those keys, without the prefix. Nothing: any of them.
+    Paths m_wanted = {};                 ///< The keys that should have a file, without the prefix.
     bool m_hasFailed = false;
-    std::vector<QByteArray> m_faults = {}; ///< Those of the last pull.
-    std::set<QByteArray> m_skipped = {};   ///< The collections, which have no files.
+    PulledFolder::Faults m_faults = {};  ///< Those of the last pull.
+    std::set<QByteArray> m_skipped = {}; ///< The collections, which have no files.
     QElapsedTimer m_sinceEvent;
     QEventLoop m_loop;
 };
@@ -76,10 +85,42 @@ ExitCode Puller::warnOnce(ExitCode code, const QByteArray &text)
     return code;
 }
 
-/// Reads all keys first, so that an outage in between changes no file.
+/// Returns the values of those \a paths that exist, or nothing if one cannot be read.
+std::optional<Puller::Values> Puller::readSome(const Paths &paths)
+{
+    constexpr std::size_t kKeysPerRequest = 1000;
+    Values values;
+    for (auto next = paths.begin(); next != paths.end();) {
+        std::vector<QByteArray> keys;
+        for (; next != paths.end() && keys.size() < kKeysPerRequest; ++next)
+            keys.push_back(m_options.prefix + *next);
+        const auto reads = client::resultOf(m_session.ask(client::readKeysRequest(keys, {})),
+                                            client::readKeyReads);
+        if (!reads.ok() || reads.value->size() != keys.size())
+            return std::nullopt;
+        for (std::size_t i = 0; i < keys.size(); ++i) {
+            const client::KeyRead &read = (*reads.value)[i];
+            if (read.value)
+                values[keys[i].sliced(m_options.prefix.size())] = *read.value;
+            else if (read.status != 404)
+                return std::nullopt;
+        }
+    }
+    return values;
+}
+
+/// Reads the keys first, so that an outage in between changes no file. These are the changed keys
+/// and those with faults if that is enough, and otherwise all.
 ExitCode Puller::pull()
 {
-    std::map<QByteArray, client::Value> values;
+    auto changed = std::exchange(m_changed, Paths());
+    if (changed && !m_hasFailed && m_folder.isKnown()) {
+        for (const auto &[path, why] : m_faults)
+            changed->insert(path);
+        if (const auto values = readSome(*changed))
+            return write(*values, changed);
+    }
+    Values values;
     const Response response = m_session.askValues(m_options.prefix, values);
     if (!isDone(response))
         return m_options.watches || response.isStale
@@ -88,23 +129,35 @@ ExitCode Puller::pull()
     // A wrong prefix or a new cluster must not delete the files of an earlier run.
     if (values.empty() && !m_hasPulled)
         return warnOnce(ExitCode::NotFound, "no key begins with " + m_options.prefix);
+    return write(values, {});
+}
+
+/// \a values are those of all keys, or of the keys among \a only.
+ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
+{
+    if (!only)
+        m_wanted.clear();
+    for (const QByteArray &path : only.value_or(Paths()))
+        m_wanted.erase(path);
     PulledFolder::Files files;
     for (const auto &[path, value] : values) {
         if (!isCollection(value))
-            files[path] = bulk::fileOfValue(value);
+            files[*m_wanted.insert(path).first] = bulk::fileOfValue(value);
         else if (m_skipped.insert(path).second)
             printNote("skipped " + path + ": it is " + kindOf(value));
     }
-    const auto outcome = m_folder.update(files);
+    const auto outcome = m_folder.update(files, only);
     if (!outcome)
         return warnOnce(console::fileExitCode(outcome.error().code), outcome.error().message);
-    if (std::exchange(m_faults, outcome->faults) != outcome->faults)
-        std::ranges::for_each(m_faults, printNote);
+    if (std::exchange(m_faults, outcome->faults) != outcome->faults) {
+        for (const auto &[path, why] : m_faults)
+            printNote(why);
+    }
     const bool hasChanged = outcome->written + outcome->deleted > 0;
     if (hasChanged || !m_hasPulled || m_hasFailed)
         printNote(m_options.folder.toUtf8() + ": " + QByteArray::number(outcome->written) +
                   " written, " + QByteArray::number(outcome->deleted) + " deleted, for " +
-                  countText(std::ssize(files), "key"));
+                  countText(std::ssize(m_wanted), "key"));
     m_hasChanged |= hasChanged;
     m_hasPulled = true;
     m_hasFailed = false;
@@ -141,6 +194,19 @@ void Puller::waitForGroup()
         m_loop.exec();
 }
 
+/// Notes the key of \a event as changed. An event without one stands for all keys.
+void Puller::note(const client::Event &event)
+{
+    const auto members = text::parseJsonObject(event.data);
+    const QByteArray key = members ? bytesMember(*members, "key") : QByteArray();
+    if (key.isEmpty() || !key.startsWith(m_options.prefix))
+        m_changed.reset();
+    else if (m_changed)
+        m_changed->insert(key.sliced(m_options.prefix.size()));
+    m_isOutdated = true;
+    m_sinceEvent.start();
+}
+
 ExitCode Puller::keepCurrent()
 {
     bool isStreaming = false;
@@ -148,12 +214,13 @@ ExitCode Puller::keepCurrent()
     const client::Watch watch(m_session.client(), m_options.prefix, false, [&](const auto &event) {
         // Changes from before the start of a stream may be missing.
         const bool wasStreaming = std::exchange(isStreaming, event.name != "error");
-        if (isStreaming && (!wasStreaming || event.name != "bookmark")) {
-            m_isOutdated = true;
-            m_sinceEvent.start();
-        }
+        if (isStreaming && (!wasStreaming || event.name != "bookmark"))
+            note(wasStreaming ? event : client::Event());
         m_loop.quit();
     });
+    // Only the node that has sent an event is sure to have its change.
+    QObject::connect(&m_session.client(), &client::RestClient::nodeChanged, &watch,
+                     [this] { note({}); });
     QTimer check;
     QElapsedTimer sinceCheck;
     QObject::connect(&check, &QTimer::timeout, &m_loop, &QEventLoop::quit);

@@ -129,6 +129,36 @@ class ConfigFromGit(real_nodes.NodeTest):
         os.remove("out/link")
         self.assertEqual(read("out"), {"own": b"mine", "same": b"2\n", "a": b"now a file", "b": b"of another prefix"})
 
+    def test_pull_gives_a_contested_name_to_the_file(self):
+        self.start_cluster(size=1)
+        keys = [f"c/{number}{tail}" for number in range(100) for tail in ("", "/x")]
+        self.expect(0, "import", "-", "--overwrite", input="".join(json.dumps({"key": key, "value": 1}) for key in keys))
+        self.assertEqual(self.expect(1, "pull", "c/", "out").count("cannot create the folder"), 100)
+        self.assertEqual(read("out"), {str(number): b"1\n" for number in range(100)})
+
+    def test_watching_pull_works_only_on_changed_keys(self):
+        self.start_cluster(size=1)
+        for key in ("a", "b", "c", "c/blocked", "untouched"):
+            self.dynakv("put", f"c/{key}", "1")
+        puller = self.start("dynakv", "pull", "c/", "out", "--watch", *ACCESS, stderr=subprocess.PIPE)
+        next(line for line in puller.stderr if "4 written" in line)
+        # The pull that follows the start of the stream may still be due, and reads all keys.
+        for value in "23":
+            self.dynakv("put", "c/a", value)
+            next(line for line in puller.stderr if "1 written, 0 deleted, for 5 keys" in line)
+        write({"untouched": "edited"}, "out")
+        self.dynakv("put", "c/new/key", "4")
+        self.dynakv("delete", "c/b")
+        self.dynakv("delete", "c/c")
+        files = {"a": b"3\n", "c/blocked": b"1\n", "new/key": b"4\n", "untouched": b"edited"}
+        next(line for line in puller.stderr if "for 4 keys" in line and read("out") == files)
+
+        # Without its list of files, it compares all keys again.
+        next(pathlib.Path("out").glob(".dynakv-pull-*")).unlink()
+        self.dynakv("put", "c/a", "5")
+        next(line for line in puller.stderr if "2 written" in line)
+        self.assertEqual(read("out"), files | {"a": b"5\n", "untouched": b"1\n"})
+
     def test_nginx_follows_a_change_and_its_revert(self):
         nodes = self.start_cluster()
         self.dynakv("history", "--keep", "10", "nginx/")
