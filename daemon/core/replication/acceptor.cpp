@@ -193,8 +193,7 @@ void Acceptor::beginStoring(const Record &record)
     InFlight &flight = m_inFlight[record.key];
     const qint64 growth = std::max(flight.growthBytes, m_ownMemory.growthOf(record));
     m_ownMemory.expect(growth - std::exchange(flight.growthBytes, growth));
-    if (++flight.count == 1 && isHidden(record.key))
-        m_hiddenInFlight.insert(record.key);
+    ++flight.count;
     if (flight.state.version < record.version) {
         flight.state = {record.version, record.kind == RecordKind::Value};
         flight.tag = tagOf(record);
@@ -203,10 +202,9 @@ void Acceptor::beginStoring(const Record &record)
 
 void Acceptor::endStoring(const Record &record, const Turn &turn)
 {
-    if (const auto at = m_inFlight.find(record.key); --at->count == 0) {
-        m_ownMemory.expect(-at->growthBytes);
+    if (const auto at = m_inFlight.find(record.key); --at->second.count == 0) {
+        m_ownMemory.expect(-at->second.growthBytes);
         m_inFlight.erase(at);
-        m_hiddenInFlight.erase(record.key);
     }
     for (auto [at, end] = m_promised.equal_range(record.key); at != end;)
         at = answerIfStored(at->second, turn) ? m_promised.erase(at) : std::next(at);
@@ -227,22 +225,23 @@ KeyState Acceptor::stateOf(const QByteArray &key, qint64 wallMs) const
 
 KeyState Acceptor::stateOnTheWay(const QByteArray &key) const
 {
-    return m_inFlight.value(key).state;
+    const auto flying = m_inFlight.find(key);
+    return flying == m_inFlight.end() ? KeyState{} : flying->second.state;
 }
 
 void Acceptor::visitOnTheWay(const QByteArray &prefix, int visits, const KeyVisitor &visit) const
 {
-    for (auto at = m_hiddenInFlight.lower_bound(prefix);
-         visits-- > 0 && at != m_hiddenInFlight.end() && at->startsWith(prefix); ++at)
-        visit(*at, stateOnTheWay(*at).isLive);
+    for (auto at = m_inFlight.lower_bound(prefix);
+         visits-- > 0 && at != m_inFlight.end() && at->first.startsWith(prefix); ++at)
+        visit(at->first, at->second.state.isLive);
 }
 
 Version Acceptor::newestTagOf(const QByteArray &key) const
 {
     const auto held = m_node.records.find(key);
     const auto flying = m_inFlight.find(key);
-    if (flying != m_inFlight.end() && (!held || held->version < flying->state.version))
-        return flying->tag;
+    if (flying != m_inFlight.end() && (!held || held->version < flying->second.state.version))
+        return flying->second.tag;
     return held ? tagOf(*held) : Version{};
 }
 

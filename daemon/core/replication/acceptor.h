@@ -4,11 +4,8 @@
 #include "daemon/core/replication/outbox.h"
 #include "daemon/core/state/node_context.h"
 
-#include <QHash>
-
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -68,7 +65,7 @@ public:
     /// Returns the newest state of \a key, in the table or on its way there.
     [[nodiscard]] KeyState stateOf(const QByteArray &key, qint64 wallMs) const;
     [[nodiscard]] KeyState stateOnTheWay(const QByteArray &key) const;
-    /// Visits the first \a visits hidden keys on their way to the table that begin with \a prefix.
+    /// Visits the first \a visits keys on their way to the table that begin with \a prefix.
     void visitOnTheWay(const QByteArray &prefix, int visits, const KeyVisitor &visit) const;
     /// Returns the tag of the record that stateOf() describes.
     [[nodiscard]] Version newestTagOf(const QByteArray &key) const;
@@ -128,8 +125,7 @@ private:
     Promises &m_promises;
     std::map<Ticket, Received> m_received;
     qsizetype m_receivedBytes = 0;
-    QHash<QByteArray, InFlight> m_inFlight;
-    std::set<QByteArray> m_hiddenInFlight; ///< The hidden keys among them, in order.
+    std::map<QByteArray, InFlight> m_inFlight;
     std::multimap<QByteArray, Promised> m_promised;
     Outbox<Promise> m_answers;
     std::vector<OwnReply> m_ownReplies;
