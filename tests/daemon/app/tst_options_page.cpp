@@ -17,7 +17,8 @@ constexpr const char *kHead = R"(# Options of a node
 dynakvd LISTEN [JOIN...] [OPTIONS]
 ```
 
-An option has the same name everywhere. The command line wins over the environment, and that over the file.
+An option has the same name everywhere. The command line wins over the environment, and that over
+the file.
 
 | where | example |
 |---|---|
@@ -25,8 +26,9 @@ An option has the same name everywhere. The command line wins over the environme
 | environment | `DYNAKV_DATA_DIR=/var/lib/dynakv` |
 | the file of `--config` | `data-dir = /var/lib/dynakv` |
 
-A switch has no value on the command line, and is `true` or `false` elsewhere. A node reads its options only when it
-starts. `dynakvd --help` also lists the commands for data files, and `dynakv --help` those of the command line.
+A switch has no value on the command line, and is `true` or `false` elsewhere. A node reads its
+options only when it starts. `dynakvd --help` also lists the commands for data files, and
+`dynakv --help` those of the command line.
 )";
 
 QByteArray page()
