@@ -53,7 +53,18 @@ std::optional<CollectionText> KeyContext::collection(Collection::Kind kind, Repl
     }
     constexpr qsizetype kScannedBytesPerWork = 128;
     m_collectionWork += m_value.size() / kScannedBytesPerWork;
-    return CollectionText(kind, m_value, &m_collectionWork);
+    return CollectionText(kind, m_value, &m_steps);
+}
+
+void KeyContext::run(const Command &command, const Args &args, Reply &reply)
+{
+    // A quarter of a millisecond. Other connections must not wait for more.
+    constexpr qsizetype kShortStepsMax = 20'000;
+    const bool isLimited = !isLongRun && m_value.size() > core::kShortBytesMax;
+    m_steps.max = isLimited ? m_steps.taken + kShortStepsMax : CollectionText::Steps().max;
+    command.onKey(args, *this, reply);
+    if (m_steps.areUsedUp())
+        reachLimit("ERR the collection is too large for this thread");
 }
 
 bool KeyContext::editCollection(const CollectionText &collection, CollectionText::Edit edit,

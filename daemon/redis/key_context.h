@@ -8,6 +8,7 @@
 
 namespace dynakv::redis {
 
+struct Command;
 using text::Collection;
 using text::CollectionText;
 
@@ -45,7 +46,7 @@ public:
     /// has another kind, and then writes WRONGTYPE to \a reply. It is valid until the key changes.
     [[nodiscard]] std::optional<CollectionText> collection(Collection::Kind kind, Reply &reply);
     /// A measure for the work of the commands on a collection, comparable to bytes.
-    [[nodiscard]] qsizetype collectionWork() const { return m_collectionWork; }
+    [[nodiscard]] qsizetype collectionWork() const { return m_collectionWork + m_steps.taken / 4; }
     void addWork(qsizetype bytes) { m_collectionWork += bytes; }
 
     /// Creates the key if needed, and returns its string for a change. The expiry stays.
@@ -58,6 +59,9 @@ public:
     void expireAt(qint64 atMs);
     void persist();
     void remove();
+
+    /// Runs \a command. If it walks far through a large collection, it needs the highest effort.
+    void run(const Command &command, const Args &args, Reply &reply);
 
     /// Returns what the commands have done, without a reply.
     [[nodiscard]] core::Change change() const;
@@ -85,6 +89,7 @@ private:
     qint64 m_expiresAtMs = 0;
     std::optional<Collection::Kind> m_kind = {};
     qsizetype m_collectionWork = 0;
+    CollectionText::Steps m_steps = {};
     bool m_hasNewValue = false;
     bool m_hasNewExpiry = false;
 };

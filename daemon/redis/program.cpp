@@ -108,7 +108,7 @@ void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
         keyContext.fault =
             kCrossSlot + QByteArray(", which a script must get as KEYS[1]; nothing was changed");
     else
-        command->onKey(args, keyContext, reply);
+        keyContext.run(*command, args, reply);
 }
 
 /// The field for the content type is free in an update, so it has the watched state.

@@ -209,15 +209,18 @@ Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,
 bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key,
                         QByteArray &replies)
 {
+    bool isDone = false;
     const auto read = [&](const core::Record *live) {
         KeyContext keyContext(key, live, store.wallMs(), context.valueBytesMax);
         Reply writer(replies, state.isResp3);
-        command.onKey(args, keyContext, writer);
+        keyContext.run(command, args, writer);
+        isDone = !keyContext.needsMoreEffort;
     };
-    if (command.firstKey != 0)
-        return !m_pipeline.has(key) && store.readAlone(key, std::cref(read));
-    read(nullptr);
-    return true;
+    if (command.firstKey == 0)
+        read(nullptr);
+    else if (!m_pipeline.has(key))
+        store.readAlone(key, std::cref(read));
+    return isDone;
 }
 
 void Session::runOnKey(const Command &command, const Args &args)
@@ -227,10 +230,10 @@ void Session::runOnKey(const Command &command, const Args &args)
     const bool hasKey = command.keysEnd(args) > 0;
     const QByteArray key = hasKey ? state.prefix + args[static_cast<std::size_t>(command.firstKey)]
                                   : QByteArray(kNoKey);
-    if (!command.has(Command::Writes) && readAlone(command, args, key, m_reply)) {
-        if (hasSpaceFor(m_reply.size()))
+    if (!command.has(Command::Writes)) {
+        if (readAlone(command, args, key, m_reply) && hasSpaceFor(m_reply.size()))
             return;
-        m_reply.clear(); // The command waits in the pipeline for space.
+        m_reply.clear(); // The command waits in the pipeline.
     }
     Pipeline::Task task = taskFor(key, command, args);
     run({&task, 1});

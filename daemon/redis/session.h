@@ -104,7 +104,8 @@ public:
     [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, const Command &command,
                                          const Args &args) const;
     /// Runs a \a command that only reads the stored \a key, and appends its reply to \a replies.
-    /// Returns false instead if it has to wait for earlier commands or for other members.
+    /// Returns false if it has to wait for earlier commands, other members or another thread. Then
+    /// the caller has to discard \a replies.
     bool readAlone(const Command &command, const Args &args, const QByteArray &key,
                    QByteArray &replies);
     /// Reserves the memory for a reply of \a bytes. Returns false if there is none.

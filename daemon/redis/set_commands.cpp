@@ -17,6 +17,8 @@ std::vector<Item> randomMembers(const CollectionText &set, qint64 count)
 {
     // The algorithm of Floyd needs one random number for each member that it chooses.
     const qint64 size = set.count(set.all());
+    if (!set.takeSteps(8 * std::min(count, size)))
+        return {};
     std::set<qint64> indexes;
     for (qint64 last = size - std::min(count, size); last < size; ++last) {
         if (!indexes.insert(QRandomGenerator::global()->bounded(last + 1)).second)

@@ -42,6 +42,30 @@ qsizetype countOf(char first, char second, QByteArrayView text)
     return text.isEmpty() ? 0 : countWhere(text.chopped(1), isPair);
 }
 
+qsizetype nextPossibleStringEnd(QByteArrayView text, qsizetype from)
+{
+    constexpr qsizetype kBlockBytes = 64;
+    for (; from < 4 && from < text.size(); ++from) {
+        if (text[from] == '"')
+            return from;
+    }
+    const auto fits = [bytes = text.data()](qsizetype i) {
+        const auto has = [at = bytes + i](int distance) { return int{at[-distance] == '\\'}; };
+        const int escapes = has(1) & ((1 ^ has(2)) | (has(3) & (1 ^ has(4))));
+        return static_cast<quint8>(int{bytes[i] == '"'} & (1 ^ escapes));
+    };
+    for (; from + kBlockBytes <= text.size(); from += kBlockBytes) {
+        quint8 anyFits = 0;
+        for (qsizetype i = 0; i < kBlockBytes; ++i)
+            anyFits |= fits(from + i);
+        if (anyFits != 0)
+            break;
+    }
+    while (from < text.size() && fits(from) == 0)
+        ++from;
+    return from;
+}
+
 /// Compares four bytes of \a part at all positions of a block. After a false alarm, the byte that
 /// has differed replaces one of the four. So they soon are those that tell similar texts apart.
 qsizetype positionOf(QByteArrayView part, QByteArrayView text)

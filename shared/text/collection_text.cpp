@@ -14,7 +14,8 @@
 namespace dynakv::text {
 namespace {
 
-constexpr qsizetype kWorkPerQuote = 2;
+/// Decoding a long string takes time too.
+constexpr qsizetype kBytesPerStep = 32;
 
 /// Whether \a c can follow a closing quote. A quote after a comma that is followed by another
 /// character surely begins an entry.
@@ -81,21 +82,23 @@ QByteArrayView CollectionText::between(At from, At to) const
     return {m_json.data() + from, std::clamp(to, from, end()) - from};
 }
 
-/// Returns \a to if there is none before that.
+/// Returns the next quote that is not escaped, or \a to if there is none before that.
 CollectionText::At CollectionText::nextQuote(At from, At to) const
 {
-    if (m_work)
-        *m_work += kWorkPerQuote;
-    return nextByte('"', m_json.first(to), from);
+    const QByteArrayView part = m_json.first(to);
+    At at = nextByte('"', part, from);
+    while (takeSteps(1)) {
+        if (at >= to || !isEscaped(part, at))
+            return at;
+        at = nextPossibleStringEnd(part, at + 1);
+    }
+    return to;
 }
 
 /// Returns the position behind the closing quote.
 CollectionText::At CollectionText::endOfString(At quote) const
 {
-    do
-        quote = nextQuote(quote + 1, end());
-    while (quote < end() && isEscaped(m_json, quote));
-    return quote + 1;
+    return nextQuote(quote + 1, end()) + 1;
 }
 
 CollectionText::At CollectionText::startOfString(At closingQuote) const
@@ -108,6 +111,8 @@ CollectionText::At CollectionText::startOfString(At closingQuote) const
 
 CollectionText::Item CollectionText::itemAt(At at) const
 {
+    if (!takeSteps(1))
+        return {at, std::max(at + 1, end())};
     const At nameEnd = endOfString(at);
     At valueEnd = nameEnd;
     if (isObject()) {
@@ -115,12 +120,15 @@ CollectionText::Item CollectionText::itemAt(At at) const
                        ? endOfString(nameEnd + 1)
                        : std::min(nextByte(',', m_json, nameEnd), end() - 1);
     }
+    takeSteps((valueEnd - at) / kBytesPerStep);
     return {at, std::clamp(valueEnd + 1, at + 1, std::max(at + 1, end())), between(at, nameEnd),
             between(nameEnd + 1, valueEnd)};
 }
 
 CollectionText::Item CollectionText::itemBefore(At at) const
 {
+    if (!takeSteps(0))
+        return {begin(), at};
     At last = at - 2; // The last byte of the value, and then that of the name.
     if (isObject()) {
         if (between(last, at).startsWith('"'))
@@ -155,7 +163,7 @@ qint64 CollectionText::quotesIn(At from, At to) const
     quotes -= countOf('\\', '"', part);
     if (const qsizetype doubled = positionOf(R"(\\")", part); doubled >= 0) {
         for (At at = nextQuote(from + doubled, to); at < to; at = nextQuote(at + 1, to))
-            quotes += m_json[at - 1] == '\\' && !isEscaped(m_json, at) ? 1 : 0;
+            quotes += m_json[at - 1] == '\\' ? 1 : 0;
     }
     return quotes;
 }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <limits>
 #include <span>
 
 namespace dynakv::text {
@@ -51,12 +52,21 @@ public:
         [[nodiscard]] bool isEmpty() const { return removed.empty() && added.empty(); }
     };
 
-    /// An empty \a json has no entries. Each quote that is looked at by itself adds to \a work,
-    /// which must outlive this object too.
-    CollectionText(Kind kind, QByteArrayView json, qsizetype *work = nullptr)
+    /// Counts the steps that cannot handle many bytes at a time: about two for each string that is
+    /// read. When none is left, all operations end quickly, and their results have no meaning.
+    struct Steps
+    {
+        qsizetype taken = 0;
+        qsizetype max = std::numeric_limits<qsizetype>::max();
+
+        [[nodiscard]] bool areUsedUp() const { return taken > max; }
+    };
+
+    /// An empty \a json has no entries. \a steps must outlive this object too.
+    CollectionText(Kind kind, QByteArrayView json, Steps *steps = nullptr)
         : m_kind(kind)
         , m_json(json)
-        , m_work(work)
+        , m_steps(steps)
     {
     }
 
@@ -64,6 +74,11 @@ public:
     [[nodiscard]] At begin() const { return std::min<At>(1, end()); }
     [[nodiscard]] At end() const { return m_json.size(); }
     [[nodiscard]] Span all() const { return {begin(), end()}; }
+    /// Counts \a count steps. Returns false if they are used up.
+    bool takeSteps(qsizetype count) const
+    {
+        return !m_steps || (m_steps->taken += count) <= m_steps->max;
+    }
     /// \a at must not be end().
     [[nodiscard]] Item itemAt(At at) const;
     /// \a at must not be begin().
@@ -121,7 +136,7 @@ private:
 
     Kind m_kind;
     QByteArrayView m_json;
-    qsizetype *m_work;
+    Steps *m_steps;
 };
 
 } // namespace dynakv::text

@@ -105,6 +105,33 @@ private Q_SLOTS:
                  "+hash\r\n:1\r\n*2\r\n$-1\r\n$-1\r\n");
     }
 
+    void walkThroughLargeCollectionLeavesTheConnectionsThread()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        redis::Args push(50'000, "e");
+        push[0] = "rpush";
+        client.send(command(push));
+        node.hold();
+        QCOMPARE(client.send("lindex e 30000\nlrange e 0 -1\n"), "$1\r\ne\r\n");
+        QCOMPARE(node.firstWaiting().effort, core::Effort::Long);
+        node.hold(false);
+        node.finish();
+        QCOMPARE(client.settle(), "*49998\r\n" + QByteArray("$1\r\ne\r\n").repeated(49'998));
+    }
+
+    void valuesWithEscapesDoNotUseATransactionUp()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        for (const QByteArray &member : QByteArrayList{"\"a\":\"b\",", "\"a\":\"\\\"b\\\"\","}) {
+            for (int i = 0; i < 60; ++i)
+                client.send(command({"hset", "h", QByteArray::number(i), member.repeated(600)}));
+            client.send("multi\n" + QByteArray("hincrby h 55n 1\n").repeated(1000));
+            QVERIFY(client.send("exec\n").startsWith("*1000\r\n:"));
+        }
+    }
+
     void transactionPaysForEachWalkThroughACollection()
     {
         SteppedNode node;
