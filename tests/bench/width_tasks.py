@@ -2,12 +2,12 @@
 """The rows `task: ...` of width.py: the command line on three nodes, against loading the same keys by /v1/batch."""
 
 import contextlib
+import ctypes
 import functools
 import json
 import os
 import shlex
 import time
-from pathlib import Path
 
 from partitions import VALUE, Cluster, wait_until
 from peer_servers import HOST, output_of, start
@@ -70,8 +70,9 @@ class Session:
     def cost_of_change(self, prefix, count):
         """Returns the processor time in ms that `pull --watch` needs after one of its keys has changed."""
         def processor_ms():
-            tasks = Path(f"/proc/{pull.pid}/task").glob("*/schedstat")
-            return sum(int(task.read_text().split()[0]) for task in tasks) / 1e6
+            clock = ctypes.c_int()  # The clock of a process includes its threads that have ended.
+            ctypes.CDLL(None).clock_getcpuclockid(pull.pid, ctypes.byref(clock))
+            return 1000 * time.clock_gettime(clock.value)
 
         def is_idle():
             before = processor_ms()
