@@ -37,6 +37,7 @@ void RawPeer::send(const core::Message &message)
 void RawPeer::sendHello(core::NodeId id)
 {
     core::Hello hello;
+    hello.knownLevel = core::kKnownLevel;
     hello.node = id;
     hello.generation = 1;
     hello.bootId = 1;

@@ -379,6 +379,7 @@ void TestNodeService::refusedRecordsAreCounted()
     QTRY_VERIFY(node.isReady());
     RawPeer peer(node.service->clusterPort());
     core::Hello hello;
+    hello.knownLevel = core::kKnownLevel;
     hello.clusterId = config.state.clusterId;
     hello.node = 0x99;
     hello.generation = hello.bootId = 1;
@@ -434,6 +435,7 @@ void TestNodeService::unknownClientsChangeNothing()
     // A node of another cluster that sends a Push.
     RawPeer foreigner(port);
     core::Hello hello;
+    hello.knownLevel = core::kKnownLevel;
     hello.node = 5;
     hello.generation = 1;
     hello.bootId = 3;
