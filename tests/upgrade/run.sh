@@ -26,6 +26,7 @@ check() { # TITLE COMMAND...
         failed=1
     }
 }
+# shellcheck disable=SC2317  # check() calls it.
 with_old_command_line() { # COMMAND...
     PATH=$released/build/release/clients/cli:$PATH "$@"
 }
