@@ -16,6 +16,7 @@ else()
         -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow -Wold-style-cast
         -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wdouble-promotion -Wformat=2
         -Wextra-semi -Wimplicit-fallthrough -fno-omit-frame-pointer -fstack-protector-strong
+        -Wno-cpp # Debian's Abseil includes <ciso646>, which has a #warning.
         $<$<BOOL:${DYNAKV_WARNINGS_AS_ERRORS}>:-Werror>)
     target_compile_definitions(dynakv_options INTERFACE _GLIBCXX_ASSERTIONS)
     if(MINGW)

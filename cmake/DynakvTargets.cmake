@@ -28,10 +28,13 @@ function(dynakv_library name)
 endfunction()
 
 # Optimizes targets less in a release build, so that they compile faster. It is for code whose speed does
-# not matter. g++ 13 and later cannot use the precompiled header with -Og, so they keep their options.
+# not matter. On x86, -O3 implies two options without which g++ refuses the precompiled header.
+include(CheckCompilerFlag)
+check_compiler_flag(CXX "-munroll-only-small-loops -mvzeroupper" DYNAKV_HAS_IMPLIED_OPTIONS)
 function(dynakv_optimize_less level)
-    if(NOT MSVC AND NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
-        set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:${level}>)
+    if(NOT MSVC)
+        set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:${level}>
+            "$<$<AND:$<CONFIG:Release>,$<BOOL:${DYNAKV_HAS_IMPLIED_OPTIONS}>>:-munroll-only-small-loops;-mvzeroupper>")
     endif()
 endfunction()
 
