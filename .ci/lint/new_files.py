@@ -68,7 +68,7 @@ def check_javascript(files: Sequence[str]) -> bool:
     sources = [WORK / "eslint.config.mjs" if name == ".ci/lint/eslint.config.mjs" else name
                for name in sources_among(files)]
     options: list[str | Path] = ["--checkJs", "--allowJs", "--noEmit", "--strict", "--skipLibCheck",
-                                 "--target", "es2022", "--module", "nodenext",
+                                 "--target", "esnext", "--module", "nodenext",
                                  "--typeRoots", WORK / "node_modules/@types", "--types", "node"]
     return (not sources or passes(tools / "tsc", *options, *sources)) and is_clean
 
@@ -93,7 +93,7 @@ def compiler_options(build: Path) -> list[str]:
         for word in shlex.split(entry["command"].replace("-isystem ", "-isystem")):
             if word.startswith(("-D", "-isystem")):
                 options.setdefault(word.partition("=")[0], word)
-    return ["-std=c++20", "-fPIC", *(word or name for name, word in options.items())]
+    return ["-std=c++23", "-fPIC", *(word or name for name, word in options.items())]
 
 
 def joined_unit(number: int, files: Sequence[str]) -> Path:
@@ -118,7 +118,7 @@ def check_cpp(files: Sequence[str]) -> bool:
     options = compiler_options(Path(sys.argv[1]))
 
     def is_tidy(number: int, group: Sequence[str]) -> bool:
-        run = subprocess.run(["clang-tidy", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
+        run = subprocess.run(["clang-tidy-22", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
                               "--checks=-bugprone-suspicious-include", f"--header-filter={only_new}",
                               joined_unit(number, group), "--", *options], text=True, capture_output=True, check=False)
         if run.returncode:

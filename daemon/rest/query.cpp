@@ -35,9 +35,7 @@ base::Result<Query> Query::parse(QByteArrayView text)
 
 std::optional<QByteArray> Query::unknown(const ParameterNames &known) const
 {
-    for (const auto &parameter : m_parameters) {
-        // Not a structured binding: clang 14 cannot capture one.
-        const QByteArray &name = parameter.first;
+    for (const auto &[name, value] : m_parameters) {
         const bool isKnown = std::any_of(
             known.begin(), known.end(), [&name](const char *each) { return each && name == each; });
         if (!isKnown)

@@ -1,9 +1,9 @@
 # libFuzzer targets, one for each parser of external input. They need clang, and the whole project
 # must be built with coverage. So use a separate build directory:
-#   -DCMAKE_CXX_COMPILER=clang++ -DDYNAKV_BUILD_FUZZERS=ON -DDYNAKV_SANITIZE=address,undefined
+#   -DCMAKE_CXX_COMPILER=clang++-22 -DDYNAKV_BUILD_FUZZERS=ON -DDYNAKV_SANITIZE=address,undefined
 # Then run `<target> corpus/<target>`.
 if(NOT CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-    message(FATAL_ERROR "The fuzz targets need clang: -DCMAKE_CXX_COMPILER=clang++")
+    message(FATAL_ERROR "The fuzz targets need clang: -DCMAKE_CXX_COMPILER=clang++-22")
 endif()
 target_compile_options(dynakv_options INTERFACE -fsanitize=fuzzer-no-link)
 

@@ -186,7 +186,8 @@ private Q_SLOTS:
             }
             expected.sort();
             m_json = text.edited(edit);
-            QCOMPARE(m_json, textOf(m_parsed = expected));
+            m_parsed = expected;
+            QCOMPARE(m_json, textOf(m_parsed));
         }
     }
 
