@@ -56,7 +56,8 @@ function numberOf(text) {
 // For each parsed object or array: the texts of its numbers that String() would spell otherwise, such as 1.0.
 const spellings = new WeakMap();
 
-// JSON.parse() shows only rounded numbers. So unusual numbers pass it as strings with a mark.
+// JSON.parse() rounds numbers, and a reviver that reads their text makes it much slower. So only unusual numbers
+// cause a reviver, and reach it as strings with a mark.
 function fromJson(text) {
   const mark = `${Math.random()}:`;
   const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[-+.\deE]*/g, (token) =>
@@ -99,7 +100,7 @@ function copyOf(value) {
 }
 
 function entryOf({ value, version, encoding, content_type, stale }) {
-  if (encoding === "base64") value = new Raw(Uint8Array.from(atob(value), (each) => each.charCodeAt(0)), content_type);
+  if (encoding === "base64") value = new Raw(Uint8Array.fromBase64(value), content_type);
   return stale ? { value, version, stale } : { value, version };
 }
 
@@ -144,9 +145,9 @@ function target(path, query) {
 
 // Browsers and proxies change keys such as ".." in a path.
 function keyTarget(key, query) {
-  if (typeof key !== "string" || /\p{Surrogate}/u.test(key)) throw new TypeError("a key must be a well-formed string");
-  const base64 = btoa(String.fromCharCode(...new TextEncoder().encode(key)));
-  return target("/key", { k64: base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""), ...query });
+  if (typeof key !== "string" || !key.isWellFormed()) throw new TypeError("a key must be a well-formed string");
+  const k64 = new TextEncoder().encode(key).toBase64({ alphabet: "base64url", omitPadding: true });
+  return target("/key", { k64, ...query });
 }
 
 /** @type {(prefix: string) => string} */
