@@ -2,6 +2,10 @@
 #   docker run -v dynakv-secret:/run/secrets/dynakv -p 6660:6660 dynakv 0.0.0.0:6660
 # compose.yaml shows how to make the secret.
 FROM debian:bookworm-slim AS build
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY .ci/tool.sh .ci/toolchain.sh /src/.ci/
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && /src/.ci/toolchain.sh gcc cmake
+ENV PATH=/src/build/tools/bin:$PATH
 COPY cmake/install-dependencies.sh /src/cmake/install-dependencies.sh
 RUN /src/cmake/install-dependencies.sh build package && rm -rf /var/lib/apt/lists/*
 COPY . /src

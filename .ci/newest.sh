@@ -23,7 +23,7 @@ micromamba list --prefix "$prefix" '^(qt6-main|gxx_linux-64)$' | tail -n 2
 cmake --preset release -B "$build" --fresh -DDYNAKV_MINIMAL_QT=ON \
     "-DCMAKE_CXX_COMPILER=$(echo "$prefix"/bin/*-conda-linux-gnu-g++)" "-DCMAKE_PREFIX_PATH=$prefix" \
     "-DOPENSSL_ROOT_DIR=$openssl" "-DCMAKE_CXX_FLAGS=-isystem $openssl/include" \
-    "-DCMAKE_BUILD_RPATH=$openssl/lib;$prefix/lib" -DCMAKE_CXX_SCAN_FOR_MODULES=OFF >"$build.log" 2>&1 || {
+    "-DCMAKE_BUILD_RPATH=$openssl/lib;$prefix/lib" >"$build.log" 2>&1 || {
     cat "$build.log"
     exit 1
 }

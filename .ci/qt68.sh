@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Tests DynaKV with the newest supported Qt (6.8) and g++ 14. The script installs Debian 13 into a
+# Tests DynaKV with the newest supported Qt (6.8). The script installs Debian 13 into a
 # temporary directory, builds everything there and tests the programs and packages. It needs root, about
 # 2 GiB in /var/tmp, and several minutes. build/qt68-ccache keeps the compiler cache for the next run.
 #
@@ -27,6 +27,8 @@ if ! command -v mmdebstrap >/dev/null; then
     exit 1
 fi
 
+toolchain=$(.ci/toolchain.sh gcc cmake)
+
 work=$(mktemp -d /var/tmp/dynakv-qt68.XXXXXX)
 root=$work/root
 trap 'rm -rf --one-file-system "$work"' EXIT
@@ -39,16 +41,18 @@ inside() { # SHELL-COMMAND [ARGUMENT...]
         set -e
         root=$1
         ccache=$2
-        shift 2
+        tools=$3
+        shift 3
         mount --make-rprivate /
         mount --rbind "$root" "$root" # Tests that mount file systems need / to be a mount point.
         mount -t proc proc "$root/proc"
         mount -t sysfs -o ro sysfs "$root/sys"
         mount --rbind /dev "$root/dev"
         mount --bind "$ccache" "$root/ccache"
+        mount --bind -o ro --mkdir "$tools" "$root$tools" # These programs work only at the same path.
         exec chroot "$root" /usr/bin/env -i -C /src HOME=/root LC_ALL=C.UTF-8 CCACHE_DIR=/ccache \
-            PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-            bash -euc "$@"' _ "$root" "$PWD/build/qt68-ccache" "$1" inside "${@:2}"
+            PATH="$tools/bin":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+            bash -euc "$@"' _ "$root" "$PWD/build/qt68-ccache" "${toolchain%/bin}" "$1" inside "${@:2}"
 }
 
 # Use the package archive of the host, but with the release Debian 13.
@@ -77,7 +81,7 @@ inside 'cmake/install-dependencies.sh build run test package package-checks' >"$
     echo "qt68: the dependencies could not be installed"
     exit 1
 }
-inside 'dpkg-query -W -f "\${Package} \${Version}\n" qt6-base-dev qt6-httpserver-dev g++'
+inside 'dpkg-query -W -f "\${Package} \${Version}\n" qt6-base-dev qt6-httpserver-dev'
 
 echo "-- build"
 inside 'cmake --preset release >/dev/null && cmake --build --preset release -j "$1"' "$jobs"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Installs packages of conda-forge into build/tools/NAME, unless they are there, and prints that directory.
-# Only checks use it. The programs and ./test.sh need only Debian's packages.
 #
 #   .ci/tool.sh NAME PACKAGE...
 set -euo pipefail
@@ -11,7 +10,7 @@ prefix=$PWD/build/tools/$1
 shift
 if [[ "$(cat "$prefix/requested" 2>/dev/null)" != "$*" ]]; then
     if ! command -v micromamba >/dev/null; then
-        echo "this check needs micromamba, to install these packages of conda-forge: $*" >&2
+        echo "this needs micromamba, to install these packages of conda-forge: $*" >&2
         exit 1
     fi
     rm -rf "$prefix"

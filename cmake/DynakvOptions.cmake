@@ -53,6 +53,17 @@ if(DYNAKV_SANITIZE)
     target_link_options(dynakv_options INTERFACE -fsanitize=${DYNAKV_SANITIZE})
 endif()
 
+# The C++ library of GCC 16 is newer than that of Debian, so each program contains what it uses of it.
+# These symbols are hidden, so Qt keeps using the system's library. libgcc stays shared, because a process
+# must have only one stack unwinder. A sanitizer needs its shared library from the compiler's directory.
+if(LINUX AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    if(DYNAKV_SANITIZE)
+        set(CMAKE_BUILD_RPATH ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES})
+    else()
+        target_link_options(dynakv_options INTERFACE -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
+    endif()
+endif()
+
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     # ccache needs CCACHE_SLOPPINESS and CCACHE_PCH_EXTSUM to store anything that uses a precompiled

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Installs the Debian packages that DynaKV needs. This is the only list of them. If no package is
-# missing, the script does nothing and needs neither root nor a network.
+# missing, the script does nothing and needs neither root nor a network. Debian's g++, CMake and Node.js
+# are too old, so the script only checks the versions of those in the PATH.
 #
 #   cmake/install-dependencies.sh GROUP...           install what the groups need
 #   cmake/install-dependencies.sh --list GROUP...    only print the package names
@@ -15,7 +16,7 @@ usage() {
 Usage: cmake/install-dependencies.sh [--list] GROUP...
 
 Groups:
-  build           compiler, CMake, Qt 6 and the libraries to build dynakvd and dynakv-admin
+  build           Ninja, Qt 6 and the libraries to build dynakvd and dynakv-admin; checks GCC and CMake
   run             also needed by run.sh
   test            also needed by the tests
   display         a virtual display and a window manager, for the tests of the window on X
@@ -34,8 +35,8 @@ Groups:
   windows-libraries
                   builds the libraries for it from source packages
   windows-test    Wine and a virtual display, to test it
-  contract        Node.js, for the tools that compare the API document with the daemon
-  clients         Node.js and Go, to test the clients
+  node            only checks Node.js
+  clients         Go, to test the clients; checks Node.js
   commands        Redis, to compare the replies to its commands
   redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
   failover        etcd, Redis and their clients, to compare what a failed node costs
@@ -49,7 +50,7 @@ TEXT
 packages_of() {
     case "$1" in
     build)
-        echo "g++ cmake ninja-build ccache pkg-config"
+        echo "libc6-dev binutils ninja-build ccache pkg-config"
         # The CMake file of Qt HttpServer needs Qt WebSockets, but its package does not depend on it.
         echo "qt6-base-dev qt6-httpserver-dev qt6-websockets-dev qt6-svg-dev|libqt6svg6-dev"
         echo "qt6-svg-plugins|libqt6svg6 qt6-image-formats-plugins"
@@ -72,15 +73,15 @@ packages_of() {
     windows) echo "g++-mingw-w64-x86-64-posix libz-mingw-w64-dev librsvg2-bin icoutils nsis dpkg-dev" ;;
     windows-libraries) echo "dpkg-dev make perl python3 xz-utils" ;;
     windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
-    contract) echo "nodejs npm" ;;
-    clients) echo "golang-go nodejs" ;;
+    node) ;;
+    clients) echo "golang-go" ;;
     commands) echo "redis-server" ;;
     redis)
         echo "openssl redis-server redis-tools python3-redis python3-django python3-django-redis"
         echo "php-cli php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
         ;;
     failover) echo "iproute2 etcd-server etcd-client golang-go golang-etcd-server-dev redis-server python3-redis" ;;
-    width) echo "etcd-server redis-server nginx-light nghttp2-client wrk golang-go nodejs python3" ;;
+    width) echo "etcd-server redis-server nginx-light nghttp2-client wrk golang-go python3" ;;
     instructions) echo "valgrind python3" ;;
     examples)
         echo "prometheus prometheus-node-exporter prometheus-redis-exporter systemd"
@@ -91,6 +92,28 @@ packages_of() {
         usage >&2
         return 2
         ;;
+    esac
+}
+
+require_version() { # NAME OLDEST-VERSION COMMAND...
+    local found
+    found=$("${@:3}" 2>/dev/null | grep -m 1 -oE '[0-9]+(\.[0-9]+)*') || true
+    if ! printf '%s\n' "$2" "$found" | sort --check=quiet --version-sort; then
+        echo "install-dependencies: DynaKV needs $1 $2 or newer, but the PATH has ${found:-none}." >&2
+        echo "Install it, or let micromamba fetch it from conda-forge. In the checkout, run:" >&2
+        # shellcheck disable=SC2016
+        echo '    PATH=$(.ci/toolchain.sh):$PATH' >&2
+        return 1
+    fi
+}
+
+check_tools_of() { # GROUP
+    case "$1" in
+    build)
+        require_version GCC 16 g++ -dumpfullversion
+        require_version CMake 4.4 cmake --version
+        ;;
+    node | clients | width) require_version Node.js 26 node --version ;;
     esac
 }
 
@@ -182,11 +205,15 @@ main() {
     fi
     if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
         echo "install-dependencies: packages can be installed automatically only on Debian." >&2
-        echo "DynaKV needs Qt 6.4 or newer, a C++20 compiler and the contents of these Debian packages:" >&2
+        echo "DynaKV needs Qt 6.4 or newer, GCC 16, CMake 4.4 and the contents of these Debian packages:" >&2
         printf '    %s\n' "${wanted[@]}" >&2
         echo "Install them, then run this again with DYNAKV_SKIP_DEPENDENCIES=1." >&2
         return 1
     fi
+
+    for group in "${groups[@]}"; do
+        check_tools_of "$group"
+    done
 
     local entry name found
     for entry in "${wanted[@]}"; do

@@ -26,4 +26,5 @@ jobs:
         with: { fetch-depth: 0 } # The checks compare with the released commit.
       - uses: mamba-org/setup-micromamba@v2
         with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, post-cleanup: none }
+      - run: .ci/toolchain.sh >>"$GITHUB_PATH"
       - run: .ci/run

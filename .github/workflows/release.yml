@@ -32,6 +32,7 @@ jobs:
         with: { fetch-depth: 0 } # The checks compare with the released commit.
       - uses: mamba-org/setup-micromamba@v2
         with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, post-cleanup: none }
+      - run: .ci/toolchain.sh >>"$GITHUB_PATH"
       - run: .ci/run seeds packages
       - run: cmake --preset package && cmake --build --preset package && mkdir dist
       - run: installer/tests/apt_repository.sh
@@ -50,6 +51,7 @@ jobs:
           cp build/package/*-1deb*.deb dist/
           dpkg-query -W qt6-{base,httpserver,svg}-dev {libssl,libabsl,liblua5.4,libxxhash,libyaml,rapidjson,zlib1g}-dev \
             >"dist/debian$RELEASE.libraries"
+          echo "libstdc++ $(g++ -dumpfullversion)" >>"dist/debian$RELEASE.libraries"
       - uses: actions/upload-artifact@v5
         with: { name: "debian${{ matrix.release }}", path: dist }
 
@@ -59,17 +61,20 @@ jobs:
     steps:
       - run: dnf install -y git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+        with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, post-cleanup: none }
+      - run: .ci/toolchain.sh cmake >>"$GITHUB_PATH" # Fedora has GCC 16.
       - name: Build
         run: |
           libraries=(qt6-qt{base,httpserver,websockets,svg}-devel
             {openssl,abseil-cpp,lua,xxhash,libyaml,rapidjson,zlib-ng-compat}-devel)
-          dnf install -y gcc-c++ cmake ninja-build rpm-build util-linux "${libraries[@]}"
+          dnf install -y gcc-c++ libstdc++-static ninja-build rpm-build util-linux "${libraries[@]}"
           cmake --preset package -DDYNAKV_WARNINGS_AS_ERRORS=OFF
           cmake --build --preset package
           installer/tests/rpm_contents.sh
           mkdir dist
           cp build/package/*.rpm dist/
-          rpm -q --queryformat '%{NAME} %{EVR}\n' "${libraries[@]}" >dist/fedora.libraries
+          rpm -q --queryformat '%{NAME} %{EVR}\n' libstdc++-static "${libraries[@]}" >dist/fedora.libraries
       - name: Install, use and remove
         run: |
           dnf install -y dist/*.rpm
@@ -94,6 +99,7 @@ jobs:
         with: { fetch-depth: 0 } # The checks compare with the released commit.
       - uses: mamba-org/setup-micromamba@v2
         with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, post-cleanup: none }
+      - run: .ci/toolchain.sh >>"$GITHUB_PATH"
       - run: .ci/run windows # Builds the libraries too, and writes their libraries.txt.
       - run: installer/tests/reproducible.sh build/windows
       - name: Collect the files

@@ -66,6 +66,11 @@ build add --quiet "$base" "$work/base.tar" / >/dev/null
 build commit --quiet "$base" docker.io/library/debian:bookworm-slim >/dev/null
 build rm "$base" >/dev/null
 rm "$work/base.tar"
+if [[ -z "$packages" ]]; then # The build stage copies micromamba from an image. Make that from the host's.
+    base=$(build from scratch)
+    build add --quiet "$base" "$(command -v micromamba)" /bin/micromamba >/dev/null
+    build commit --quiet --rm "$base" docker.io/mambaorg/micromamba:2 >/dev/null
+fi
 
 echo "== build the image"
 printf 'unqualified-search-registries = ["docker.io"]\n' >"$work/registries.conf"

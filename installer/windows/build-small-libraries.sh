@@ -10,8 +10,9 @@ prefix=$(realpath -m "$1")
 mkdir -p "$prefix"
 "$(dirname "${BASH_SOURCE[0]}")/fetch-sources.sh" "$prefix/src" libyaml lua5.4 >"$prefix/libraries.txt"
 
-# The program must not contain the paths of this build.
-cmake -G Ninja -S "$prefix"/src/libyaml-*/ -B "$prefix/yaml" -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
+# The program must not contain the paths of this build. LibYAML asks for policies that CMake no longer has.
+CMAKE_POLICY_VERSION_MINIMUM=3.10 \
+    cmake -G Ninja -S "$prefix"/src/libyaml-*/ -B "$prefix/yaml" -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
     -DCMAKE_TOOLCHAIN_FILE="$2" -DCMAKE_INSTALL_PREFIX="$prefix" -DCMAKE_C_FLAGS="-ffile-prefix-map=$prefix=."
 cmake --build "$prefix/yaml" --target install
 

@@ -10,9 +10,7 @@ readonly tools=$PWD/build/contract
 readonly document=resources/api/openapi.json
 readonly jobs=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
 
-cmake/install-dependencies.sh build test
-# Install the Debian packages only if npm is missing, because Node.js may come from another source.
-command -v npm >/dev/null || cmake/install-dependencies.sh contract
+cmake/install-dependencies.sh build test node
 
 # Copies the lock file last. The copy means that the installation is complete.
 install_tools() {

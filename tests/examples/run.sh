@@ -8,7 +8,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 readonly root=$PWD here=$PWD/tests/examples document=$PWD/resources/api/openapi.json
 
 cmake/install-dependencies.sh test clients examples
-command -v npm >/dev/null || cmake/install-dependencies.sh contract
 mkdir -p build/examples
 cd build/examples
 cp "$here"/{package.json,package-lock.json,typed.mts} "$root/tests/deploy/manifests.mjs" .

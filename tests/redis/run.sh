@@ -8,9 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 readonly out=$PWD/build/redis
 dynakvd=$(command -v dynakvd)
 
-cmake/install-dependencies.sh test redis
-# Install the Debian packages only if npm is missing, because Node.js may come from another source.
-command -v npm >/dev/null || cmake/install-dependencies.sh contract
+cmake/install-dependencies.sh test redis node
 mkdir -p "$out"
 cp tests/redis/clients/package.json tests/redis/clients/package-lock.json "$out/"
 (cd "$out" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error)

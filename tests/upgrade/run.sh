@@ -13,8 +13,10 @@ if [[ ! -x "$released/build/release/clients/cli/dynakv" || ! -x "$released/build
     rm -rf "$released"
     git clone --quiet --no-checkout . "$released"
     git -C "$released" checkout --quiet --detach "$(git rev-parse --verify "$commit^{commit}")"
+    # That commit was written for the g++ of Debian. cmake/DynakvOptions.cmake explains the linker's options.
     (cd "$released" && cmake/install-dependencies.sh build &&
-        cmake --preset release -DDYNAKV_BUILD_TESTS=OFF -DDYNAKV_BUILD_ADMIN=OFF >/dev/null &&
+        cmake --preset release -DDYNAKV_BUILD_TESTS=OFF -DDYNAKV_BUILD_ADMIN=OFF -DDYNAKV_WARNINGS_AS_ERRORS=OFF \
+            -DCMAKE_EXE_LINKER_FLAGS='-static-libstdc++ -Wl,--exclude-libs,libstdc++.a' >/dev/null &&
         cmake --build --preset release -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target dynakvd dynakv)
 fi
 

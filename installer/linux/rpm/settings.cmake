@@ -19,8 +19,7 @@ list(TRANSFORM foreign PREPEND /usr/share/)
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION ${foreign}
     /usr/lib/systemd /usr/lib/systemd/system /usr/lib/sysusers.d)
 
-# CPack 3.25 cannot write Recommends.
-set(CPACK_RPM_ADMIN_PACKAGE_SUGGESTS rsms-inter-fonts)
+set(CPACK_RPM_ADMIN_PACKAGE_RECOMMENDS rsms-inter-fonts)
 
 foreach(component IN ITEMS SERVER CLIENT ADMIN)
     string(REGEX MATCH "^([^\n]*)\n(.*)" unused "${CPACK_DEBIAN_${component}_DESCRIPTION}")
