@@ -14,7 +14,7 @@ readonly build=build/newest
 cmake/install-dependencies.sh build test newest
 # Ask for the newest versions again once a week.
 find build/tools -mindepth 2 -maxdepth 2 -path '*/newest*/requested' -mtime +7 -delete 2>/dev/null || true
-prefix=$(.ci/tool.sh newest qt6-main gxx_linux-64 libabseil lua=5.4 rapidjson xxhash yaml zlib)
+prefix=$(.ci/tool.sh newest qt6-main gxx_linux-64 libabseil lua=5.1 rapidjson xxhash yaml zlib)
 openssl=$(.ci/tool.sh newest-openssl openssl)
 micromamba list --prefix "$prefix" '^(qt6-main|gxx_linux-64)$' | tail -n 2
 "$openssl/bin/openssl" version

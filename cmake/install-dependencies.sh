@@ -54,7 +54,7 @@ packages_of() {
         # The CMake file of Qt HttpServer needs Qt WebSockets, but its package does not depend on it.
         echo "qt6-base-dev qt6-httpserver-dev qt6-websockets-dev qt6-svg-dev|libqt6svg6-dev"
         echo "qt6-svg-plugins|libqt6svg6 qt6-image-formats-plugins"
-        echo "libabsl-dev liblua5.4-dev libssl-dev libxxhash-dev libyaml-dev rapidjson-dev zlib1g-dev"
+        echo "libabsl-dev liblua5.1-0-dev libssl-dev libxxhash-dev libyaml-dev rapidjson-dev zlib1g-dev"
         ;;
     run) echo "curl fonts-inter redis-tools" ;;
     test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;

@@ -49,7 +49,7 @@ jobs:
         run: |
           (cd build/package && cpack -D "CPACK_DEBIAN_PACKAGE_RELEASE=1deb$RELEASE")
           cp build/package/*-1deb*.deb dist/
-          dpkg-query -W qt6-{base,httpserver,svg}-dev {libssl,libabsl,liblua5.4,libxxhash,libyaml,rapidjson,zlib1g}-dev \
+          dpkg-query -W qt6-{base,httpserver,svg}-dev {libssl,libabsl,liblua5.1-0,libxxhash,libyaml,rapidjson,zlib1g}-dev \
             >"dist/debian$RELEASE.libraries"
           echo "libstdc++ $(g++ -dumpfullversion)" >>"dist/debian$RELEASE.libraries"
       - uses: actions/upload-artifact@v5
@@ -67,7 +67,7 @@ jobs:
       - name: Build
         run: |
           libraries=(qt6-qt{base,httpserver,websockets,svg}-devel
-            {openssl,abseil-cpp,lua,xxhash,libyaml,rapidjson,zlib-ng-compat}-devel)
+            {openssl,abseil-cpp,compat-lua,xxhash,libyaml,rapidjson,zlib-ng-compat}-devel)
           dnf install -y gcc-c++ libstdc++-static ninja-build rpm-build util-linux "${libraries[@]}"
           cmake --preset package -DDYNAKV_WARNINGS_AS_ERRORS=OFF
           cmake --build --preset package

@@ -1,5 +1,8 @@
 # The Redis port. Begin with the table in commands.cpp, then session.h.
-find_package(Lua 5.4 EXACT REQUIRED)
+
+# Where the system has no Lua 5.1, installer/build-lua.sh builds it.
+find_path(LUA51_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 lua-5.1 REQUIRED)
+find_library(LUA51_LIBRARY NAMES lua5.1 lua-5.1 lua NAMES_PER_DIR REQUIRED)
 dynakv_library(dynakv_redis
     SOURCES
         collection_commands.h collection_commands.cpp
@@ -17,14 +20,22 @@ dynakv_library(dynakv_redis
         handlers.h
         info_command.cpp
         key_space.h
+        lua_bit.cpp lua_strings.cpp
+        lua_json.h lua_json.cpp lua_json_decoder.cpp lua_json_encoder.cpp
+        lua_libraries.h lua_libraries.cpp
+        lua_memory.h lua_memory.cpp
+        lua_pattern.h lua_pattern.cpp
         lua_sandbox.h lua_sandbox.cpp
+        lua_values.h
         new_scripts.h
         numbers.h numbers.cpp
         pipeline.h pipeline.cpp
         program.h program.cpp
         resp.h resp.cpp
         script.h script.cpp
+        script_budget.h
         script_commands.cpp
+        script_run.h script_functions.cpp script_replies.cpp
         sentinel.h sentinel_commands.cpp
         session.h session.cpp
         key_context.h key_context.cpp
@@ -35,5 +46,5 @@ dynakv_library(dynakv_redis
         unsupported_commands.h unsupported_commands.cpp
         value_commands.cpp
     LINK dynakv_http dynakv_table dynakv_text)
-target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA_INCLUDE_DIR}")
-target_link_libraries(dynakv_redis PRIVATE ${LUA_LIBRARIES})
+target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA51_INCLUDE_DIR}")
+target_link_libraries(dynakv_redis PRIVATE "${LUA51_LIBRARY}")

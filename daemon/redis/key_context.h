@@ -2,8 +2,8 @@
 #pragma once
 
 #include "daemon/core/data/update.h"
-#include "daemon/redis/lua_sandbox.h"
 #include "daemon/redis/resp.h"
+#include "daemon/redis/script_budget.h"
 #include "shared/text/collection_text.h"
 
 namespace dynakv::redis {

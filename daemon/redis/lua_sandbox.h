@@ -1,41 +1,25 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/redis/script_budget.h"
+
 #include <QByteArray>
+
+#include <csetjmp>
+#include <memory>
 
 struct lua_State;
 
 namespace dynakv::redis {
 
-/// What scripts may still use. A script first runs with the short budget, which is enough for a
-/// lock or a rate limiter. If that ends it, it runs again on another thread, with the long one.
-struct ScriptBudget
-{
-    static ScriptBudget forShortRun()
-    {
-        return {1000, 250, 1e5, qsizetype{128} << 10, qsizetype{512} << 10};
-    }
-    /// \a valueBytesMax: the largest value of a key, which a script must be able to handle.
-    static ScriptBudget forLongRun(qsizetype valueBytesMax)
-    {
-        const qsizetype blockBytes = qMax<qsizetype>(valueBytesMax, 1 << 20) + 64 * 1024;
-        return {100'000, 50'000, 8e6, blockBytes, 6 * blockBytes};
-    }
-
-    qint64 timeUsLeft = 0;
-    /// One step counts for at most so long, because the system may have paused the thread in it.
-    qint64 stepUsMax = 0;
-    /// The limit for the worst case of one search, which nothing can interrupt.
-    double patternStepsMax = 0;
-    qsizetype blockBytesMax = 0; ///< The limit for one string or table.
-    qsizetype bytesLeft = 0; ///< The limit for all allocations together, so it also limits copying.
-};
-
-/// A new Lua 5.4 state for a hostile script. The script can compute, and call what the owner adds.
-/// It has no files, no bytecode, no metatables, no coroutines and no garbage collector.
+/// One run of a hostile script in Lua 5.1, with the libraries of lua_libraries.h. There are no
+/// files, no bytecode and no garbage collector. The run begins with a copy of an unused state, so
+/// it sees nothing of earlier runs. docs/decisions/0048-lua.md gives the reasons.
 ///
-/// Lua reports errors with longjmp(). So a function that Lua calls must have no object with a
-/// destructor on its stack while it calls Lua.
+/// Errors and limits leave a function with longjmp(). So a function that Lua calls must have no
+/// object with a destructor on its stack while it calls Lua or this class.
+///
+/// Thread: any.
 class LuaSandbox
 {
 public:
@@ -46,29 +30,37 @@ public:
     ~LuaSandbox();
     Q_DISABLE_COPY_MOVE(LuaSandbox)
 
+    /// Compiles \a code, and calls \a main with the function or with the error of the compiler.
+    /// \a main must raise no error. Returns the reason if the run was stopped, and otherwise null.
+    const char *run(const QByteArray &code, Function *main);
+
+    // For functions that Lua calls.
+
     static LuaSandbox &of(lua_State *lua);
     [[nodiscard]] const ScriptBudget &budget() const { return m_budget; }
     [[nodiscard]] void *owner() const { return m_owner; }
-
-    /// Sets the libraries up, and calls \a main. Returns false after an error. The error value is
-    /// then at the top of state(), unless there is a fault().
-    bool run(Function *main);
-    [[nodiscard]] lua_State *state() const { return m_lua; }
-    /// Returns the limit that has ended the script, or null. The script cannot catch that.
-    [[nodiscard]] const char *fault() const { return m_fault; }
-
-    // For functions that Lua calls. They do not return if the script has to end.
+    /// Pushes the function of \a code. Returns false if it has pushed an error instead.
+    static bool compile(lua_State *lua, QByteArrayView code, const char *name);
+    /// Returns a block that stays until the run ends.
+    void *allocate(std::size_t bytes);
+    /// Stops the run if its time is over. Each instruction, call and allocation is a step.
     void step();
-    int stop(const char *why);
+    /// Returns from run() immediately. The script cannot catch that.
+    [[noreturn]] void stop(const char *why);
+
+    static constexpr const char *kTooLong = "it runs too long";
+    static constexpr const char *kTooMuchMemory = "it uses too much memory";
 
 private:
-    static void *allocate(void *self, void *block, std::size_t oldBytes, std::size_t newBytes);
+    struct Interpreter;
+    void start(const QByteArray &code, Function *main);
 
     ScriptBudget &m_budget;
     void *m_owner;
+    std::unique_ptr<Interpreter> m_interpreter;
     qint64 m_lastStepUs;
-    const char *m_fault = nullptr;
-    lua_State *m_lua;
+    const char *m_stopReason = nullptr;
+    std::jmp_buf m_exit = {};
 };
 
 } // namespace dynakv::redis

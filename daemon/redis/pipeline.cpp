@@ -13,6 +13,8 @@ constexpr qsizetype kReadBytesMax = 256 * 1024;
 constexpr qsizetype kSharedBytesMax = core::kLightBytesMax / 2;
 /// The space for the reply of a command, besides a value that it may return.
 constexpr qsizetype kReplyBytes = 128;
+/// The same for a script or a transaction. With a longer reply, it has to run twice.
+constexpr qsizetype kHeavyReplyBytes = 512;
 
 qsizetype bytesOf(const Pipeline::Task &task)
 {
@@ -128,8 +130,8 @@ Pipeline::Run Pipeline::nextRun(const Lane &lane) const
 {
     const Waiting &first = lane.front();
     const bool mayReturnValue = first.isHeavy() || !first.isWrite;
-    const qsizetype eachBytes =
-        kReplyBytes + (mayReturnValue ? m_store.valueBytesHere(first.program.key) : 0);
+    const qsizetype eachBytes = (first.isHeavy() ? kHeavyReplyBytes : kReplyBytes) +
+                                (mayReturnValue ? m_store.valueBytesHere(first.program.key) : 0);
     Run run{first.program.key, 1, eachBytes};
     // Tasks share a run only while their replies are small, so that none is refused for the others.
     for (qsizetype bytes = first.program.commands.size(); run.tasks < lane.size(); ++run.tasks) {

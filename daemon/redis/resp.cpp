@@ -128,12 +128,12 @@ void Reply::bulk(QByteArrayView bytes)
     m_wire.append(text.data(), end - text.data());
 }
 
-void Reply::verbatim(const QByteArray &text)
+void Reply::verbatim(const QByteArray &text, const QByteArray &format)
 {
     if (!m_isResp3)
         return bulk(text);
     head('=', text.size() + 4);
-    m_wire += "txt:" + text + "\r\n";
+    m_wire += format + ':' + text + "\r\n";
 }
 
 void Reply::head(char type, qint64 number)

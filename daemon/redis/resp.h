@@ -49,8 +49,8 @@ public:
     void error(QByteArrayView text) { line('-', text); }
     void integer(qint64 number) { head(':', number); }
     void bulk(QByteArrayView bytes);
-    /// A text for people. RESP3 has its own type for it.
-    void verbatim(const QByteArray &text);
+    /// A text for people. RESP3 has its own type for it, with a \a format of three bytes.
+    void verbatim(const QByteArray &text, const QByteArray &format = "txt");
     void null() { m_wire += m_isResp3 ? "_\r\n" : "$-1\r\n"; }
     void nullArray() { m_wire += m_isResp3 ? "_\r\n" : "*-1\r\n"; }
     /// Begins an array. Its elements follow.

@@ -11,6 +11,14 @@ class KeyContext;
 
 inline constexpr qsizetype kScriptBytesMax = 64 * 1024;
 
+struct ScriptCall
+{
+    QByteArray source = {};
+    std::span<const QByteArray> keys = {};
+    std::span<const QByteArray> arguments = {};
+    bool isReadOnly = false; ///< The script may call no command that writes.
+};
+
 /// Returns the SHA-1 of \a source in lower-case hex digits.
 QByteArray shaOf(QByteArrayView source);
 /// Returns the error for a script that cannot be compiled. Returns nothing if it can be compiled,
@@ -18,7 +26,6 @@ QByteArray shaOf(QByteArrayView source);
 QByteArray compileFault(const QByteArray &source);
 /// Runs a Lua script with Redis's functions and conversions. As in Redis, changes before an error
 /// of the script stay. If it reaches a limit or another key, KeyContext::fault is set.
-void runScript(const QByteArray &source, std::span<const QByteArray> keys,
-               std::span<const QByteArray> arguments, KeyContext &keyContext, Reply &reply);
+void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply);
 
 } // namespace dynakv::redis

@@ -28,13 +28,29 @@ const char *keyCountFault(const Args &args)
     return *count < 0 ? "ERR Number of keys can't be negative" : nullptr;
 }
 
-/// Scripts belong to all databases. So a token may load and run them if it may change any Redis
-/// key. Answers if it returns false.
-bool allowsScripts(Session &session)
+bool isReadOnlyEval(const Args &args)
 {
-    return std::ranges::any_of(session.host.rights()->writePrefixes,
-                               [](const QByteArray &each) { return each.startsWith("redis/"); }) ||
-           session.allows(kScriptsPrefix, true);
+    return !findCommand(args[0])->has(Command::Writes);
+}
+
+bool hasRedisPrefix(const auto &prefixes)
+{
+    return std::ranges::any_of(prefixes,
+                               [](const QByteArray &each) { return each.startsWith("redis/"); });
+}
+
+/// Scripts belong to all databases. So a token may store them if it may change any Redis key.
+bool mayStoreScripts(const security::Rights &rights)
+{
+    return hasRedisPrefix(rights.writePrefixes) || rights.mayWrite(kScriptsPrefix);
+}
+
+/// For a read-only script, the right to read any Redis key is enough. Answers if it returns false.
+bool allowsScripts(Session &session, bool isReadOnly = false)
+{
+    const security::Rights &rights = *session.host.rights();
+    return mayStoreScripts(rights) || (isReadOnly && hasRedisPrefix(rights.readPrefixes)) ||
+           session.allows(kScriptsPrefix, !isReadOnly);
 }
 
 /// Gives the stored script \a sha, or nothing. A client of REST may have changed the key.
@@ -133,7 +149,8 @@ void handlers::eval(const Args &args, KeyContext &keyContext, Reply &reply)
         return reply.error(fault);
     const auto words = std::span(args).subspan(3);
     const auto count = static_cast<std::size_t>(toInteger(args[2]).value_or(0));
-    runScript(args[1], words.first(count), words.subspan(count), keyContext, reply);
+    runScript({args[1], words.first(count), words.subspan(count), isReadOnlyEval(args)}, keyContext,
+              reply);
 }
 
 /// EVALSHA becomes EVAL if its script exists.
@@ -145,9 +162,10 @@ void handlers::missingScript(const Args &args, KeyContext &, Reply &reply)
 
 void handlers::prepareEval(Args &args, Session &session)
 {
-    if (!allowsScripts(session))
+    if (!allowsScripts(session, isReadOnlyEval(args)))
         return;
-    if (keyCountFault(args) || args[1].size() > kScriptBytesMax)
+    if (keyCountFault(args) || args[1].size() > kScriptBytesMax ||
+        !mayStoreScripts(*session.host.rights()))
         return runEval(args, session);
     session.pause();
     // If the script cannot be stored, it still runs. EVALSHA then gets NOSCRIPT.
@@ -165,12 +183,12 @@ void handlers::prepareEval(Args &args, Session &session)
 
 void handlers::prepareEvalsha(Args &args, Session &session)
 {
-    if (!allowsScripts(session))
+    if (!allowsScripts(session, isReadOnlyEval(args)))
         return;
     session.pause();
     loadScript(args[1].toLower(), session, [args, &session](auto &source, auto &error) mutable {
         if (source) {
-            args[0] = "eval";
+            args[0] = isReadOnlyEval(args) ? "eval_ro" : "eval";
             args[1] = *source;
         }
         if (error.isEmpty())

@@ -230,7 +230,7 @@ void Session::runOnKey(const Command &command, const Args &args)
     const bool hasKey = command.keysEnd(args) > 0;
     const QByteArray key = hasKey ? state.prefix + args[static_cast<std::size_t>(command.firstKey)]
                                   : QByteArray(kNoKey);
-    if (!command.has(Command::Writes)) {
+    if (!command.has(Command::Writes) && !command.has(Command::Heavy)) {
         if (readAlone(command, args, key, m_reply) && hasSpaceFor(m_reply.size()))
             return;
         m_reply.clear(); // The command waits in the pipeline.

@@ -14,7 +14,7 @@ Q_LOGGING_CATEGORY(lcUnsupported, "dynakv.redis")
 /// Each name has a space on both sides.
 constexpr QByteArrayView kUnsupportedNames =
     " acl bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos blmove blmpop blpop"
-    " brpop brpoplpush bzmpop bzpopmax bzpopmin cluster copy debug dump eval_ro evalsha_ro"
+    " brpop brpoplpush bzmpop bzpopmax bzpopmin cluster copy debug dump"
     " failover fcall fcall_ro function geoadd geodist geohash geopos georadius georadiusbymember"
     " geosearch geosearchstore getbit hexpire hexpireat hgetdel hgetex hpersist hpexpire"
     " hpexpireat hpttl hrandfield hsetex httl lastsave latency lcs linsert lmove lmpop lpos"

@@ -9,14 +9,22 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 build=build/macos
 developer=${DYNAKV_APPLE_DEVELOPER:-}
-libraries=(qtbase qthttpserver qtsvg openssl@3 abseil libyaml lua@5.4 rapidjson xxhash)
+libraries=(qtbase qthttpserver qtsvg openssl@3 abseil libyaml rapidjson xxhash)
 brew install cmake ninja librsvg libicns "${libraries[@]}"
 # Homebrew's libraries need at least this macOS. Without a target, the programs would need its latest update too.
 macos=$(sw_vers -productVersion | cut -d . -f 1).0
+# Homebrew has no Lua 5.1. The formula names the source and its checksum.
+formula_lua() { sed -n "/resource \"lua\"/,/end/s/^ *$1 \"\(.*\)\"/\1/p" installer/macos/dynakv.rb.in; }
+mkdir -p "$build"
+curl --fail --location --output "$build/lua.tar.gz" "$(formula_lua url)"
+shasum -a 256 --check <<<"$(formula_lua sha256)  $build/lua.tar.gz"
+tar -xzf "$build/lua.tar.gz" -C "$build"
+MACOSX_DEPLOYMENT_TARGET=$macos installer/build-lua.sh "$build/lua-5.1.5" "$build/lua"
 cmake --preset package -B "$build" -DDYNAKV_WARNINGS_AS_ERRORS=OFF -DDYNAKV_PRECOMPILE=OFF \
-    "-DCMAKE_OSX_DEPLOYMENT_TARGET=$macos" "-DCMAKE_PREFIX_PATH=$(brew --prefix lua@5.4);$(brew --prefix)"
+    "-DCMAKE_OSX_DEPLOYMENT_TARGET=$macos" "-DCMAKE_PREFIX_PATH=$PWD/$build/lua;$(brew --prefix)"
 cmake --build "$build"
 { brew deps --union "${libraries[@]}" && echo "${libraries[@]}"; } | xargs brew list --versions >"$build/libraries.txt"
+echo "lua 5.1.5" >>"$build/libraries.txt"
 
 version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")
 pkg=$build/dynakv-$version-$(uname -m).pkg
@@ -24,6 +32,7 @@ dmg=$build/dynakv-admin-$version-$(uname -m).dmg
 app=$build/root/Library/DynaKV/DynaKV.app
 rm -rf "${build:?}"/{root,image}
 installer/macos/stage.sh "$build" "$build/root"
+cp "$build/lua-5.1.5/COPYRIGHT" "$app/Contents/Resources/LICENSE-Lua"
 macdeployqt "$app" "-libpath=$(brew --prefix)/lib" -executable="$app"/Contents/MacOS/{dynakvd,dynakv}
 
 # Apple's processors run only signed code. Without a certificate, the signature names nobody.

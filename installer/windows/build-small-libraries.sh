@@ -8,7 +8,7 @@
 set -euo pipefail
 prefix=$(realpath -m "$1")
 mkdir -p "$prefix"
-"$(dirname "${BASH_SOURCE[0]}")/fetch-sources.sh" "$prefix/src" libyaml lua5.4 >"$prefix/libraries.txt"
+"$(dirname "${BASH_SOURCE[0]}")/fetch-sources.sh" "$prefix/src" libyaml lua5.1 >"$prefix/libraries.txt"
 
 # The program must not contain the paths of this build. LibYAML asks for policies that CMake no longer has.
 CMAKE_POLICY_VERSION_MINIMUM=3.10 \
@@ -16,12 +16,5 @@ CMAKE_POLICY_VERSION_MINIMUM=3.10 \
     -DCMAKE_TOOLCHAIN_FILE="$2" -DCMAKE_INSTALL_PREFIX="$prefix" -DCMAKE_C_FLAGS="-ffile-prefix-map=$prefix=."
 cmake --build "$prefix/yaml" --target install
 
-# Lua has no CMake files. Its sources need no configuration, but Debian's header includes one of its own.
-mkdir -p "$prefix/lua" "$prefix/include/lua5.4"
-cd "$prefix/lua"
-cp "$prefix"/src/lua5.4-*/src/*.{c,h,hpp} .
-rm lua.c luac.c
-echo '#define DEB_HOST_MULTIARCH ""' >lua5.4-deb-multiarch.h
-x86_64-w64-mingw32-gcc-posix -O2 -c ./*.c
-x86_64-w64-mingw32-ar rcsD "$prefix/lib/liblua.a" ./*.o
-cp -p lua.h luaconf.h lualib.h lauxlib.h lua.hpp lua5.4-deb-multiarch.h "$prefix/include/lua5.4/"
+CC=x86_64-w64-mingw32-gcc-posix AR=x86_64-w64-mingw32-ar \
+    "$(dirname "${BASH_SOURCE[0]}")/../build-lua.sh" "$prefix"/src/lua5.1-*/ "$prefix/lua"

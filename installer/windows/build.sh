@@ -57,7 +57,7 @@ cmake -G Ninja -S "$checkout" -B "$build" -DCMAKE_BUILD_TYPE=Release -DDYNAKV_MI
     -DCMAKE_EXE_LINKER_FLAGS=-Wl,--no-insert-timestamp \
     -DCMAKE_TOOLCHAIN_FILE="$libraries/mingw.cmake" -DOPENSSL_ROOT_DIR="$libraries" \
     -DYAML_INCLUDE_DIR="$small/include" -DYAML_LIBRARY="$small/lib/libyaml.a" \
-    -DLUA_INCLUDE_DIR="$small/include/lua5.4" -DLUA_LIBRARY="$small/lib/liblua.a"
+    -DLUA51_INCLUDE_DIR="$small/lua/include" -DLUA51_LIBRARY="$small/lua/lib/liblua5.1.a"
 cmake --build "$build" --target "${targets[@]}"
 
 # Copies FILE to the folder PART of the stage, and the libraries that it needs unless `common` has them.

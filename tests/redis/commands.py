@@ -49,13 +49,16 @@ SCRIPTS_BY_KIND = {
         "local all = redis.call('hgetall', KEYS[1]) return {#all, table.maxn(all), redis.call('hlen', KEYS[1])}",
         "for _, field in ipairs(redis.call('hkeys', KEYS[1])) do redis.call('hdel', KEYS[1], field) end "
         "return {redis.call('type', KEYS[1]), redis.call('ttl', KEYS[1])}",
+        "redis.setresp(3) local n = 0 for _ in pairs(redis.call('hgetall', KEYS[1]).map) do n = n + 1 end return n",
         "redis.call('hset', KEYS[1], 'a', 0.25) return redis.call('incr', KEYS[1])"],
     "set": [
         "local member = redis.call('spop', KEYS[1]) return member and redis.call('sadd', KEYS[1], member)",
+        "redis.setresp(3) return redis.call('smembers', KEYS[1]).set.a",
         "local member = redis.call('srandmember', KEYS[1]) return member and redis.call('sismember', KEYS[1], member)"],
     "zset": [
         "redis.call('zremrangebyscore', KEYS[1], '-inf', 1.5) redis.call('zadd', KEYS[1], 7 / 2, ARGV[1]) "
         "return redis.call('zrange', KEYS[1], 0, -1, 'withscores')",
+        "redis.setresp(3) return {redis.call('zrange', KEYS[1], 0, 2, 'withscores'), redis.call('zscore', KEYS[1], 1)}",
         "local score = redis.call('zscore', KEYS[1], 'a') return {type(score), score}",
         "return redis.call('zadd', KEYS[1], math.huge, ARGV[1], -math.huge, ARGV[2])"],
     "list": [
@@ -64,7 +67,8 @@ SCRIPTS_BY_KIND = {
         "return {redis.call('lpop', KEYS[1], 100), redis.call('lpop', KEYS[1], 1), redis.call('exists', KEYS[1])}"],
 }
 # These scripts run the command in ARGV.
-FORWARDING_SCRIPTS = [f"return redis.{function}(unpack(ARGV))" for function in ("call", "pcall")]
+FORWARDING_SCRIPTS = [f"return redis.{function}(unpack(ARGV))" for function in ("call", "pcall")] + [
+    "#!lua flags=no-writes\nreturn redis.pcall(unpack(ARGV))"]
 SCRIPTS = [f"return {expression}" for expression in [
     "", "nil", "true", "false", "1", "-1", "3.99", "-3.99", "2^53", "7 / 2", "7 % 3", "'1'", "''", "'a\\0b'", "1, 2",
     "{}", "{1, 'a', {2, {}}}", "{1, nil, 2}", "{true, false, 1.5}", "{a = 1}", "{ok = 'fine'}",
@@ -253,7 +257,7 @@ for arguments_of_kind in ARGUMENTS_BY_KIND.values():
 ADDS = {"hash": "HSET", "set": "SADD", "zset": "ZADD", "list": "RPUSH"}
 TAKE_MANY_KEYS = ["MGET", "DEL", "UNLINK", "EXISTS", "MSET"]
 NAMES = [*ARGUMENTS, *"""RENAME SCAN KEYS DBSIZE FLUSHDB FLUSHALL MULTI EXEC DISCARD WATCH UNWATCH EVAL EVALSHA SCRIPT
-                         PING ECHO TIME SELECT HELLO RESET CLIENT""".split()]
+                         EVAL_RO EVALSHA_RO PING ECHO TIME SELECT HELLO RESET CLIENT""".split()]
 
 
 def names_for(key):
@@ -329,16 +333,16 @@ def script_on_key(key, other_keys=()):
     """The script may declare `other_keys`, but does not touch them."""
     keys = [1 + len(other_keys), key, *other_keys]
     if random() < 0.5:
-        # Lua 5.1 rounds large integers, and a time in the reply of a script cannot be compared.
-        names = [each for each in names_for(key) if each not in ("INCR", "DECR", "INCRBY", "DECRBY", "HINCRBY")
-                 and not each.endswith(("TTL", "TIME"))]
+        # A time in the reply of a script cannot be compared.
+        names = [each for each in names_for(key) if not each.endswith(("TTL", "TIME"))]
         script, arguments = choice(FORWARDING_SCRIPTS), [*keys, *on_key(key, names)]
     elif random() < 0.5:
         script = choice(SCRIPTS_BY_KIND.get(key, SCRIPTS_WITH_KEY))
         arguments = [*keys, value(), value()]
     else:
         script, arguments = choice(SCRIPTS), [*choice([[0], [1, key]]), value(), value()]
-    return ["EVAL", script, *arguments] if random() < 0.7 else ["EVALSHA", sha(script), *arguments]
+    name, word = ("EVAL", script) if random() < 0.7 else ("EVALSHA", sha(script))
+    return [name + choice(["", "", "", "_RO"]), word, *arguments]
 
 
 def script_cache():
@@ -357,7 +361,7 @@ def transaction(*keys):
         return script_on_key(key) if random() < 0.1 else on_key(key)
 
     commands = [queued() for _ in range(randint(0, 6))]
-    loads = [["SCRIPT", "LOAD", each[1]] for each in commands if each[0] == "EVAL" and len(each) > 1]
+    loads = [["SCRIPT", "LOAD", each[1]] for each in commands if each[0] in ("EVAL", "EVAL_RO") and len(each) > 1]
     return [*loads, ["MULTI"], *commands, choices(["EXEC", "DISCARD", "RESET"], [20, 2, 1])]
 
 

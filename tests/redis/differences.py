@@ -3,8 +3,8 @@
 
 The random commands avoid these differences:
 - WATCH of a missing key does not notice that the key was created and deleted again.
-- Lua has version 5.4, so `..` turns the float 5.0 into "5.0".
-- Scripts have no cjson, cmsgpack, struct, bit, setmetatable, xpcall or loadstring.
+- Scripts have no cmsgpack, struct or string.dump. They may change library tables, for their own run.
+- `pairs` has another order if a key has 32 bytes or more.
 - An EVAL between MULTI and DISCARD loads its script.
 - The contents of INFO, CONFIG and COMMAND differ.
 
@@ -12,7 +12,6 @@ STATED has the differences with a fixed reply, and `agree` has those that the co
 """
 
 from commands import FIXED_TIMES_MS, inner_command
-from servers import REFUSED, UNKNOWN
 
 MIB = 1 << 20
 TOO_LARGE = "-ERR string exceeds maximum allowed size"
@@ -58,7 +57,7 @@ STATED = {
 
 # Only the start of these errors must be equal. All other errors must have the whole text of Redis.
 ERROR_STARTS = (b"ERR unknown command", b"ERR unknown subcommand", b"ERR string exceeds maximum allowed size",
-                b"ERR Error compiling script", b"NOSCRIPT", b"NOPROTO")
+                b"NOSCRIPT", b"NOPROTO")
 CLOCK_TOLERANCE_S = 600  # The two servers do not run a command at the same moment.
 
 
@@ -88,12 +87,10 @@ def agree(command, redis, dynakv):
     if redis.kind != dynakv.kind:
         return False
     if redis.is_error():
-        if redis.is_error(b"ERR user_script:"):  # The texts of Lua's own errors differ.
-            return dynakv.is_error(b"ERR ") and not dynakv.is_error(UNKNOWN, *REFUSED)
         if redis.is_error(b"ERR Unknown Redis command called from script"):  # DynaKV names the command.
             return dynakv.is_error(b"ERR unknown command '")
         return (any(redis.is_error(start) and dynakv.is_error(start) for start in ERROR_STARTS)
-                or redis.value.split(b" script: ")[0] == dynakv.value.split(b" script: ")[0])
+                or redis == dynakv)
     if redis.kind == "+":
         return redis == dynakv
     if name in ("TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME") and redis.value > 0:

@@ -15,6 +15,7 @@ from collections import Counter
 from pathlib import Path
 
 import commands
+import random_scripts
 from differences import ONE_KEY_RULE, STATED, agree, have_same_shape
 from resp import Connection, Reply, to_bytes
 from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost, enter_namespaces, start_cluster, wait_until
@@ -122,6 +123,8 @@ class Comparison:
         else:
             self.differences += 1
         print(f"command {self.ran.total()}: {show(command)}\n    Redis  {redis!r:.300}\n    DynaKV {dynakv!r:.300}")
+        if command[0] in ("EVAL", "EVAL_RO"):
+            print(*command[1:2])
         for before, reply in list(zip(earlier, earlier_replies))[-6:]:
             print(f"    after  {show(before)} -> {reply!r:.80}")
         self.reset()
@@ -137,6 +140,8 @@ class Comparison:
             self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
             if random.random() < 0.3:
                 self.compare_random_members(pair)
+            scripts = [[random.choice(["EVAL", "EVAL_RO"]), random_scripts.script(), 0] for _ in range(3)]
+            self.compare(scripts, *(connection.pipeline(scripts) for connection in pair))
             if random.random() < 0.1:
                 options = commands.scan_options()
                 self.compare([["SCAN", 0, *options]], *([scan(connection, options)] for connection in pair))

@@ -23,6 +23,18 @@ QByteArray evalOf(const QByteArray &source)
     return commandOf({"eval", source, "1", "a"});
 }
 
+/// Runs \a source on the key `a` with the long budget, but a busy machine cannot end it.
+QByteArray replyWithoutClock(const QByteArray &source)
+{
+    redis::KeyContext keyContext("redis/0/a", nullptr, 1, 1000, core::Effort::Long);
+    keyContext.budget.stepUsMax = 0;
+    QByteArray output;
+    redis::Reply reply(output, false);
+    const redis::Args keys{"a"};
+    redis::runScript({source, keys}, keyContext, reply);
+    return output + keyContext.fault;
+}
+
 QByteArray largeScript(int number)
 {
     return ("return 1 --" + QByteArray::number(number)).leftJustified(redis::kScriptBytesMax);
@@ -42,8 +54,15 @@ class TestScripts : public QObject
 private Q_SLOTS:
     void hostileScriptIsStoppedAndChangesNothing_data();
     void hostileScriptIsStoppedAndChangesNothing();
+    void faultyScriptGetsAnError_data();
+    void faultyScriptGetsAnError();
     void sandboxHasNoWayOut();
+    void callSeesNothingOfAnEarlierOne_data();
+    void callSeesNothingOfAnEarlierOne();
+    void readOnlyScriptNeedsOnlyTheRightToRead();
     void ordinaryWorkFits();
+    void ordinaryTextsFit_data();
+    void ordinaryTextsFit();
     void loadedScriptIsKnownElsewhere();
     void scriptOfEvalExpires();
     void onlyLongScriptNeedsTheHighestEffort();
@@ -60,15 +79,28 @@ void TestScripts::hostileScriptIsStoppedAndChangesNothing_data()
     row("loop", "while true do end");
     row("loop that catches", "while true do pcall(function() while true do end end) end");
     row("tail calls", "local function f() return f() end f()");
-    row("recursion", "local function f() return 1 + f() end pcall(f)");
-    row("recursion through gsub", "local function f() string.gsub('a', 'a', f) end f()");
+    row("loop in a handler",
+        "xpcall(function() while true do end end, function() while true do end end)");
+    row("loop in a coroutine",
+        "coroutine.resume(coroutine.create(function() while true do end end))");
+    row("loop in a metamethod",
+        "return setmetatable({}, {__index = function() while true do end end}).a");
+    row("memory of coroutines",
+        "local t = {('a'):rep(7000):byte(1, -1)} while true do "
+        "coroutine.resume(coroutine.create(function() end), unpack(t)) end");
+    row("code without end", "load(function() return 'return [' .. ('='):rep(9999) end)");
+    row("moved items", "table.insert({}, -2^31, 1)");
+    row("deep pattern", "string.find(('a'):rep(50000), ('a?'):rep(50000))");
+    row("balanced text", "string.find(('('):rep(900000), '%b()')");
+    row("JSON that grows", "local t = {} for i = 1, 60 do t = {t, t} end cjson.encode(t)");
+    row("JSON with holes", "cjson.encode_sparse_array(false, 0) cjson.encode({[1e300] = 1})");
     row("doubling", "local s = 'a' while true do s = s .. s end");
     row("memory that is caught", "pcall(string.rep, 'abcdefgh', 1000000) return 1");
     row("empty repetition", "string.rep('', 1e18)");
     row("backtracking", "string.find(string.rep('a', 99), string.rep('a*', 20) .. 'b')");
     row("options",
         "string.match(string.rep('a', 40), string.rep('a?', 40) .. string.rep('a', 40))");
-    row("plain search", "local s = string.rep('a', 99999) string.find(s .. s, s .. 'b', 1, true)");
+    row("plain search", "local s = string.rep('a', 999999) string.find(s .. s, s .. 'b', 1, true)");
     row("replacement", "string.gsub(string.rep('a', 99999), '', string.rep('%0', 99999))");
     row("comparisons", "local s = string.rep('\\0', 500000) while s <= s do end");
     row("sorting",
@@ -91,19 +123,129 @@ void TestScripts::hostileScriptIsStoppedAndChangesNothing()
     QCOMPARE(client.send("exists a\n"), ":0\r\n");
 }
 
+void TestScripts::faultyScriptGetsAnError_data()
+{
+    QTest::addColumn<QByteArray>("source");
+    QTest::addColumn<QByteArray>("error");
+    const auto row = [](const char *name, const QByteArray &source, const QByteArray &error) {
+        QTest::newRow(name) << source << error;
+    };
+    row("recursion", "local function f() return 1 + f() end f()", "stack overflow");
+    row("recursion through gsub", "local function f() string.gsub('a', 'a', f) end f()",
+        "C stack overflow");
+    row("recursion through coroutines", "local function f() coroutine.wrap(f)() end f()",
+        "C stack overflow");
+    row("nested code", "return " + QByteArray(9999, '{'), "too many syntax levels");
+    row("nested JSON", "cjson.decode_max_depth(1e9) cjson.decode(('['):rep(99999))",
+        "too many nested");
+    row("JSON without end", "cjson.encode_max_depth(1e9) local t = {} t[1] = t cjson.encode(t)",
+        "excessive nesting");
+    row("overflow in unpack", "unpack({1}, 0, 2^31 - 1)", "too many results");
+    row("whole range in unpack", "unpack({1}, -2^31, 2^31 - 1)", "too many results");
+    row("overflow in tohex", "error(bit.tohex(65535, -2^31))", "0000FFFF");
+    row("long string", "return [" + QByteArray(60'000, '=') + "[a]]", "unfinished long string");
+    row("collection while parsing",
+        "local n = 0 load(function() collectgarbage() collectgarbage('restart') n = n + 1 "
+        "return n < 99 and ' ' or n == 99 and 'error(1)' or nil end, '=' .. n .. 'name')()",
+        "0name:1: 1");
+    row("error without a text", "error({})", "-ERR unknown error");
+    row("line break in an error", "error({err = 'A b\\r\\n+OK'})", "-A b  +OK script: ");
+    row("missing library", "cmsgpack.pack(1)", "DynaKV lacks the Lua library 'cmsgpack'");
+    row("write with no-writes", "#!lua flags=no-writes\nredis.call('del', KEYS[1])",
+        "not allowed from read-only");
+}
+
+void TestScripts::faultyScriptGetsAnError()
+{
+    QFETCH(QByteArray, source);
+    QFETCH(QByteArray, error);
+    const QByteArray reply = replyWithoutClock(source);
+    QVERIFY2(reply.startsWith('-') && reply.contains(error), reply.left(200).constData());
+}
+
 void TestScripts::sandboxHasNoWayOut()
 {
     SteppedNode node;
     SteppedClient client(node);
-    for (const char *name :
-         {"os", "io", "debug", "package", "require", "load", "loadstring", "loadfile", "dofile",
-          "print", "coroutine", "collectgarbage", "setmetatable", "getmetatable", "xpcall", "warn"})
+    for (const char *name : {"os", "io", "debug", "package", "require", "module", "loadfile",
+                             "dofile", "print", "getfenv", "setfenv", "newproxy"})
         QVERIFY2(client.send(evalOf("return " + QByteArray(name))).contains("nonexistent global"),
                  name);
-    QCOMPARE(client.send(evalOf("return string.dump or ('').pack or table.move")), "$-1\r\n");
-    QVERIFY(client.send(evalOf("\x1bLuaT")).contains("attempt to load a binary chunk"));
-    client.send(evalOf("string.left = 1"));
-    QCOMPARE(client.send(evalOf("return string.left")), "$-1\r\n");
+    QCOMPARE(client.send(evalOf("return string.dump")), "$-1\r\n");
+    // Only the parser of source code has this error.
+    for (const char *source :
+         {"\x1bLuaQ", "assert(loadstring('\\27LuaQ'))",
+          "local t = {'\\27LuaQ'} assert(load(function() return table.remove(t) end))"})
+        QVERIFY2(client.send(evalOf(source)).contains("unexpected symbol"), source);
+}
+
+void TestScripts::callSeesNothingOfAnEarlierOne_data()
+{
+    QTest::addColumn<QByteArray>("change");
+    QTest::addColumn<QByteArray>("isChanged");
+    const auto row = [](const char *name, const QByteArray &change, const QByteArray &isChanged) {
+        QTest::newRow(name) << change << isChanged;
+    };
+    row("global", "rawset(_G, 'left', ARGV[1])", "rawget(_G, 'left')");
+    row("protection of globals", "setmetatable(_G, nil)", "not getmetatable(_G)");
+    row("library table", "string.left = ARGV[1]", "string.left");
+    row("function of redis", "redis.call = type", "redis.call == type");
+    row("metatable of strings", "getmetatable('').__index = {left = 1}", "('').left");
+    row("setting of cjson", "cjson.encode_number_precision(1)", "cjson.encode(1.25) ~= '1.25'");
+    row("protocol", "redis.setresp(3)", "redis.call('get', KEYS[1]) == nil");
+    row("random seed", "math.randomseed(7)",
+        "(function(r) math.randomseed(7) local same = r == math.random() .. math.random() "
+        "math.randomseed(7) return same end)(math.random() .. math.random())");
+}
+
+void TestScripts::callSeesNothingOfAnEarlierOne()
+{
+    QFETCH(QByteArray, change);
+    QFETCH(QByteArray, isChanged);
+    SteppedNode node;
+    SteppedClient first(node);
+    SteppedClient second(node);
+    first.granted = {.writePrefixes = {"redis/0/a"}};
+    second.granted = {.writePrefixes = {"redis/0/b"}};
+    const QByteArray look = "return (" + isChanged + ") and 1 or 0";
+    const QByteArray both = "if ARGV[1] then " + change + " end " + look;
+    // The second token runs the same script and another one, also after a run that was stopped.
+    for (const QByteArray &source : {both, look}) {
+        QCOMPARE(first.send(commandOf({"eval", both, "1", "a", "secret"})), ":1\r\n");
+        QCOMPARE(second.send(commandOf({"eval", source, "1", "b"})), ":0\r\n");
+        QVERIFY(
+            first.send(commandOf({"eval", change + " string.rep('a', 1e9)", "1", "a", "secret"}))
+                .startsWith("-ERR the script was stopped"));
+        QCOMPARE(second.send(commandOf({"eval", source, "1", "b"})), ":0\r\n");
+    }
+}
+
+void TestScripts::readOnlyScriptNeedsOnlyTheRightToRead()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    const QByteArray get = "return redis.call('get', KEYS[1])";
+    const QByteArray slow = "string.rep('ab', 99999) ";
+    client.send("set a 1\nset b 2\n" + commandOf({"script", "load", get}));
+    client.granted = {.readPrefixes = {"redis/0/a"}};
+    QCOMPARE(client.send("evalsha_ro " + redis::shaOf(get) + " 1 a\n"), "$1\r\n1\r\n");
+    for (const QByteArray &start : {QByteArray(), slow}) {
+        QCOMPARE(client.send(commandOf({"eval_ro", start + get, "1", "a"})), "$1\r\n1\r\n");
+        QVERIFY(client.send(commandOf({"eval_ro", start + "redis.call('del', KEYS[1])", "1", "a"}))
+                    .startsWith("-ERR Write commands are not allowed"));
+    }
+    QVERIFY(client.send(commandOf({"eval_ro", "#!lua\nredis.call('del', KEYS[1])", "1", "a"}))
+                .startsWith("-ERR Can not execute"));
+    QVERIFY(client.send(commandOf({"eval_ro", get, "1", "b"})).startsWith("-NOPERM"));
+    QVERIFY(client.send(commandOf({"eval_ro", "return redis.call('get', 'b')", "1", "a"}))
+                .startsWith("-CROSSSLOT"));
+    QVERIFY(client.send(commandOf({"eval", get, "1", "a"})).startsWith("-NOPERM"));
+    // Such a token stores no script.
+    QVERIFY(
+        client.send("evalsha_ro " + redis::shaOf(slow + get) + " 1 a\n").startsWith("-NOSCRIPT"));
+    QCOMPARE(client.send("get a\n"), "$1\r\n1\r\n");
+    client.granted = {.readPrefixes = {"config/"}};
+    QVERIFY(client.send("eval_ro 'return 1' 0\n").startsWith("-NOPERM"));
 }
 
 void TestScripts::ordinaryWorkFits()
@@ -126,8 +268,31 @@ void TestScripts::ordinaryWorkFits()
     QCOMPARE(client.send(evalOf("return #string.match('123e4567-e89b-12d3-a456-426614174000', "
                                 "'^%x+%-%x+%-%x+%-%x+%-%x+$')")),
              ":36\r\n");
-    QVERIFY(client.send(evalOf("return math.random(1e15)")) !=
-            client.send(evalOf("return math.random(1e15)")));
+    QVERIFY(client.send(evalOf("return math.random() .. math.random()")) !=
+            client.send(evalOf("return math.random() .. math.random()")));
+}
+
+void TestScripts::ordinaryTextsFit_data()
+{
+    QTest::addColumn<QByteArray>("expression");
+    QTest::addColumn<int>("result");
+    const auto row = [](const char *name, const QByteArray &expression, int result) {
+        QTest::newRow(name) << expression << result;
+    };
+    row("numbers as texts", "math.max('900', '1000')", 1000);
+    row("quotient in a text", "#('w:' .. 120 / 60)", 3);
+    row("trimming", "#(' ' .. ('a b'):rep(9000) .. ' '):match('^%s*(.-)%s*$')", 27'000);
+    row("fields", "#select(4, (('a'):rep(900) .. ':'):rep(4):match('(.-):(.-):(.-):(.-):'))", 900);
+    row("words", "select(2, ('ab cd, '):rep(9000):gsub('(%w+)%s+(%w+)', '%2 %1'))", 9000);
+    row("largest value", "#('a'):rep(2^20):upper()", 1 << 20);
+    row("JSON", "#cjson.encode(cjson.decode('[' .. ('{\"id\":1},'):rep(9999) .. '1]'))", 89'994);
+}
+
+void TestScripts::ordinaryTextsFit()
+{
+    QFETCH(QByteArray, expression);
+    QFETCH(int, result);
+    QCOMPARE(replyWithoutClock("return " + expression), ':' + QByteArray::number(result) + "\r\n");
 }
 
 void TestScripts::loadedScriptIsKnownElsewhere()
@@ -174,7 +339,7 @@ void TestScripts::onlyLongScriptNeedsTheHighestEffort()
     keyContext.budget.stepUsMax = 0; // Otherwise a busy machine could end it.
     QByteArray output;
     redis::Reply reply(output, false);
-    redis::runScript("return (string.match('99.5:1700000000.123456', '([^:]+):([^:]+)'))", {}, {},
+    redis::runScript({"return (string.match('99.5:1700000000.123456', '([^:]+):([^:]+)'))"},
                      keyContext, reply);
     QCOMPARE(output, "$4\r\n99.5\r\n");
     // The first run ends at its limit, and its change must not count.

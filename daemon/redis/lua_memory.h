@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QByteArray>
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace dynakv::redis {
+
+/// The memory of one Lua state. No block is freed or used again before restore().
+///
+/// The first blocks are inside this object, and never move. So a copy of their bytes, an *image*,
+/// is a complete state with valid pointers, but only for the object that has made it.
+class LuaMemory
+{
+public:
+    LuaMemory() = default;
+    ~LuaMemory() = default;
+    Q_DISABLE_COPY_MOVE(LuaMemory)
+
+    /// Returns null if the system has no memory.
+    void *allocate(std::size_t bytes);
+    /// Returns nothing if the state is too large for an image.
+    [[nodiscard]] std::optional<QByteArray> image() const;
+    /// Frees all blocks, and brings those of \a image back.
+    void restore(QByteArrayView image);
+
+private:
+    static constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
+    static constexpr std::size_t kAlignment = 8;
+
+    alignas(kAlignment) std::array<char, kChunkBytes> m_first;
+    std::vector<std::unique_ptr<char[]>> m_chunks;
+    char *m_next = m_first.data();
+    std::size_t m_freeBytes = kChunkBytes; ///< Behind `m_next`.
+};
+
+} // namespace dynakv::redis
