@@ -4,7 +4,8 @@
 const assert = require("node:assert/strict");
 const { once } = require("node:events");
 const { readFileSync } = require("node:fs");
-const { RedisStore } = require("connect-redis");
+// This package exports itself only for `import`, which ignores NODE_PATH.
+const { RedisStore } = require(`${process.env.NODE_PATH}/connect-redis`);
 const express = require("express");
 const session = require("express-session");
 const IoRedis = require("ioredis");
