@@ -11,6 +11,7 @@
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/core/state/dialer.h"
 #include "daemon/redis/connection.h"
+#include "daemon/redis/refusals.h"
 #include "daemon/redis/unsupported_commands.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/updates/functions.h"
@@ -238,7 +239,8 @@ std::optional<StartFailure> DaemonApp::startNode()
                               m_isImporting,
                               m_options.redisPort,
                               m_tokenWarning,
-                              m_doubtfulFile};
+                              m_doubtfulFile,
+                              redis::mainRefusals()};
     };
     config.saveDoubtful = [this](const std::vector<core::Record> &records) {
         return saveDoubtfulKeys(base::realFileSystem(), m_options.dataDir, records);
@@ -368,6 +370,9 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.api.programVersion = DYNAKV_VERSION;
     config.api.process = {processStats, changeLogRules, m_memoryBytesMax};
     config.server.slowRequestMs = m_options.slowRequestMs;
+    for (const redis::Command &command : redis::commands())
+        config.api.process.redisCommands.append(command.name.toByteArray());
+    config.api.process.missingRedisSubcommands = redis::unsupportedSubcommands();
     if (m_options.redisPort != 0)
         addRedisPort(config);
     m_rest = std::make_unique<rest::RestServer>(config, *m_table, *m_node, m_storage->keeper());
@@ -380,6 +385,7 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
 {
     m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
     m_redis->valueBytesMax = m_options.valueBytesMax;
+    m_redis->purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
     m_redis->allowsMultiKeyTransactions = m_options.allowsMultiKeyTransactions;
@@ -396,7 +402,7 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
         for (std::size_t i = 0; const redis::Command &command : redis::commands())
             stats.commands.emplace_back(command.name.toByteArray(), m_redis->calls[i++]);
         stats.commands.emplace_back("other", m_redis->calls.back());
-        stats.unsupported = redis::unsupportedCalls();
+        stats.refusalsByKind = redis::refusals();
         return stats;
     };
 }

@@ -100,6 +100,13 @@ void describe(Of<core::Refusal> auto &m, auto &&visit)
     visit(2, Text{m.text, kReasonTextMax});
 }
 
+void describe(Of<base::api::RedisRefusal> auto &m, auto &&visit)
+{
+    constexpr qint64 kRefusalsMax = qint64{1} << 50; // The sum of all members must not overflow.
+    visit(1, Bytes{m.kind, base::api::RedisRefusal::kKindBytesMax, textFault});
+    visit(2, AtMost{m.count, kRefusalsMax});
+}
+
 void describe(Of<core::Heartbeat> auto &m, auto &&visit)
 {
     visit(1, m.sequence);
@@ -146,6 +153,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     added(45, m.featureLevel);
     added(46, m.wasRetired);
     added(47, Text{m.doubtfulFile, kReasonTextMax});
+    added(48, List{m.redisRefusals, base::api::kRedisRefusalKindsMax});
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

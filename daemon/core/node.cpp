@@ -26,6 +26,7 @@ void showPeer(const Link &link, const HintedHandoff::Backlog &backlog, MemberVie
     row.requestsPerSecond = link.last.requestsPerSecond;
     row.meanLatencyUs = link.last.meanLatencyUs;
     row.redisPort = link.last.redisPort;
+    row.redisRefusals = link.last.redisRefusals;
     row.unreached = link.last.unreached;
     row.slow = link.last.slow;
     row.memory = link.last.memory;
@@ -245,6 +246,7 @@ ClusterView Node::Impl::view() const
             row.requestsPerSecond = m_health.apiState().requestsPerSecond;
             row.meanLatencyUs = m_health.apiState().meanLatencyUs;
             row.redisPort = m_health.apiState().redisPort;
+            row.redisRefusals = m_health.apiState().redisRefusals;
             row.unreached = m_node.unreached;
             row.slow = m_node.slow;
             row.memory = m_node.records.memoryUse();

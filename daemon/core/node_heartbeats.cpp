@@ -147,6 +147,7 @@ void Node::Impl::sendHeartbeats()
     beat.redisPort = m_health.apiState().redisPort;
     beat.tokenWarning = m_health.apiState().tokenWarning;
     beat.doubtfulFile = m_health.apiState().doubtfulFile;
+    beat.redisRefusals = m_health.apiState().redisRefusals;
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);

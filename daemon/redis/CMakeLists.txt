@@ -31,6 +31,8 @@ dynakv_library(dynakv_redis
         numbers.h numbers.cpp
         pipeline.h pipeline.cpp
         program.h program.cpp
+        random_entries.h random_entries.cpp
+        refusals.h refusals.cpp
         resp.h resp.cpp
         script.h script.cpp
         script_budget.h
@@ -39,11 +41,14 @@ dynakv_library(dynakv_redis
         sentinel.h sentinel_commands.cpp
         session.h session.cpp
         key_context.h key_context.cpp
+        sort_command.cpp
+        sorted_set_range.h sorted_set_range.cpp
         split_commands.h split_commands.cpp
         store.h store.cpp
         subscribe_commands.cpp
         transaction_commands.cpp
         unsupported_commands.h unsupported_commands.cpp
+        upgrade.h upgrade.cpp
         value_commands.cpp
     LINK dynakv_http dynakv_table dynakv_text)
 target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA51_INCLUDE_DIR}")

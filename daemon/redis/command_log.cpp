@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/command_log.h"
 
+#include "daemon/redis/refusals.h"
 #include "shared/base/monotonic_clock.h"
 
 namespace dynakv::redis {
@@ -67,6 +68,7 @@ void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply)
     m_activity.addResponse(http::Port::Second, tookUs, isError);
     if (isError)
         countError(reply);
+    countRefusalsIn(reply, trace.command);
     if (!m_accessLog.wants(tookUs))
         return;
     // The name of an unknown command can be anything, such as a password.

@@ -33,7 +33,7 @@ public:
     /// null. \a prefix is that of the selected database.
     void arrived(const Command *command, const Args *keyed, const QByteArray &prefix,
                  CommandTrace &trace);
-    /// \a reply is the reply, or at least its first line.
+    /// Gets the whole \a reply of each command.
     void answered(const CommandTrace &trace, QByteArrayView reply);
 
 private:

@@ -20,7 +20,7 @@ using SessionHandler = void(Args &args, Session &session);
 /// One line of the table of commands.
 struct Command
 {
-    enum Flag : quint8 {
+    enum Flag : quint16 {
         Writes = 1,
         /// Can take long on a small value. It runs in an update of its own, and not on the node
         /// thread.
@@ -31,6 +31,7 @@ struct Command
         Script = 32,    ///< Its third word is the number of its keys. Only the first one counts.
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
         Returns = 128, ///< A write whose reply can be as large as the value. It has its own update.
+        Recent = 256,  ///< The first release lacks it, so it is refused while a member runs that.
     };
 
     QByteArrayView name = {}; ///< The name in lower case.
@@ -87,7 +88,6 @@ inline constexpr char kCrossSlot[] = "CROSSSLOT Keys in request don't hash to th
                                      "DynaKV a transaction or a script can use only one key";
 inline constexpr char kReplyTooLarge[] = "ERR the reply would be too large; nothing was changed";
 QByteArray wrongArity(QByteArrayView name);
-/// Also counts and logs the command, see noteUnsupported().
 QByteArray unknownCommand(const Args &args);
 /// For the second word of \a args.
 QByteArray unknownSubcommand(const Args &args);

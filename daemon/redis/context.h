@@ -29,6 +29,7 @@ struct Context
     core::Coordinator &coordinator;
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
+    qint64 purgeDelayMs = 300'000; ///< The record of a deleted key stays for at least this time.
     bool allowsMultiKeyTransactions = false; ///< Such a transaction is atomic only for each key.
     QByteArray programVersion = {};
     qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.

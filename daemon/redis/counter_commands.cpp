@@ -70,7 +70,7 @@ void handlers::incrbyfloat(const Args &args, KeyContext &keyContext, Reply &repl
         return reply.error(kNotAFloat);
     const auto sum = floatSum(*old, *amount);
     if (!sum)
-        reply.error(kNotFinite);
+        reply.error(floatSumFault(*old, *amount));
     else if (storeNumber(*sum, keyContext, reply))
         reply.bulk(keyContext.value());
 }

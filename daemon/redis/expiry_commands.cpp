@@ -62,10 +62,12 @@ std::optional<qint64> readExpiry(const Args &args, QByteArrayView text, TimeForm
         return std::nullopt;
     }
     qint64 atMs = 0;
-    if ((mustBePositive && *number <= 0) || qMulOverflow(*number, form.unitMs, &atMs) ||
-        qAddOverflow(atMs, form.isAbsolute ? 0 : keyContext.wallMs(), &atMs) ||
-        atMs > kExpiryMsMax) {
-        reply.error("ERR invalid expire time in '" + args[0].toLower() + "' command");
+    const bool isInvalid = (mustBePositive && *number <= 0) ||
+                           qMulOverflow(*number, form.unitMs, &atMs) ||
+                           qAddOverflow(atMs, form.isAbsolute ? 0 : keyContext.wallMs(), &atMs);
+    if (isInvalid || atMs > kExpiryMsMax) {
+        reply.error("ERR invalid expire time in '" + args[0].toLower() + "' command" +
+                    (isInvalid ? "" : ": in DynaKV, an expiry ends with the year 9999"));
         return std::nullopt;
     }
     return atMs;

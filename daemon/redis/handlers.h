@@ -14,14 +14,18 @@ KeyHandler get, set, setex, psetex, setnx, getset, getdel, getex, mget, mset, ms
 KeyHandler incr, decr, incrby, decrby, incrbyfloat;
 // hash_commands.cpp
 KeyHandler hset, hsetnx, hmset, hget, hmget, hgetall, hdel, hexists, hlen, hkeys, hvals, hstrlen,
-    hincrby, hincrbyfloat, hscan;
+    hincrby, hincrbyfloat, hrandfield, hscan;
 // set_commands.cpp
 KeyHandler sadd, srem, smembers, sismember, smismember, scard, spop, srandmember, sscan;
 // sorted_set_commands.cpp
 KeyHandler zadd, zincrby, zrem, zscore, zmscore, zcard, zcount, zrank, zrevrank, zrange, zrevrange,
-    zrangebyscore, zrevrangebyscore, zremrangebyscore, zremrangebyrank, zpopmin, zpopmax, zscan;
+    zrangebyscore, zrevrangebyscore, zremrangebyscore, zremrangebyrank, zpopmin, zpopmax, zscan,
+    zrangebylex, zrevrangebylex, zlexcount, zremrangebylex, zrandmember;
 // list_commands.cpp
-KeyHandler lpush, rpush, lpop, rpop, llen, lrange, lindex, lset, lrem, ltrim;
+KeyHandler lpush, rpush, lpop, rpop, llen, lrange, lindex, lset, lrem, ltrim, lpushx, rpushx,
+    linsert, lpos;
+// sort_command.cpp
+KeyHandler sort;
 // split_commands.cpp
 SessionHandler runSplit, prepareMsetnx, moveKey;
 // expiry_commands.cpp

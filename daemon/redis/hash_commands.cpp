@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/collection_commands.h"
 #include "daemon/redis/numbers.h"
+#include "daemon/redis/random_entries.h"
 
 #include <QtNumeric>
 
@@ -179,7 +180,7 @@ void handlers::hincrbyfloat(const Args &args, KeyContext &keyContext, Reply &rep
     const auto old = entry ? toFloat(entry->value()) : 0.0L;
     const auto sum = old ? floatSum(*old, *amount) : std::nullopt;
     if (!sum)
-        reply.error(old ? +kNotFinite : "ERR hash value is not a float");
+        reply.error(old ? floatSumFault(*old, *amount) : "ERR hash value is not a float");
     else if (storeFields(*hash, Args{args[2], *sum}, keyContext, reply))
         reply.bulk(*sum);
 }
@@ -187,6 +188,11 @@ void handlers::hincrbyfloat(const Args &args, KeyContext &keyContext, Reply &rep
 void handlers::hscan(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     scanEntries(kHash, args, keyContext, reply);
+}
+
+void handlers::hrandfield(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRandomEntries(kHash, args, keyContext, reply);
 }
 
 } // namespace dynakv::redis

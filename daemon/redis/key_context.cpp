@@ -7,6 +7,11 @@
 #include "shared/text/typed_value.h"
 
 namespace dynakv::redis {
+namespace {
+
+constexpr QByteArrayView kMissingSince = "none since ";
+
+} // namespace
 
 KeyContext::KeyContext(QByteArrayView key, const core::Record *live, qint64 wallMs,
                        qsizetype valueBytesMax, core::Effort effort)
@@ -31,6 +36,19 @@ KeyContext::KeyContext(QByteArrayView key, const core::Record *live, qint64 wall
 QByteArray KeyContext::stateOf(const core::Record *live)
 {
     return live ? live->version.toString() : "none";
+}
+
+QByteArray KeyContext::missingSince(quint64 tagClock)
+{
+    return kMissingSince.toByteArray() + QByteArray::number(tagClock);
+}
+
+/// An older record of a missing key is no change, because members purge at different times.
+bool KeyContext::beganIn(const QByteArray &state, quint64 tagClock) const
+{
+    if (!state.startsWith(kMissingSince))
+        return state == stateOf(m_live);
+    return m_live == nullptr && tagClock <= state.sliced(kMissingSince.size()).toULongLong();
 }
 
 bool KeyContext::isNamed(QByteArrayView name) const
@@ -70,9 +88,9 @@ void KeyContext::run(const Command &command, const Args &args, Reply &reply)
 bool KeyContext::editCollection(const CollectionText &collection, CollectionText::Edit edit,
                                 Reply &reply)
 {
-    if (edit.isEmpty())
-        return true;
     const bool adds = !edit.added.empty();
+    if (edit.isEmpty() || (!adds && !m_exists))
+        return true;
     QByteArray json = collection.edited(std::move(edit));
     if (adds && json.size() > m_valueBytesMax) {
         reply.error(kCollectionTooLarge);
@@ -117,8 +135,9 @@ void KeyContext::remove()
 core::Change KeyContext::change() const
 {
     using Kind = core::Change::Kind;
+    // WATCH must notice a key that these commands have created and deleted.
     if (!m_exists)
-        return {m_live ? Kind::Delete : Kind::None};
+        return {m_live || m_hasNewValue ? Kind::Delete : Kind::None};
     if (m_hasNewValue && m_kind)
         return {Kind::Value, m_value, text::contentTypeOf(*m_kind), m_expiresAtMs};
     if (m_hasNewValue) {

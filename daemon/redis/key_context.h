@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/update.h"
+#include "daemon/redis/refusals.h"
 #include "daemon/redis/resp.h"
 #include "daemon/redis/script_budget.h"
 #include "shared/text/collection_text.h"
@@ -25,10 +26,13 @@ public:
 
     /// Returns a text that is different after each change of a key.
     static QByteArray stateOf(const core::Record *live);
+    /// Returns the state of a key that has no value, and no write or deletion after \a tagClock.
+    static QByteArray missingSince(quint64 tagClock);
 
     /// Whether \a name is how clients call this key.
     [[nodiscard]] bool isNamed(QByteArrayView name) const;
-    [[nodiscard]] QByteArray firstState() const { return stateOf(m_live); }
+    /// Whether the key had \a state before the commands. For \a tagClock, see core::UpdateFunction.
+    [[nodiscard]] bool beganIn(const QByteArray &state, quint64 tagClock) const;
     [[nodiscard]] qint64 wallMs() const { return m_wallMs; }
     [[nodiscard]] qsizetype valueBytesMax() const { return m_valueBytesMax; }
 
@@ -77,7 +81,8 @@ public:
     bool needsMoreEffort = false;
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
-    ScriptBudget budget; ///< All scripts that run in this context share this budget.
+    ScriptBudget budget;            ///< All scripts that run in this context share this budget.
+    CallRefusals callRefusals = {}; ///< Scripts add the reply of each command that they call.
 
 private:
     QByteArrayView m_key;

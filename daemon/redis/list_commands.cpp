@@ -54,6 +54,89 @@ std::optional<Item> elementOf(const CollectionText &list, qint64 index)
     return behind > list.begin() ? std::optional(list.itemBefore(behind)) : std::nullopt;
 }
 
+void pushIfPresent(End end, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (keyContext.exists())
+        pushElements(end, args, keyContext, reply);
+    else
+        reply.integer(0);
+}
+
+/// The options of LPOS.
+struct PositionOptions
+{
+    qint64 rank = 1;                  ///< The first match that counts. Negative: from the end.
+    std::optional<qint64> count = {}; ///< 0: all.
+    qint64 compared = 0;              ///< The limit for the elements that are compared. 0: none.
+
+    /// Returns the error for the options in \a args, or null.
+    const char *read(const Args &args)
+    {
+        for (std::size_t i = 3; i < args.size(); i += 2) {
+            if (i + 1 == args.size())
+                return kSyntaxError;
+            const auto number = toInteger(args[i + 1]);
+            if (isWord(args[i], "rank")) {
+                if (!number)
+                    return kNotAnInteger;
+                if (rank = *number; rank == 0)
+                    return "ERR RANK can't be zero: use 1 to start from the first match, 2 from "
+                           "the second ... or use negative to start from the end of the list";
+            } else if (isWord(args[i], "count")) {
+                if (count = number.value_or(-1); count < 0)
+                    return "ERR COUNT can't be negative";
+            } else if (!isWord(args[i], "maxlen")) {
+                return kSyntaxError;
+            } else if (compared = number.value_or(-1); compared < 0) {
+                return "ERR MAXLEN can't be negative";
+            }
+        }
+        return nullptr;
+    }
+};
+
+/// Returns at least the last \a count elements in \a span that are \a name, the last one first. The
+/// text can only be searched forwards, so this searches growing parts of it.
+std::vector<Item> lastElements(const CollectionText &list, const QByteArray &name, Span span,
+                               qint64 count)
+{
+    std::vector<Item> found;
+    for (qint64 size = 32; span.begin < span.end && std::ssize(found) < count && list.takeSteps(1);
+         size = std::min<qint64>(16 * size, list.end())) {
+        const Span part{list.moved(span.end, -size, span), span.end};
+        const std::vector<Item> more = list.findElements(name, part, size);
+        found.insert(found.end(), more.rbegin(), more.rend());
+        span.end = part.begin;
+    }
+    return found;
+}
+
+/// Returns the indexes of the elements that LPOS asks for.
+std::vector<qint64> positionsOf(const CollectionText &list, const QByteArray &name,
+                                const PositionOptions &options)
+{
+    // No list has as many elements as its text has bytes, and so the sum cannot overflow.
+    const qint64 all = list.end() + 1;
+    const bool isReverse = options.rank < 0;
+    const qint64 skipped = std::min(isReverse ? ~options.rank : options.rank - 1, all);
+    const qint64 wanted =
+        skipped + (options.count == 0 ? all : std::min(options.count.value_or(1), all));
+    const Span span =
+        options.compared == 0 ? list.all() : spanAtEnd(list, isReverse, options.compared);
+    const std::vector<Item> found =
+        isReverse ? lastElements(list, name, span, wanted) : list.findElements(name, span, wanted);
+    std::vector<qint64> indexes;
+    qint64 index = 0;
+    CollectionText::At reached = list.begin();
+    for (qint64 i = skipped; i < std::min<qint64>(wanted, std::ssize(found)); ++i) {
+        const CollectionText::At at = found[static_cast<std::size_t>(i)].at;
+        index += at < reached ? -list.count({at, reached}) : list.count({reached, at});
+        reached = at;
+        indexes.push_back(index);
+    }
+    return indexes;
+}
+
 } // namespace
 
 void handlers::lpush(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -161,6 +244,50 @@ void handlers::ltrim(const Args &args, KeyContext &keyContext, Reply &reply)
     keyContext.editCollection(*list, {{{list->begin(), kept.begin}, {kept.end, list->end()}}},
                               reply);
     reply.ok();
+}
+
+void handlers::lpushx(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    pushIfPresent(End::Left, args, keyContext, reply);
+}
+
+void handlers::rpushx(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    pushIfPresent(End::Right, args, keyContext, reply);
+}
+
+void handlers::linsert(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const bool isAfter = isWord(args[2], "after");
+    if (!isAfter && !isWord(args[2], "before"))
+        return reply.error(kSyntaxError);
+    const auto list = keyContext.collection(kList, reply);
+    if (!list)
+        return;
+    const std::vector<Item> pivots = list->findElements(args[3], list->all(), 1);
+    if (pivots.empty())
+        return reply.integer(keyContext.exists() ? -1 : 0);
+    const qint64 size = list->count(list->all()) + 1;
+    const CollectionText::At place = isAfter ? pivots.front().next : pivots.front().at;
+    if (keyContext.editCollection(*list, {{}, {{args[4]}}, place}, reply))
+        reply.integer(size);
+}
+
+void handlers::lpos(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    PositionOptions options;
+    if (const char *const fault = options.read(args))
+        return reply.error(fault);
+    const auto list = keyContext.collection(kList, reply);
+    if (!list)
+        return;
+    const std::vector<qint64> indexes = positionsOf(*list, args[2], options);
+    if (options.count)
+        reply.array(std::ssize(indexes));
+    else if (indexes.empty())
+        reply.null();
+    for (const qint64 index : indexes)
+        reply.integer(index);
 }
 
 } // namespace dynakv::redis

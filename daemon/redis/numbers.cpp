@@ -42,6 +42,12 @@ std::optional<Number> parseStrictly(const QByteArray &text, Number (*parse)(cons
     return isOutOfRange ? std::nullopt : number;
 }
 
+QByteArray beforeZeroByte(const QByteArray &text)
+{
+    const qsizetype zero = text.indexOf('\0');
+    return zero < 0 ? text : text.first(zero);
+}
+
 } // namespace
 
 std::optional<long double> toFloat(const QByteArray &text)
@@ -63,6 +69,12 @@ std::optional<QByteArray> floatSum(long double one, long double other)
     return text == "-0" ? "0" : text;
 }
 
+QByteArray floatSumFault(long double one, long double other)
+{
+    return QByteArray("ERR increment would produce NaN or Infinity") +
+           (std::isfinite(one + other) ? ": in DynaKV, the sum must fit a double" : "");
+}
+
 std::optional<double> toScore(const QByteArray &text)
 {
     return parseStrictly<double>(text, std::strtod);
@@ -70,7 +82,13 @@ std::optional<double> toScore(const QByteArray &text)
 
 std::optional<double> toScoreLimit(const QByteArray &text)
 {
-    return parseAll<double>(text.split('\0').first(), std::strtod);
+    return parseAll<double>(beforeZeroByte(text), std::strtod);
+}
+
+std::optional<double> toSortKey(const QByteArray &text)
+{
+    const auto number = parseAll<double>(beforeZeroByte(text), std::strtod);
+    return errno == ERANGE ? std::nullopt : number;
 }
 
 } // namespace dynakv::redis

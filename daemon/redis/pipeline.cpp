@@ -164,7 +164,7 @@ void Pipeline::begin(const Lane &lane, const Run &run)
     m_store.read(run.key, [this, program, run](const Store::Found &found, auto &error) {
         if (!error.isEmpty())
             return finish(run, {}, error);
-        finishRead(run, runAsRead(program, found.live(), found.wallMs));
+        finishRead(run, runAsRead(program, found.live(), found.wallMs, found.tagClock));
     });
 }
 
@@ -249,9 +249,7 @@ void Pipeline::sendFinished()
     for (; !m_answers.empty() && m_answers.front().missing == 0; m_answers.pop_front()) {
         const Answer &answer = m_answers.front();
         m_replyBytes -= answer.bytes;
-        if (answer.trace)
-            m_log.answered(*answer.trace,
-                           answer.error.isEmpty() ? answer.parts.front() : answer.error);
+        const qsizetype begin = m_output.size();
         Reply reply(m_output, false);
         if (!answer.error.isEmpty())
             reply.encoded(answer.error);
@@ -259,6 +257,8 @@ void Pipeline::sendFinished()
             answer.join(answer.parts, reply);
         else
             reply.encoded(answer.parts.front());
+        if (answer.trace)
+            m_log.answered(*answer.trace, QByteArrayView(m_output).sliced(begin));
     }
 }
 

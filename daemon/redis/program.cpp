@@ -39,8 +39,6 @@ QByteArray onlyError(const QByteArray &text)
 
 void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply)
 {
-    if (!program.watched.isEmpty() && program.watched != keyContext.firstState())
-        return reply.nullArray();
     const qsizetype bytesMax =
         keyContext.isLongRun ? base::limits::kBatchBytesMax : kShortRunBytesMax;
     if (program.commands.size() > bytesMax)
@@ -62,11 +60,13 @@ void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply
     }
 }
 
-QByteArray runOnKey(const Program &program, KeyContext &keyContext)
+QByteArray runOnKey(const Program &program, KeyContext &keyContext, quint64 tagClock)
 {
     QByteArray replies;
     Reply reply(replies, program.isResp3);
-    if (program.isTransaction) {
+    if (!program.watched.isEmpty() && !keyContext.beganIn(program.watched, tagClock)) {
+        appendSized(replies, [&] { reply.nullArray(); });
+    } else if (program.isTransaction) {
         appendSized(replies, [&] { runTransaction(program, keyContext, reply); });
     } else {
         qsizetype valueBytes = 0;
@@ -80,6 +80,14 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext)
     return keyContext.fault.isEmpty() ? replies : onlyError(keyContext.fault);
 }
 
+/// Call it only for a run whose \a replies the client gets, because other runs are repeated.
+void countHiddenRefusals(const Program &program, const KeyContext &keyContext,
+                         QByteArrayView replies)
+{
+    if (!keyContext.callRefusals.isEmpty())
+        keyContext.callRefusals.countHidden(splitReplies(replies), program.isTransaction);
+}
+
 /// Returns the result of a \a program that has run in \a keyContext.
 core::Change changeOf(const Program &program, const KeyContext &keyContext, QByteArray replies)
 {
@@ -89,6 +97,7 @@ core::Change changeOf(const Program &program, const KeyContext &keyContext, QByt
         return {.reply = onlyError(kReplyTooLarge)};
     if (replies.size() > program.replyBytesMax)
         return {.kind = core::Change::Kind::Rejected, .reply = QByteArray::number(replies.size())};
+    countHiddenRefusals(program, keyContext, replies);
     core::Change change = keyContext.fault.isEmpty() ? keyContext.change() : core::Change{};
     change.reply = std::move(replies);
     return change;
@@ -124,7 +133,8 @@ core::WriteRequest toUpdate(const Program &program)
             .effort = program.effort};
 }
 
-core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs)
+core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
+                         quint64 tagClock)
 {
     if (write.arguments.size() != 4)
         return {.reply = onlyError("ERR the update has the wrong number of arguments")};
@@ -137,7 +147,7 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                           write.effort,
                           std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax)};
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
-    QByteArray replies = runOnKey(program, keyContext);
+    QByteArray replies = runOnKey(program, keyContext, tagClock);
     return changeOf(program, keyContext, std::move(replies));
 }
 
@@ -150,11 +160,15 @@ core::Change runPlainWrite(const Program &program, const Args &args, qint64 wall
     return changeOf(program, keyContext, std::move(replies));
 }
 
-std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live, qint64 wallMs)
+std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,
+                                    quint64 tagClock)
 {
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax);
-    QByteArray replies = runOnKey(program, keyContext);
-    return keyContext.needsMoreEffort ? std::nullopt : std::optional(std::move(replies));
+    QByteArray replies = runOnKey(program, keyContext, tagClock);
+    if (keyContext.needsMoreEffort)
+        return std::nullopt;
+    countHiddenRefusals(program, keyContext, replies);
+    return replies;
 }
 
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies)

@@ -22,7 +22,7 @@ struct Program
     qsizetype valueBytesMax = 0;
     bool isTransaction = false;
     QByteArray watched =
-        {}; ///< A transaction runs only in this KeyContext::stateOf(). Empty: in any.
+        {}; ///< A transaction runs only in this state, see KeyContext::beganIn(). Empty: in any.
     core::Effort effort = core::Effort::Light;
     /// The memory that is reserved for the replies. If they need more, the update is rejected, and
     /// its reply is the least size that they need, in decimal digits.
@@ -37,11 +37,12 @@ core::WriteRequest toUpdate(const Program &program);
 /// no commands.
 core::Change runPlainWrite(const Program &program, const Args &args, qint64 wallMs);
 /// Runs what toUpdate() has made. See core::UpdateFunction.
-core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs);
+core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
+                         quint64 tagClock = 0);
 /// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.
 /// Returns nothing if the program is too long for the thread of a connection.
-std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live,
-                                    qint64 wallMs);
+std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,
+                                    quint64 tagClock);
 /// Returns the single replies. Empty if \a replies has another form.
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies);
 

@@ -59,6 +59,7 @@ int redisPcall(lua_State *lua)
         (run.keyContext->isLongRun ? 4 * base::limits::kBatchBytesMax : 2 * core::kShortBytesMax))
         LuaSandbox::of(lua).stop(LuaSandbox::kTooLong);
     runCall(lua, run);
+    run.keyContext->callRefusals.add(run.callReply);
     if (!run.keyContext->fault.isEmpty())
         LuaSandbox::of(lua).stop("");
     lua_settop(lua, 0);

@@ -2,6 +2,8 @@
 #include "daemon/redis/session.h"
 
 #include "daemon/redis/key_context.h"
+#include "daemon/redis/refusals.h"
+#include "daemon/redis/upgrade.h"
 
 namespace dynakv::redis {
 namespace {
@@ -140,6 +142,9 @@ bool Session::admits(const Command &command, const Args &args)
     } else if (command.keyStep > 0 &&
                std::ssize(args) - 1 > qint64{base::limits::kBatchLinesMax} * command.keyStep) {
         error = "ERR a command has at most 10000 keys";
+    } else if (const auto *const older =
+                   command.has(Command::Recent) ? olderMemberIn(store.view()) : nullptr) {
+        error = needsUpgrade(command.name, *older);
     }
     if (!error.isEmpty()) {
         reject(error);
@@ -282,8 +287,11 @@ void Session::resume()
 void Session::end(const QByteArray &error)
 {
     m_hasEnded = true;
-    if (!error.isEmpty())
-        m_pipeline.answer(errorReply(error));
+    if (error.isEmpty())
+        return;
+    const QByteArray last = errorReply(error);
+    countRefusalsIn(last, nullptr);
+    m_pipeline.answer(last);
 }
 
 void Session::sendReply()

@@ -52,6 +52,8 @@ public:
         QByteArray key = {};
         QByteArray state = {}; ///< See KeyContext::stateOf().
         bool hasSeveralKeys = false;
+        quint64 tagClock = 0; ///< A missing key has changed if its record has a later clock.
+        qint64 sinceMs = 0;   ///< When the key was read, by the monotonic clock.
     };
     /// What RESET sets back.
     struct State

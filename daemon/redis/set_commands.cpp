@@ -1,55 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/collection_commands.h"
-
-#include <QRandomGenerator>
-
-#include <algorithm>
-#include <limits>
-#include <set>
+#include "daemon/redis/random_entries.h"
 
 namespace dynakv::redis {
 namespace {
 
 constexpr auto kSet = Collection::Kind::Set;
-
-/// Returns up to \a count different members, in the order of the set.
-std::vector<Item> randomMembers(const CollectionText &set, qint64 count)
-{
-    // The algorithm of Floyd needs one random number for each member that it chooses.
-    const qint64 size = set.count(set.all());
-    if (!set.takeSteps(8 * std::min(count, size)))
-        return {};
-    std::set<qint64> indexes;
-    for (qint64 last = size - std::min(count, size); last < size; ++last) {
-        if (!indexes.insert(QRandomGenerator::global()->bounded(last + 1)).second)
-            indexes.insert(last);
-    }
-    std::vector<Item> chosen;
-    CollectionText::At at = set.begin();
-    for (qint64 reached = 0; const qint64 index : indexes) {
-        at = set.moved(at, index - std::exchange(reached, index), set.all());
-        chosen.push_back(set.itemAt(at));
-    }
-    return chosen;
-}
-
-/// Answers SRANDMEMBER with a negative count, for which a member can come several times.
-void tellRepeatedMembers(const CollectionText &set, qint64 count, qsizetype bytesMax, Reply &reply)
-{
-    constexpr qsizetype kFrameBytes = 16;
-    Args names;
-    set.forEach(set.all(), [&names](const Item &item) { names.push_back(item.name()); });
-    std::vector<const QByteArray *> chosen;
-    for (qsizetype bytes = 0; std::ssize(chosen) < count && !names.empty();) {
-        const quint64 index = QRandomGenerator::global()->bounded(quint64{names.size()});
-        bytes += chosen.emplace_back(&names[index])->size() + kFrameBytes;
-        if (bytes > bytesMax)
-            return reply.error(kReplyTooLarge);
-    }
-    reply.array(std::ssize(chosen));
-    for (const QByteArray *const name : chosen)
-        reply.bulk(*name);
-}
 
 } // namespace
 
@@ -113,7 +68,7 @@ void handlers::spop(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto members = count ? keyContext.collection(kSet, reply) : std::nullopt;
     if (!members)
         return;
-    const std::vector<Item> chosen = randomMembers(*members, *count);
+    const std::vector<Item> chosen = randomEntries(*members, *count);
     if (hasCount)
         reply.set(std::ssize(chosen));
     else if (chosen.empty())
@@ -128,26 +83,7 @@ void handlers::spop(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::srandmember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (args.size() > 3)
-        return reply.error(kSyntaxError);
-    const auto count = args.size() == 3 ? toInteger(args[2]) : 1;
-    if (!count)
-        return reply.error(kNotAnInteger);
-    if (*count == std::numeric_limits<qint64>::min())
-        return reply.error("ERR value is out of range, value must between -9223372036854775807 and "
-                           "9223372036854775807");
-    const auto members = keyContext.collection(kSet, reply);
-    if (!members)
-        return;
-    if (*count < 0)
-        return tellRepeatedMembers(*members, -*count, keyContext.valueBytesMax(), reply);
-    const std::vector<Item> chosen = randomMembers(*members, *count);
-    if (args.size() == 3)
-        reply.array(std::ssize(chosen));
-    else if (chosen.empty())
-        reply.null();
-    for (const Item &item : chosen)
-        reply.bulk(item.name());
+    tellRandomEntries(kSet, args, keyContext, reply);
 }
 
 void handlers::sscan(const Args &args, KeyContext &keyContext, Reply &reply)

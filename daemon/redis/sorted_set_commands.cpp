@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/collection_commands.h"
 #include "daemon/redis/numbers.h"
+#include "daemon/redis/random_entries.h"
+#include "daemon/redis/sorted_set_range.h"
 
 #include <algorithm>
 #include <cmath>
@@ -129,40 +131,6 @@ void addMembers(AddOptions options, const Args &args, KeyContext &keyContext, Re
         reply.score(*done.lastScore);
 }
 
-/// A range of scores. An end such as `(5` is not a part of it.
-struct ScoreRange
-{
-    double min = 0;
-    double max = 0;
-    bool excludesMin = false;
-    bool excludesMax = false;
-
-    /// Otherwise it writes an error to \a reply.
-    static std::optional<ScoreRange> read(const QByteArray &from, const QByteArray &to,
-                                          Reply &reply)
-    {
-        const auto limitOf = [](const QByteArray &text) {
-            return toScoreLimit(text.mid(text.startsWith('(') ? 1 : 0));
-        };
-        const auto least = limitOf(from);
-        const auto most = limitOf(to);
-        if (least && most)
-            return ScoreRange{*least, *most, from.startsWith('('), to.startsWith('(')};
-        reply.error("ERR min or max is not a float");
-        return std::nullopt;
-    }
-    [[nodiscard]] Span in(const CollectionText &members) const
-    {
-        const auto behind = [&members](CollectionText::At from, double score, bool includes) {
-            return members.partitionPoint(from, [=](const Item &item) {
-                return includes ? item.score() <= score : item.score() < score;
-            });
-        };
-        const CollectionText::At begin = behind(members.begin(), min, excludesMin);
-        return {begin, behind(begin, max, !excludesMax)};
-    }
-};
-
 /// How the members of a reply have their scores.
 enum class Scores : quint8 { None, Flat, Pairs };
 
@@ -183,7 +151,7 @@ void tellMembers(const CollectionText &members, Span span, bool isReverse, Score
 struct RangeOptions
 {
     std::optional<bool> isReverse = {};
-    std::optional<bool> isByScore = {};
+    std::optional<RangeKind> kind = {};
     bool hasScores = false;
     qint64 offset = 0;
     qint64 limit = -1; ///< Negative: all.
@@ -203,16 +171,21 @@ struct RangeOptions
                 limit = *count;
             } else if (isWord(args[i], "rev") && !isReverse) {
                 isReverse = true;
-            } else if (isWord(args[i], "byscore") && !isByScore) {
-                isByScore = true;
+            } else if (isWord(args[i], "byscore") && !kind) {
+                kind = RangeKind::Score;
+            } else if (isWord(args[i], "bylex") && !kind) {
+                kind = RangeKind::Lex;
             } else {
-                return isWord(args[i], "bylex") && !isByScore ? "ERR DynaKV lacks ZRANGE with BYLEX"
-                                                              : +kSyntaxError;
+                return kSyntaxError;
             }
         }
-        return limit != -1 && isByScore != true ? "ERR syntax error, LIMIT is only supported in "
-                                                  "combination with either BYSCORE or BYLEX"
-                                                : nullptr;
+        kind = kind.value_or(RangeKind::Rank);
+        if (limit != -1 && kind == RangeKind::Rank)
+            return "ERR syntax error, LIMIT is only supported in combination with either BYSCORE "
+                   "or BYLEX";
+        return hasScores && kind == RangeKind::Lex
+                   ? "ERR syntax error, WITHSCORES not supported in combination with BYLEX"
+                   : nullptr;
     }
     /// Returns the part of \a span that LIMIT chooses.
     [[nodiscard]] Span limited(const CollectionText &members, Span span) const
@@ -233,24 +206,35 @@ void tellRange(RangeOptions options, const Args &args, KeyContext &keyContext, R
     if (const char *const fault = options.read(args))
         return reply.error(fault);
     const bool isReverse = options.isReverse == true;
-    const auto first = toInteger(args[2]);
-    const auto last = toInteger(args[3]);
-    std::optional<ScoreRange> range;
-    if (options.isByScore == true) {
-        if (!(range = ScoreRange::read(args[isReverse ? 3 : 2], args[isReverse ? 2 : 3], reply)))
-            return;
-    } else if (!first || !last) {
-        return reply.error(kNotAnInteger);
-    }
-    const auto members = keyContext.collection(kSortedSet, reply);
+    const bool isByRank = options.kind == RangeKind::Rank;
+    const bool isUpperFirst = isReverse && !isByRank;
+    const auto range = SortedSetRange::read(*options.kind, args[isUpperFirst ? 3 : 2],
+                                            args[isUpperFirst ? 2 : 3], reply);
+    const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt;
     if (!members)
         return;
-    // From the end, the index i is -1 - i.
-    const Span span = range       ? options.limited(*members, range->in(*members))
-                      : isReverse ? members->spanOf(~*last, ~*first)
-                                  : members->spanOf(*first, *last);
+    const Span whole = range->in(*members, isReverse);
+    const Span span = isByRank ? whole : options.limited(*members, whole);
     const Scores scores = reply.isResp3() ? Scores::Pairs : Scores::Flat;
     tellMembers(*members, span, isReverse, options.hasScores ? scores : Scores::None, reply);
+}
+
+void countRange(RangeKind kind, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto range = SortedSetRange::read(kind, args[2], args[3], reply);
+    if (const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt)
+        reply.integer(members->count(range->in(*members)));
+}
+
+void removeRange(RangeKind kind, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto range = SortedSetRange::read(kind, args[2], args[3], reply);
+    const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt;
+    if (!members)
+        return;
+    const Span span = range->in(*members);
+    reply.integer(members->count(span));
+    removeSpan(*members, span, keyContext, reply);
 }
 
 void tellRank(bool isReverse, const Args &args, KeyContext &keyContext, Reply &reply)
@@ -325,9 +309,12 @@ void handlers::zcard(const Args &, KeyContext &keyContext, Reply &reply)
 
 void handlers::zcount(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const auto range = ScoreRange::read(args[2], args[3], reply);
-    if (const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt)
-        reply.integer(members->count(range->in(*members)));
+    countRange(RangeKind::Score, args, keyContext, reply);
+}
+
+void handlers::zlexcount(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    countRange(RangeKind::Lex, args, keyContext, reply);
 }
 
 void handlers::zrank(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -347,42 +334,42 @@ void handlers::zrange(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::zrevrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    tellRange({.isReverse = true, .isByScore = false}, args, keyContext, reply);
+    tellRange({.isReverse = true, .kind = RangeKind::Rank}, args, keyContext, reply);
 }
 
 void handlers::zrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    tellRange({.isReverse = false, .isByScore = true}, args, keyContext, reply);
+    tellRange({.isReverse = false, .kind = RangeKind::Score}, args, keyContext, reply);
 }
 
 void handlers::zrevrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    tellRange({.isReverse = true, .isByScore = true}, args, keyContext, reply);
+    tellRange({.isReverse = true, .kind = RangeKind::Score}, args, keyContext, reply);
+}
+
+void handlers::zrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({.isReverse = false, .kind = RangeKind::Lex}, args, keyContext, reply);
+}
+
+void handlers::zrevrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({.isReverse = true, .kind = RangeKind::Lex}, args, keyContext, reply);
 }
 
 void handlers::zremrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const auto range = ScoreRange::read(args[2], args[3], reply);
-    const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt;
-    if (!members)
-        return;
-    const Span span = range->in(*members);
-    reply.integer(members->count(span));
-    removeSpan(*members, span, keyContext, reply);
+    removeRange(RangeKind::Score, args, keyContext, reply);
 }
 
 void handlers::zremrangebyrank(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const auto first = toInteger(args[2]);
-    const auto last = toInteger(args[3]);
-    if (!first || !last)
-        return reply.error(kNotAnInteger);
-    const auto members = keyContext.collection(kSortedSet, reply);
-    if (!members)
-        return;
-    const Span span = members->spanOf(*first, *last);
-    reply.integer(members->count(span));
-    removeSpan(*members, span, keyContext, reply);
+    removeRange(RangeKind::Rank, args, keyContext, reply);
+}
+
+void handlers::zremrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    removeRange(RangeKind::Lex, args, keyContext, reply);
 }
 
 void handlers::zpopmin(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -398,6 +385,11 @@ void handlers::zpopmax(const Args &args, KeyContext &keyContext, Reply &reply)
 void handlers::zscan(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     scanEntries(kSortedSet, args, keyContext, reply);
+}
+
+void handlers::zrandmember(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRandomEntries(kSortedSet, args, keyContext, reply);
 }
 
 } // namespace dynakv::redis

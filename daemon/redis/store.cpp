@@ -146,9 +146,10 @@ void Store::readFromMembers(core::ReadRequest request, Then<Found> then)
 void Store::found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
                   const Then<Found> &then) const
 {
-    if (record && !record->isLive(wallMs))
-        record.reset();
-    const Found result{std::move(record), wallMs};
+    Found result{
+        {}, wallMs, record ? tagOf(*record).clock : 0, record && record->isExpired(wallMs)};
+    if (record && record->isLive(wallMs))
+        result.record = std::move(record);
     onRead(key, result.live());
     then(result, {});
 }

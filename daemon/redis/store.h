@@ -27,6 +27,8 @@ public:
     {
         std::optional<core::Record> record = {}; ///< Only if the key has a value.
         qint64 wallMs = 0;
+        quint64 tagClock = 0;    ///< See core::UpdateFunction.
+        bool hasExpired = false; ///< No tombstone has replaced the expired value yet.
         [[nodiscard]] const core::Record *live() const { return record ? &*record : nullptr; }
     };
 

@@ -4,6 +4,7 @@
 #include "daemon/redis/session.h"
 #include "daemon/redis/key_context.h"
 #include "daemon/redis/split_commands.h"
+#include "daemon/redis/upgrade.h"
 
 #include <algorithm>
 
@@ -93,6 +94,42 @@ void execForEachKey(const Pipeline::Task &whole, Session &session)
     session.run(split->tasks, [split](auto replies, Reply &reply) { split->join(replies, reply); });
 }
 
+/// Reads the state of the watched key, and answers WATCH. The session must be paused.
+void readWatched(Session &session, bool replacesExpired)
+{
+    Session::Watch &watched = *session.state.watch;
+    watched.sinceMs = session.context.coordinator.monoMs();
+    session.store.read(watched.key, [&, replacesExpired](const Store::Found &found, auto &error) {
+        if (found.hasExpired && replacesExpired) {
+            // Any update replaces the value with a tombstone. Later, that would look like a change.
+            Program program = session.taskFor(watched.key, true).program;
+            appendCommand(program.commands, {"ping"});
+            return session.store.update(
+                program, [&session](auto &, auto &) { readWatched(session, false); });
+        }
+        if (error.isEmpty()) {
+            watched.state = KeyContext::stateOf(found.live());
+            // The home may still have a record that is purged here. No new one is as old.
+            watched.tagClock = std::max(found.tagClock, session.store.view().heldUpTo);
+            session.reply().ok();
+        } else {
+            session.reply().error(error);
+        }
+        session.resume();
+    });
+}
+
+/// Returns the state in which EXEC may run.
+QByteArray requiredState(const Session::Watch &watched, const Session &session)
+{
+    if (watched.state != KeyContext::stateOf(nullptr) || olderMemberIn(session.store.view()))
+        return watched.state;
+    // After this time, a key that was created and deleted can be purged without a trace.
+    if (session.context.coordinator.monoMs() - watched.sinceMs >= session.context.purgeDelayMs)
+        return Session::Watch::kChanged;
+    return KeyContext::missingSince(watched.tagClock);
+}
+
 } // namespace
 
 void handlers::multi(Args &, Session &session)
@@ -129,7 +166,7 @@ void handlers::exec(Args &, Session &session)
     if (transaction->task.isWrite && program.key != kNoKey && !session.allows(program.key, true))
         return;
     program.isTransaction = true;
-    program.watched = watched.state;
+    program.watched = requiredState(watched, session);
     program.effort = core::Effort::Short;
     session.run({&transaction->task, 1});
 }
@@ -156,15 +193,7 @@ void handlers::watch(Args &args, Session &session)
     if (!isNew && watched.state != Session::Watch::kUnread)
         return session.reply().ok();
     session.pause();
-    session.store.read(watched.key, [&](const Store::Found &found, const QByteArray &error) {
-        if (error.isEmpty())
-            watched.state = KeyContext::stateOf(found.live());
-        if (error.isEmpty())
-            session.reply().ok();
-        else
-            session.reply().error(error);
-        session.resume();
-    });
+    readWatched(session, true);
 }
 
 void handlers::unwatch(Args &, Session &session)

@@ -1,67 +1,58 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/unsupported_commands.h"
 
-#include <QLoggingCategory>
-
-#include <map>
-#include <mutex>
-
 namespace dynakv::redis {
 namespace {
 
-Q_LOGGING_CATEGORY(lcUnsupported, "dynakv.redis")
-
-/// Each name has a space on both sides.
+/// Each name in these lists has a space on both sides.
 constexpr QByteArrayView kUnsupportedNames =
-    " acl bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos blmove blmpop blpop"
-    " brpop brpoplpush bzmpop bzpopmax bzpopmin cluster copy debug dump"
-    " failover fcall fcall_ro function geoadd geodist geohash geopos georadius georadiusbymember"
-    " geosearch geosearchstore getbit hexpire hexpireat hgetdel hgetex hpersist hpexpire"
-    " hpexpireat hpttl hrandfield hsetex httl lastsave latency lcs linsert lmove lmpop lpos"
-    " lpushx memory migrate module monitor move object pfadd pfcount pfmerge psync"
-    " publish pubsub randomkey readonly renamenx replicaof restore rpoplpush rpushx save sdiff"
-    " sdiffstore setbit shutdown sinter sintercard sinterstore slaveof slowlog smove sort"
-    " sort_ro spublish ssubscribe substr sunion sunionstore swapdb sync touch wait"
-    " xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup"
-    " xrevrange xtrim zdiff zdiffstore zinter zintercard zinterstore zlexcount zmpop zrandmember"
-    " zrangebylex zrangestore zremrangebylex zrevrangebylex zunion zunionstore ";
+    " acl asking bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos blmove blmpop"
+    " blpop brpop brpoplpush bzmpop bzpopmax bzpopmin cluster copy debug delex digest dump"
+    " failover fcall fcall_ro function geoadd geodist geohash geopos georadius"
+    " georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore getbit hexpire"
+    " hexpireat hexpiretime hgetdel hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex"
+    " httl lastsave latency lcs lmove lmpop lolwut memory migrate module monitor move msetex"
+    " object pfadd pfcount pfdebug pfmerge pfselftest psync publish pubsub randomkey readonly"
+    " readwrite renamenx replconf replicaof restore restore-asking rpoplpush save sdiff sdiffstore"
+    " setbit shutdown sinter sintercard sinterstore slaveof slowlog smove spublish ssubscribe"
+    " sunion sunionstore sunsubscribe swapdb sync vadd vcard vdim vemb vrem vsim wait waitaof xack"
+    " xackdel xadd xautoclaim xclaim xdel xdelex xgroup xinfo xlen xpending xrange xread"
+    " xreadgroup xrevrange xsetid xtrim zdiff zdiffstore zinter zintercard zinterstore zmpop"
+    " zrangestore zunion zunionstore ";
+constexpr QByteArrayView kUnsupportedSubcommands =
+    " client|caching client|getredir client|help client|info client|kill client|list"
+    " client|no-evict client|no-touch client|pause client|reply client|tracking"
+    " client|trackinginfo client|unblock client|unpause command|getkeys command|getkeysandflags"
+    " command|help config|help config|resetstat config|rewrite config|set script|debug script|help"
+    " sentinel|ckquorum sentinel|config sentinel|failover sentinel|flushconfig sentinel|info-cache"
+    " sentinel|is-master-down-by-addr sentinel|monitor sentinel|myid sentinel|remove"
+    " sentinel|reset sentinel|set ";
+/// The commands of a module begin with its name and a dot.
+constexpr QByteArrayView kModuleNames = " bf cf cms ft json tdigest topk ts ";
 
-struct UnsupportedCalls
+bool isListedIn(QByteArrayView list, const QByteArray &name)
 {
-    std::mutex mutex;
-    std::map<QByteArray, qint64> counts;
-
-    static UnsupportedCalls &ofProcess()
-    {
-        static UnsupportedCalls calls;
-        return calls;
-    }
-};
+    return !name.contains(' ') && list.contains(QByteArray(' ' + name.toLower() + ' '));
+}
 
 } // namespace
 
-bool noteUnsupported(QByteArrayView name)
+QByteArray unsupportedName(const QByteArray &name)
 {
-    constexpr qsizetype kNameBytesMax = 32;
-    const QByteArray lowerCase =
-        name.first(qMin(name.size(), kNameBytesMax)).toByteArray().toLower();
-    if (lowerCase.contains(' ') || !kUnsupportedNames.contains(QByteArray(' ' + lowerCase + ' ')))
-        return false;
-    UnsupportedCalls &calls = UnsupportedCalls::ofProcess();
-    const std::scoped_lock lock(calls.mutex);
-    if (++calls.counts[lowerCase] == 1)
-        qCWarning(lcUnsupported,
-                  "a Redis client uses the command %s, which DynaKV lacks; check that its program "
-                  "works. Further calls are only counted in the metrics",
-                  lowerCase.toUpper().constData());
-    return true;
+    constexpr qsizetype kNameBytesMax = 40;
+    if (name.size() > kNameBytesMax)
+        return {};
+    if (const qsizetype dot = name.indexOf('.'); dot > 0)
+        return isListedIn(kModuleNames, name.first(dot)) ? name.first(dot).toUpper().append(".*")
+                                                         : QByteArray();
+    return isListedIn(kUnsupportedNames, name) || isListedIn(kUnsupportedSubcommands, name)
+               ? name.toUpper().replace('|', ' ')
+               : QByteArray();
 }
 
-std::vector<std::pair<QByteArray, qint64>> unsupportedCalls()
+QByteArrayList unsupportedSubcommands()
 {
-    UnsupportedCalls &calls = UnsupportedCalls::ofProcess();
-    const std::scoped_lock lock(calls.mutex);
-    return {calls.counts.begin(), calls.counts.end()};
+    return kUnsupportedSubcommands.toByteArray().trimmed().split(' ');
 }
 
 } // namespace dynakv::redis

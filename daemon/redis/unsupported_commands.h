@@ -1,21 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include <QByteArray>
+#include <QByteArrayList>
 
-#include <utility>
-#include <vector>
-
-/// The commands of Redis that DynaKV lacks. Many programs hide errors, so an operator needs another
-/// way to learn of them. The counts belong to the process, because a script runs at any member.
-///
-/// Thread: any.
+/// The commands of Redis that DynaKV lacks. A subcommand has a name such as `client|list`.
 namespace dynakv::redis {
 
-/// Counts a call of \a name, and logs the first one. Returns false and does nothing if Redis does
-/// not have that command either: such a word can be anything, even a password.
-bool noteUnsupported(QByteArrayView name);
-/// Returns each command that was called, with the number of its calls.
-std::vector<std::pair<QByteArray, qint64>> unsupportedCalls();
+/// Returns the missing command \a name for people, such as `CLIENT LIST`, or `JSON.*` for a module.
+/// Empty if Redis is not known to have it: such a word can be anything, even a password.
+QByteArray unsupportedName(const QByteArray &name);
+/// Returns the missing subcommands of the commands that DynaKV has.
+QByteArrayList unsupportedSubcommands();
 
 } // namespace dynakv::redis

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/redis_refusal.h"
 #include "shared/base/result.h"
 
-#include <QByteArray>
+#include <QByteArrayList>
 
 #include <functional>
 #include <optional>
@@ -29,8 +30,8 @@ struct RedisStats
     qint64 clients = 0;
     qint64 refusals = 0;
     qint64 unknownOutcomes = 0;
-    std::vector<std::pair<QByteArray, qint64>> commands = {};    ///< Names, and numbers of calls.
-    std::vector<std::pair<QByteArray, qint64>> unsupported = {}; ///< The same for missing commands.
+    std::vector<std::pair<QByteArray, qint64>> commands = {}; ///< Names, and numbers of calls.
+    base::api::RedisRefusals refusalsByKind = {}; ///< The errors that Redis would not give.
 };
 
 /// The log rules before and after a change, in the form of `--log-level`.
@@ -51,6 +52,8 @@ struct ProcessHooks
     };
     qint64 memoryBytesMax = 0; ///< Memory limit of the table; 0: no limit.
     std::function<RedisStats()> redisStats = [] { return RedisStats{}; };
+    QByteArrayList redisCommands = {}; ///< The commands that this program has, in lower case.
+    QByteArrayList missingRedisSubcommands = {}; ///< Their missing parts, such as `client|list`.
 };
 
 } // namespace dynakv::rest

@@ -48,7 +48,7 @@ constexpr std::array kRoutes{
           getReadiness,
           Permission::Nothing,
           {"verbose", "reads", "current", "copies", "node"}},
-    Route{Method::Get, "/version", getVersion, Permission::AnyToken},
+    Route{Method::Get, "/version", getVersion, Permission::AnyToken, {"redis"}},
     Route{Method::Get, "/", getIndex, Permission::Nothing},
     Route{Method::Post,
           "/v1/batch",

@@ -43,19 +43,19 @@ bool isObject(QByteArrayView json)
     return json.trimmed().startsWith('{');
 }
 
-Change renew(const WriteRequest &write, const Record *live, qint64 wallMs)
+Change renew(const WriteRequest &write, const Record *live, qint64 wallMs, quint64)
 {
     if (live == nullptr)
         return missing();
     return {.kind = Change::Kind::Expiry, .expiresAtMs = write.expiryAt(wallMs)};
 }
 
-Change replace(const WriteRequest &write, const Record *live, qint64)
+Change replace(const WriteRequest &write, const Record *live, qint64, quint64)
 {
     return {Change::Kind::Value, write.value, write.contentType, live ? live->expiresAtMs : 0};
 }
 
-Change add(const WriteRequest &write, const Record *live, qint64 wallMs)
+Change add(const WriteRequest &write, const Record *live, qint64 wallMs, quint64)
 {
     if (write.arguments.size() != 3)
         return malformed();
@@ -82,7 +82,7 @@ Change add(const WriteRequest &write, const Record *live, qint64 wallMs)
         Change::Kind::Value, value, {}, live ? live->expiresAtMs : write.expiryAt(wallMs), value};
 }
 
-Change merge(const WriteRequest &write, const Record *live, qint64 wallMs)
+Change merge(const WriteRequest &write, const Record *live, qint64 wallMs, quint64)
 {
     if (write.arguments.size() != 2)
         return malformed();

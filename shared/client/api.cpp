@@ -297,6 +297,19 @@ base::Result<Revocation> readRevocation(const Response &response)
                                     fields.optionalFlag("on_disk"), fields.optionalText("detail")});
 }
 
+Request redisCommandsRequest()
+{
+    return {.target = "/version?redis=true"};
+}
+
+base::Result<RedisCommands> readRedisCommands(const Response &response)
+{
+    JsonReader fields(objectOf(response), "version");
+    (void)fields.array("redis_commands"); // It must be there.
+    return fields.result(RedisCommands{fields.optionalTexts("redis_commands"),
+                                       fields.optionalTexts("missing_redis_subcommands")});
+}
+
 Request revokedTokensRequest()
 {
     return {.target = "/v1/revoked-tokens", .responseBytesMax = kListResponseMax};

@@ -97,6 +97,21 @@ base::Result<Replicas> readReplicas(const Response &response);
 /// response has the members of each partition.
 Request statusRequest(bool hasGroups = false);
 
+/// The commands of Redis that a node has.
+struct RedisCommands
+{
+    QByteArrayList names = {};
+    QByteArrayList missingSubcommands = {};
+
+    /// \a name is in lower case, and can be that of a subcommand, such as `client|list`.
+    [[nodiscard]] bool has(const QByteArray &name) const
+    {
+        return names.contains(name.split('|').first()) && !missingSubcommands.contains(name);
+    }
+};
+Request redisCommandsRequest();
+base::Result<RedisCommands> readRedisCommands(const Response &response);
+
 enum class Readiness : quint8 {
     ForReads,
     ForWrites,

@@ -319,6 +319,26 @@ CollectionText::findAll(std::span<const QByteArray> names) const
     return found;
 }
 
+std::vector<CollectionText::Item> CollectionText::findElements(const QByteArray &name, Span span,
+                                                               qint64 countMax) const
+{
+    QByteArray part = Collection{Kind::List, {{name}}}.toJson(); // ["name"] becomes ,"name"
+    part.front() = ',';
+    part.chop(1);
+    std::vector<Item> found;
+    for (At at = span.begin; at < span.end && std::ssize(found) < countMax;) {
+        const Item item = itemAt(at);
+        if (item.nameJson == QByteArrayView(part).sliced(1))
+            found.push_back(item);
+        at = item.next;
+        if (!looksLikeSyntax(name) && std::ssize(found) < countMax) {
+            const qsizetype comma = positionOf(part, between(at - 1, span.end));
+            at = comma < 0 ? span.end : at + comma;
+        }
+    }
+    return found;
+}
+
 /// Finds any number of names in one walk through all entries.
 std::vector<std::optional<CollectionText::Item>>
 CollectionText::scanFor(std::span<const QByteArray> names) const

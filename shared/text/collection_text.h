@@ -15,7 +15,7 @@ namespace dynakv::text {
 /// meaning, but does no harm.
 ///
 /// A field of a hash, a member of a set and a score take a binary search. A member of a sorted set,
-/// a count and a far index take a scan. A change takes one copy of the text.
+/// an element, a count and a far index take a scan. A change takes one copy of the text.
 class CollectionText
 {
 public:
@@ -107,6 +107,9 @@ public:
     /// These two are not for lists.
     [[nodiscard]] std::optional<Item> find(const QByteArray &name) const;
     [[nodiscard]] std::vector<std::optional<Item>> findAll(std::span<const QByteArray> names) const;
+    /// Returns the first \a countMax elements of a list in \a span that are \a name.
+    [[nodiscard]] std::vector<Item> findElements(const QByteArray &name, Span span,
+                                                 qint64 countMax) const;
 
     /// Returns the text after \a edit. It is empty if no entry is left.
     [[nodiscard]] QByteArray edited(Edit edit) const;

@@ -184,6 +184,33 @@ def zrange_arguments():
     return [*score_range()[::-1 if "REV" in flags else 1], *choice([["BYSCORE", *flags], [*flags, "byscore"]])]
 
 
+def lex_range():
+    def bound(infinity):
+        if random() < 0.3:
+            return infinity if random() < 0.8 else choice(["-", "+", "", "a", "-a", b"+\0a", "[", "("])
+        name = member()
+        return choice([b"[", b"("]) + (name if isinstance(name, bytes) else str(name).encode())
+
+    return [bound("-"), bound("+")]
+
+
+def random_entry_arguments(option):
+    count = choice([randint(-20, 20)] * 5 + [choice([MAX, MIN, 2**62, 2**62 - 1, *NOT_INTEGERS])])
+    return choice([[], [count], [count, option]])
+
+
+def lpos_arguments():
+    names = choices(["RANK", "RANK", "COUNT", "COUNT", "maxlen"], k=randint(0, 3))
+    # Redis 7.0 negates the rank, which overflows for the smallest one.
+    numbers = [choice([randint(-3, 3), randint(0, 3), index()]) for _ in names]
+    return [member(), *(word for name, n in zip(names, numbers) for word in (name, MIN + 1 if n == MIN else n))]
+
+
+def sort_arguments(is_ordered):
+    patterns = [["GET", "#"], ["GET", "constant"], *([["BY", "nosort"]] * 4 if is_ordered else [])]
+    return [*options("ASC", "DESC", "LIMIT"), *sum(choices(patterns, k=randint(0, 2)), [])]
+
+
 def collection_scan_arguments():
     """The large COUNT makes Redis reply with one page too."""
     mistake = choice([["COUNT", 0], ["COUNT", "x"], ["TYPE", "hash"], ["NOTHING", "a"]]) if random() < 0.1 else []
@@ -202,7 +229,8 @@ ARGUMENTS = {
     "SETEX": lambda: [expiry("EX"), value()],
     "PSETEX": lambda: [expiry("PX"), value()],
     "GETEX": lambda: options("PERSIST", "PERSIST", "KEEPTTL", *UNITS),
-    "GETRANGE": lambda: [index(), index()],
+    **dict.fromkeys("GETRANGE SUBSTR".split(), lambda: [index(), index()]),
+    "TOUCH": list,
     "SETRANGE": lambda: [choice([0, 0, 1, 3, 20, 5000, -1, 2**29, MAX, choice(NOT_INTEGERS)]), value()],
     "INCRBYFLOAT": lambda: [choice([choice(FLOATS), integer()])],
     "EXPIRE": lambda: [expiry("EX"), *options(*CONDITIONS)],
@@ -220,6 +248,7 @@ ARGUMENTS_BY_KIND = {
         "HSETNX": lambda: [member(), value()],
         "HINCRBY": lambda: [member(), integer()],
         "HINCRBYFLOAT": lambda: [member(), choice([choice(FLOATS), integer()])],
+        "HRANDFIELD": lambda: random_entry_arguments("WITHVALUES"),
         "HSCAN": collection_scan_arguments},
     "set": {
         **dict.fromkeys("SMEMBERS SCARD".split(), list),
@@ -242,21 +271,32 @@ ARGUMENTS_BY_KIND = {
         "ZRANGEBYSCORE": lambda: [*score_range(), *options(*["WITHSCORES", "LIMIT"] * 5, "REV", "BYSCORE")],
         "ZREVRANGEBYSCORE": lambda: [*score_range()[::-1], *options(*["WITHSCORES", "LIMIT"] * 5, "REV")],
         "ZREMRANGEBYRANK": lambda: [index(), index()],
+        "ZRANDMEMBER": lambda: random_entry_arguments("withscores"),
         "ZSCAN": collection_scan_arguments},
     "list": {
-        **dict.fromkeys("LPUSH RPUSH".split(), lambda: several(member)),
+        **dict.fromkeys("LPUSH RPUSH LPUSHX RPUSHX".split(), lambda: several(member)),
         **dict.fromkeys("LPOP RPOP".split(), optional_count),
         **dict.fromkeys("LRANGE LTRIM".split(), lambda: [index(), index()]),
         **dict.fromkeys("LSET LREM".split(), lambda: [index(), member()]),
+        "LINSERT": lambda: [choice(["BEFORE", "after"] * 9 + ["x"]), member(), member()],
+        "LPOS": lpos_arguments,
         "LLEN": list,
         "LINDEX": lambda: [index()]},
+}
+# These are defined only if all members have the same score. See also lex_ranges().
+LEX_ARGUMENTS = {
+    **dict.fromkeys("ZLEXCOUNT ZREMRANGEBYLEX".split(), lex_range),
+    "ZRANGEBYLEX": lambda: [*lex_range(), *options(*["LIMIT"] * 9, "WITHSCORES", "REV", "BYLEX")],
+    "ZREVRANGEBYLEX": lambda: [*lex_range()[::-1], *options(*["LIMIT"] * 9, "WITHSCORES")],
+    "ZRANGE": lambda: [*lex_range(), "BYLEX", *options(*["LIMIT", "REV"] * 5, "WITHSCORES", "BYSCORE")],
 }
 STRING_NAMES = [*ARGUMENTS, "RENAME", "SET", "SET", "SET", "GET", "GET", "GET"]
 for arguments_of_kind in ARGUMENTS_BY_KIND.values():
     ARGUMENTS.update(arguments_of_kind)
 ADDS = {"hash": "HSET", "set": "SADD", "zset": "ZADD", "list": "RPUSH"}
-TAKE_MANY_KEYS = ["MGET", "DEL", "UNLINK", "EXISTS", "MSET"]
-NAMES = [*ARGUMENTS, *"""RENAME SCAN KEYS DBSIZE FLUSHDB FLUSHALL MULTI EXEC DISCARD WATCH UNWATCH EVAL EVALSHA SCRIPT
+TAKE_MANY_KEYS = ["MGET", "DEL", "UNLINK", "EXISTS", "TOUCH", "MSET"]
+NAMES = [*{**ARGUMENTS, **LEX_ARGUMENTS}, "SORT", "SORT_RO",
+         *"""RENAME SCAN KEYS DBSIZE FLUSHDB FLUSHALL MULTI EXEC DISCARD WATCH UNWATCH EVAL EVALSHA SCRIPT
                          EVAL_RO EVALSHA_RO PING ECHO TIME SELECT HELLO RESET CLIENT""".split()]
 
 
@@ -302,8 +342,29 @@ def large_collection(kind, size):
         filling = [[ADDS[kind], kind, *(word for _ in range(size // 4) for word in entry())] for _ in range(4)]
         trimming = [["LTRIM", kind, 0, size]] if kind == "list" else []
         yield [*filling, *trimming, *(on_key(kind, list(ARGUMENTS_BY_KIND[kind])) for _ in range(25))]
+        if kind == "zset":
+            yield lex_ranges(size)
     large_size = 0
     yield [["DEL", kind]]
+
+
+def lex_ranges(size=8):
+    same = choice([0, 1.5, "inf"])
+    filling = ["ZADD", "lex", *(word for _ in range(size) for word in (same, member()))]
+    ranges = [[name, "lex", *LEX_ARGUMENTS[name]()] for name in choices(list(LEX_ARGUMENTS), k=6)]
+    return [["DEL", "lex"], filling, *ranges, ["ZRANGE", "lex", 0, -1], ["DEL", "lex"]]
+
+
+def sorting():
+    kind = choice(["list", "set", "zset"])
+    alpha = choice([[], ["ALPHA"]])
+    # Each locale has the same order for digits.
+    names = [randrange(200) if alpha or random() < 0.6 else choice(SCORES + NOT_SCORES) for _ in range(randint(1, 8))]
+    words = [word for name in names for word in ([randint(0, 3), name] if kind == "zset" else [name])]
+    return [["DEL", "sorted"], [ADDS[kind], "sorted", *words], ["SORT", key(), "BY", "nosort", "LIMIT", 0, 0],
+            ["ZADD", "absent", "XX", 1, "a"],  # This clears errno. SORT of Redis 7.0 fails after an earlier ERANGE.
+            *([name, "sorted", *alpha, *sort_arguments(kind != "set")] for name in ("SORT", "SORT_RO")),
+            ["DEL", "sorted"]]
 
 
 def rename():
@@ -371,7 +432,8 @@ def watched_transaction(key):
         before = [ADDS[key], key, *entries] if key in ADDS else ["SET", key, value()]
         between = [on_key(key) for _ in range(randint(0, 2))]
     else:
-        before, between = ["DEL", key], [on_key(key, ["GET", "DEL", "INCR", "SETNX", "EXPIRE", "SADD", "HDEL"])]
+        before, between = ["DEL", key], [on_key(key, ["GET", "DEL", "INCR", "SETNX", "EXPIRE", "SADD", "HDEL"]),
+                                         *choice([[], [["DEL", key]]])]
     return [before, ["WATCH", key], *between, *choice([[], [], [], [["UNWATCH"]], [["WATCH", key]]]), *transaction(key)]
 
 
@@ -391,6 +453,7 @@ def group(keys_in_transaction):
     """Returns a few commands. They leave no transaction open and no key watched."""
     weights = {lambda: [on_key(key())]: 70, on_many_keys: 4, lambda: [script_on_key(key())]: 10, script_cache: 1,
                lambda: [script_on_key(key(), [key(), key()])]: 2, rename: 0.5, new_collection: 4,
+               lex_ranges: 1, sorting: 1,
                lambda: transaction(*(key() for _ in range(keys_in_transaction))): 3,
                lambda: watched_transaction(key()): 3, on_database: 2, lambda: [choice(OTHERS)]: 6}
     return choices(list(weights), weights.values())[0]()

@@ -2,7 +2,6 @@
 """All intended differences from Redis 7, and the comparison of two replies.
 
 The random commands avoid these differences:
-- WATCH of a missing key does not notice that the key was created and deleted again.
 - Scripts have no cmsgpack, struct or string.dump. They may change library tables, for their own run.
 - `pairs` has another order if a key has 32 bytes or more.
 - An EVAL between MULTI and DISCARD loads its script.
@@ -36,7 +35,7 @@ STATED = {
         ("HSET", "h", "b", 1, "a", 2, ":2"), ("HKEYS", "h", "*[$b'a', $b'b']"),
         ("SADD", "s", *range(1000), ":1000"), ("SSCAN", "s", 0, "COUNT", 1, "*[$b'0', *[$b'0', $b'1', $b'10',"),
         ("DEL", "h", "s", ":2")],
-    "a sorted set has no ranges by BYLEX": [("ZRANGE", "a", "-", "+", "BYLEX", "-ERR")],
+    "SORT uses one key": [("SORT", "a", "STORE", "b", "-CROSSSLOT"), ("SORT", "a", "BY", "b*", "-CROSSSLOT")],
     "there are no queues, streams, messages or commands that combine keys": [
         (*command.split(), "-ERR unknown command") for command in ("BLPOP a 1", "XADD a * b c", "SUNION a b")],
     "that key is KEYS[1]": [
@@ -68,7 +67,7 @@ def pairs(reply):
 def have_same_shape(redis, dynakv):
     """Compares two replies with random members by everything but the members."""
     def shape(reply):
-        return reply.kind, [each.kind for each in reply.value] if isinstance(reply.value, list) else reply.value is None
+        return reply.kind, list(map(shape, reply.value)) if isinstance(reply.value, list) else reply.value is None
 
     return shape(redis) == shape(dynakv)
 
@@ -104,7 +103,7 @@ def agree(command, redis, dynakv):
         return pairs(redis) == pairs(dynakv)
     if name in ("HSCAN", "SSCAN", "ZSCAN"):
         return redis.value[0] == dynakv.value[0] and scanned_entries(name, redis) == scanned_entries(name, dynakv)
-    if name == "SRANDMEMBER":
+    if name in ("SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER"):
         return have_same_shape(redis, dynakv)
     if name == "TIME":
         return [(each.kind, each.value.isdigit()) for each in dynakv.value] == [("$", True)] * 2

@@ -117,6 +117,21 @@ class Comparison:
         rest = [["SMEMBERS", command[1]]]
         self.compare(rest, *(connection.pipeline(rest) for connection in pair))
 
+    def check_random_entries(self, pair):
+        """Checks that HRANDFIELD and ZRANDMEMBER return entries of their key, and repeat them only if they may."""
+        def entries(reply):
+            words = [word for each in reply.value for word in (each.value if each.kind == "*" else [each])]
+            return list(zip(words[::2], words[1::2]))
+
+        count = random.randint(-8, 8)
+        for part, whole in ((["HRANDFIELD", "hash", count, "WITHVALUES"], ["HGETALL", "hash"]),
+                            (["ZRANDMEMBER", "zset", count, "WITHSCORES"], ["ZRANGE", "zset", 0, -1, "WITHSCORES"])):
+            chosen, stored = pair[1].pipeline([part, whole])
+            if not chosen.is_error() and not stored.is_error():
+                found = entries(chosen)
+                if not set(found) <= set(entries(stored)) or (count >= 0 and len(set(found)) != len(found)):
+                    self.report([], [], part, stored, chosen)
+
     def report(self, earlier, earlier_replies, command, redis, dynakv):
         if dynakv.is_error(UNKNOWN, *REFUSED):
             self.unavailable += 1
@@ -140,6 +155,7 @@ class Comparison:
             self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
             if random.random() < 0.3:
                 self.compare_random_members(pair)
+                self.check_random_entries(pair)
             scripts = [[random.choice(["EVAL", "EVAL_RO"]), random_scripts.script(), 0] for _ in range(3)]
             self.compare(scripts, *(connection.pipeline(scripts) for connection in pair))
             if random.random() < 0.1:

@@ -4,6 +4,8 @@
 #include "clients/cli/output.h"
 #include "shared/base/api/data_safety.h"
 
+#include <map>
+
 namespace dynakv::cli {
 namespace {
 
@@ -69,6 +71,20 @@ QByteArray layoutLines(const ClusterStatus &status)
     return lineOf("layout", layoutText(status)) + table(rows);
 }
 
+/// Sums up the errors of all members that Redis would not give.
+QByteArray refusalsText(const ClusterStatus &status)
+{
+    std::map<QByteArray, quint64> sums;
+    for (const MemberStatus &member : status.members) {
+        for (const auto &[kind, count] : member.redisRefusals)
+            sums[kind] += static_cast<quint64>(count);
+    }
+    QByteArrayList parts;
+    for (const auto &[kind, count] : sums)
+        parts.append(safe(kind) + " (" + QByteArray::number(count) + ')');
+    return parts.isEmpty() ? QByteArray() : "refused what Redis would do: " + parts.join(", ");
+}
+
 } // namespace
 
 QByteArray memberTable(const ClusterStatus &status)
@@ -97,13 +113,14 @@ QByteArray overview(const ClusterStatus &status)
     if (const auto &placement = status.placement; status.isSpread())
         data = "about " + countText(placement.keys, "key") + ", " + sizeText(placement.bytes);
     const std::vector<MemberProblem> problems = problemsOf(status);
-    QByteArray text =
-        "cluster  " + (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
-        "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
-        " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
-        lineOf("memory", memory) + lineOf("capacity", capacityText(status)) + layoutLines(status) +
-        lineOf("moves", movesText(status)) + lineOf("level", levelText(status)) + "health   " +
-        (problems.empty() ? "good" : "needs attention") + '\n';
+    QByteArray text = "cluster  " +
+                      (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
+                      "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
+                      " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
+                      lineOf("memory", memory) + lineOf("capacity", capacityText(status)) +
+                      layoutLines(status) + lineOf("moves", movesText(status)) +
+                      lineOf("level", levelText(status)) + lineOf("redis", refusalsText(status)) +
+                      "health   " + (problems.empty() ? "good" : "needs attention") + '\n';
     for (const MemberProblem &problem : problems)
         text += "  - " + safe(problem.detail) + '\n';
     return text;

@@ -50,6 +50,8 @@ void RedisImporter::start()
 {
     if (!askCluster() || !openSource())
         return;
+    if (options().isDryRun)
+        m_commandsText = compareCommands();
     m_session.client().setDeadlineMs(client::kTransferDeadlineMs);
     connect(&m_writer, &bulk::ChangeWriter::progressed, this, &RedisImporter::pump);
     connect(&m_writer, &bulk::ChangeWriter::recordRefused, this,
@@ -202,6 +204,25 @@ QByteArrayList RedisImporter::leftBehindLines() const
     return lines;
 }
 
+QByteArray RedisImporter::compareCommands()
+{
+    const auto used = m_source.usedCommands();
+    if (!used)
+        return "The commands were not checked: " + used.error().message;
+    const auto supported = client::readRedisCommands(m_session.ask(client::redisCommandsRequest()));
+    if (!supported)
+        return "The commands were not checked: the node does not list its own; upgrade it";
+    QByteArrayList missing;
+    for (const auto &[name, calls] : *used) {
+        if (!supported->has(name))
+            missing.append(name.toUpper().replace('|', ' ') + " (" + countText(calls, "call") +
+                           ')');
+    }
+    return missing.isEmpty()
+               ? QByteArray("DynaKV has all commands in the statistics of this Redis")
+               : "DynaKV lacks these commands, which this Redis has run: " + missing.join(", ");
+}
+
 void RedisImporter::finishDryRun()
 {
     if (!m_writer.stopReason().isEmpty())
@@ -217,6 +238,7 @@ void RedisImporter::finishDryRun()
         cli::print(oneLine(line) + ".\n");
     if (m_leftBehind == 0)
         cli::print("DynaKV supports all these keys.\n");
+    cli::print(oneLine(m_commandsText) + ".\n");
     end(m_leftBehind > 0 || !fits ? ExitCode::SomeRefused
         : m_previewed.isEmpty()   ? ExitCode::Done
                                   : ExitCode::Differs,

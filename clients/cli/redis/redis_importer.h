@@ -40,6 +40,8 @@ private:
     void leaveBehind(const QByteArray &key, const QByteArray &why);
     /// Returns a line for each reason why keys cannot be copied.
     [[nodiscard]] QByteArrayList leftBehindLines() const;
+    /// Returns a sentence about the commands that the source has run and the cluster lacks.
+    [[nodiscard]] QByteArray compareCommands();
     void finishDryRun();
     void finish();
 
@@ -60,6 +62,7 @@ private:
     qint64 m_neededBytes = 0; ///< The memory that the previewed changes add.
     qint64 m_leftBehind = 0;  ///< The number of keys that cannot be copied.
     std::map<QByteArray, qint64> m_leftByReason = {};
+    QByteArray m_commandsText = {}; ///< The result of compareCommands() in a dry run.
 };
 
 } // namespace dynakv::cli

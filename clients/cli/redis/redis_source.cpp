@@ -169,6 +169,26 @@ base::Result<void> RedisSource::open(const std::function<qint64()> &clusterTime)
     return {};
 }
 
+base::Result<std::map<QByteArray, qint64>> RedisSource::usedCommands()
+{
+    // Before Redis 7, the statistics have no subcommands.
+    static const QByteArrayList notOfPrograms{"httl",  "memory",   "memory|usage",
+                                              "psync", "replconf", "sync"};
+    static const QRegularExpression line(
+        QStringLiteral("\\ncmdstat_([^:\\s]{1,64}):calls=([1-9]\\d{0,17})"));
+    const auto info = call({"INFO", "commandstats"});
+    if (!info)
+        return info.error();
+    std::map<QByteArray, qint64> calls;
+    for (const auto &match : line.globalMatch(QString::fromLatin1(info->text())))
+        calls[match.captured(1).toLatin1().toLower()] = match.captured(2).toLongLong();
+    // The import has sent commands itself.
+    if (calls.empty())
+        return {base::ErrorCode::Unsupported, "the server has no statistics of its commands"};
+    std::erase_if(calls, [](const auto &each) { return notOfPrograms.contains(each.first); });
+    return calls;
+}
+
 base::Result<QByteArray> RedisSource::checkedInfo()
 {
     const auto info = call({"INFO"});

@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <span>
 
 namespace dynakv::cli {
@@ -39,6 +40,10 @@ public:
     /// Returns the next page. It can be empty, even if more pages follow. Fails if the server would
     /// be refused by now, or has begun to serve other data.
     base::Result<bulk::Page> next();
+
+    /// Returns the commands that programs have sent to the server, in lower case, with the numbers
+    /// of their calls. It leaves out those that replicas or an import send by themselves.
+    base::Result<std::map<QByteArray, qint64>> usedCommands();
 
     /// Returns whether \a key of the cluster belongs to a database that is imported.
     [[nodiscard]] bool covers(const QByteArray &key) const;

@@ -205,7 +205,7 @@ Command importCommand()
                      {"import keys.ndjson --overwrite", "replace values that differ too"},
                      {"import keys.ndjson --dry-run", "show what --overwrite would change"},
                      {"import redis://10.0.0.9 --dry-run",
-                      "check whether the keys of a Redis fit"}},
+                      "check the keys and the commands of a Redis"}},
         .synonyms = {"load", "upload", "migrate"},
         .run = [options](Session &session) {
             TransferOptions chosen = options->transfer;

@@ -7,6 +7,7 @@
 #include "daemon/core/data/time.h"
 #include "daemon/core/data/version.h"
 #include "shared/base/api/memory_use.h"
+#include "shared/base/api/redis_refusal.h"
 
 #include <QByteArray>
 
@@ -134,6 +135,7 @@ struct MemberView
     std::vector<NodeId> slow = {};
     std::optional<base::api::MemoryUse> memory = {};
     FeatureLevel knownLevel = kFirstLevel; ///< See MemberRecord.
+    base::api::RedisRefusals redisRefusals = {};
     bool operator==(const MemberView &) const = default;
 };
 

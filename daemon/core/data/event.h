@@ -41,6 +41,7 @@ struct ApiState
     /// Names the tokens in use that expire soon, for people. Empty: there is none.
     QByteArray tokenWarning = {};
     QByteArray doubtfulFile = {}; ///< The path of the file with Append::doubtful, if it exists.
+    base::api::RedisRefusals redisRefusals = {}; ///< At most kRedisRefusalKindsMax.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

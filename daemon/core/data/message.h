@@ -146,6 +146,7 @@ struct Heartbeat
     FeatureLevel featureLevel = kFirstLevel; ///< See Hello.
     bool wasRetired = false;                 ///< See PersistedState.
     QByteArray doubtfulFile = {};            ///< See ApiState.
+    base::api::RedisRefusals redisRefusals = {};
     bool operator==(const Heartbeat &) const = default;
 };
 

@@ -43,14 +43,15 @@ struct Change
 };
 
 /// Computes the change that \a write makes. \a live is the current value, or null if there is none.
-/// \a wallMs is the Unix time of the round.
+/// \a wallMs is the Unix time of the round. \a tagClock is the clock of the last write or deletion
+/// of the key, see tagOf(). It is 0 if the key has no record.
 ///
 /// It runs at the home of the key, after the condition of \a write was checked. The effort of
 /// \a write chooses the thread. It must have no side effects, because the home may discard its
 /// result and call it again. \a write can come from another node, so the function has to check its
 /// arguments.
-using UpdateFunction =
-    std::function<Change(const WriteRequest &write, const Record *live, qint64 wallMs)>;
+using UpdateFunction = std::function<Change(const WriteRequest &write, const Record *live,
+                                            qint64 wallMs, quint64 tagClock)>;
 /// By WriteRequest::function. All members must have the same functions.
 using UpdateFunctions = std::map<QByteArray, UpdateFunction>;
 

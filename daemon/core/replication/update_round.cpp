@@ -28,8 +28,10 @@ UpdateRound::UpdateRound(std::optional<Record> found, const Version &ballot, std
     , m_updatesLeft(updates)
     , m_wallMs(wallMs)
 {
+    const quint64 tagClock = m_record ? tagOf(*m_record).clock : 0;
     if (m_record && m_record->isExpired(wallMs))
         apply(*m_record);
+    m_tagClock = tagClock; // Nobody has deleted a value that has expired.
 }
 
 bool UpdateRound::mayChange(const WriteRequest &write, const std::optional<Record> &record,
@@ -77,7 +79,7 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
     } else if (const auto known = functions.find(write.function); known != functions.end()) {
         m_bytes += write.value.size();
         m_valueBytes += live ? m_record->value.size() : 0;
-        change = known->second(write, live ? &*m_record : nullptr, m_wallMs);
+        change = known->second(write, live ? &*m_record : nullptr, m_wallMs, m_tagClock);
     } else {
         return {refusalOf(write, "this member does not know the update '" + write.function +
                                      "'; nothing was changed")};
@@ -110,6 +112,7 @@ void UpdateRound::apply(Record next)
         next = recordOf(next.key, {Change::Kind::Delete}, originOf(next));
     m_record = std::move(next);
     m_record->takeOver(m_ballot);
+    m_tagClock = tagOf(*m_record).clock;
     ++m_changes;
 }
 

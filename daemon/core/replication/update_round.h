@@ -65,6 +65,7 @@ private:
     Version m_ballot;
     std::size_t m_updatesLeft;
     qint64 m_wallMs;
+    quint64 m_tagClock = 0; ///< See UpdateFunction.
     qsizetype m_bytes = 0;
     qsizetype m_valueBytes = 0;
     std::size_t m_changes = 0;

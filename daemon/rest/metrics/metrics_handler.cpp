@@ -142,8 +142,14 @@ void addRedis(MetricsText &text, const RedisStats &stats, const AllMetrics &metr
     text.seconds({}, metrics.redisUs());
     text.family("redis_unsupported_commands_total", Type::Counter,
                 "Calls of commands that Redis has and DynaKV lacks, by name.");
-    for (const auto &[name, calls] : stats.unsupported)
-        text.sample({{"command", name}}, calls);
+    for (const auto &[kind, count] : stats.refusalsByKind) {
+        if (kind == kind.toUpper())
+            text.sample({{"command", kind.toLower()}}, count);
+    }
+    text.family("redis_refusals_total", Type::Counter,
+                "Errors that Redis would not give, by their reason or by the missing command.");
+    for (const auto &[kind, count] : stats.refusalsByKind)
+        text.sample({{"kind", kind}}, count);
     text.family("redis_failures_total", Type::Counter,
                 "Commands of Redis clients that the cluster refused, or whose outcome is unknown.");
     text.sample({{"outcome", "refused"}}, stats.refusals);

@@ -60,7 +60,8 @@ base::api::MemberStatus toStatus(const core::MemberView &member)
             idsOf(member.slow),
             member.redisPort,
             member.memory,
-            member.knownLevel};
+            member.knownLevel,
+            member.redisRefusals};
 }
 
 base::api::PlacementStatus toStatus(const core::PlacementView &view)

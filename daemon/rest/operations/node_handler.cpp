@@ -212,11 +212,19 @@ HandlerResult getReadiness(const HttpRequest &request, const Query &query,
     return whenCurrent(context, [=] { return refusedIfCutOff().value_or(response()); });
 }
 
-HandlerResult getVersion(const HttpRequest &, const Query &, const ApiContext &context)
+HandlerResult getVersion(const HttpRequest &, const Query &query, const ApiContext &context)
 {
-    return jsonResponse([&context](JsonWriter &json) {
+    const auto hasCommands = query.flag("redis");
+    if (!hasCommands)
+        return problemResponse(400, "bad_parameter", hasCommands.error().message);
+    return jsonResponse([&](JsonWriter &json) {
         json.text("name", "dynakvd").text("version", context.settings.programVersion);
         json.text("qt", qVersion());
+        if (*hasCommands) {
+            const ProcessHooks &process = context.settings.process;
+            json.texts("redis_commands", process.redisCommands);
+            json.texts("missing_redis_subcommands", process.missingRedisSubcommands);
+        }
     });
 }
 

@@ -95,6 +95,12 @@ void writeMember(JsonWriter &json, const MemberStatus &member)
     }
     if (member.redisPort != 0)
         json.integer("redis_port", member.redisPort);
+    if (!member.redisRefusals.empty()) {
+        json.beginArray("redis_refusals");
+        for (const auto &[kind, count] : member.redisRefusals)
+            json.beginObject().text("kind", kind).integer("count", count).endObject();
+        json.endArray();
+    }
     if (member.memory) {
         json.integer("memory_value_bytes", member.memory->valueBytes);
         json.integer("memory_history_bytes", member.memory->historyBytes);
@@ -154,6 +160,13 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     }
     member.unreached = textsOf(object.value(QLatin1String("unreached")));
     member.slow = textsOf(object.value(QLatin1String("slow")));
+    for (const auto &value : object.value(QLatin1String("redis_refusals")).toArray()) {
+        const QJsonObject each = value.toObject();
+        JsonReader refusal(each, "refusal of a member");
+        member.redisRefusals.push_back({refusal.text("kind"), refusal.integer("count")});
+        if (!refusal.ok())
+            return refusal.error();
+    }
     for (const auto &value : object.value(QLatin1String("problems")).toArray()) {
         const QJsonObject each = value.toObject();
         JsonReader problem(each, "problem of a member");

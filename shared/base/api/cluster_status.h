@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/base/api/memory_use.h"
+#include "shared/base/api/redis_refusal.h"
 #include "shared/base/result.h"
 
 #include <QByteArrayList>
@@ -64,6 +65,7 @@ struct MemberStatus
     qint64 redisPort = 0;          ///< 0: it has no Redis port, or is not reached.
     std::optional<MemoryUse> memory = {}; ///< Empty if it is not reached.
     qint64 knownLevel = 1;                ///< The highest feature level that its last start knows.
+    RedisRefusals redisRefusals = {};
 
     /// Returns whether one of its problems has \a code.
     [[nodiscard]] bool has(const char *code) const;

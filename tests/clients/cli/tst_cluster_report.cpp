@@ -109,6 +109,10 @@ void TestClusterReport::overviewShowsLayout()
              "health   good\n");
     status.members[1].knownLevel = 2;
     QVERIFY(cli::overview(status).contains("level    1; for level 2, upgrade a:1, c:1\n"));
+    status.members[0].redisRefusals = {{"several_keys", 4}, {"XADD", 1}};
+    status.members[2].redisRefusals = {{"XADD", 2}};
+    QVERIFY(cli::overview(status).contains(
+        "redis    refused what Redis would do: XADD (3), several_keys (4)\n"));
 }
 
 QTEST_APPLESS_MAIN(TestClusterReport)

@@ -166,6 +166,8 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
                              "00000000000000000000000000000000"
                              "182401182502182603182704182805182906182a07182b08"
                              "182c4174");
+    beat.redisRefusals = {{"CLIENT LIST", 3}};
+    QVERIFY(decodeMessage(frameOf(beat)).value() == core::Message(beat));
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()

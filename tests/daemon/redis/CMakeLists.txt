@@ -2,6 +2,7 @@
 dynakv_tests(redis_tests
     TESTS tst_collections tst_command_reader tst_redis_session tst_scripts tst_redis_connection
           tst_sentinel
+          tst_missing_key_watch tst_refusals
     SOURCES stepped_node.h stepped_node.cpp
     LINK dynakv_redis dynakv_rest_test_support
     LABELS unit threads)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/unsupported_commands.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QTest>
@@ -200,17 +199,36 @@ private Q_SLOTS:
         QCOMPARE(client.send("hget a f\n"), "$1\r\n5\r\n");
     }
 
-    void missingCommandsAreNamedAndCounted()
+    void recentCommandsWaitForTheUpgradeOfEachMember()
     {
         SteppedNode node;
         SteppedClient client(node);
-        QVERIFY(client.send("XADD s * a 1\n").contains("'XADD': DynaKV lacks"));
-        QVERIFY(client.send(command({"eval", "return redis.call('xadd', KEYS[1])", "1", "s"}))
-                    .contains("'xadd': DynaKV lacks"));
-        client.send("hunter2\n");
-        const auto calls = redis::unsupportedCalls();
-        QCOMPARE(std::ranges::count(calls, std::pair<QByteArray, qint64>("xadd", 2)), 1);
-        QCOMPARE(std::ranges::count(calls, "hunter2", &std::pair<QByteArray, qint64>::first), 0);
+        core::ClusterView view = test::viewOfCluster(3, 0);
+        view.members[1].knownLevel = core::kKnownLevel;
+        node.setView(view);
+        QCOMPARE(
+            client.send("rpush l a\nrpushx l b\n"),
+            ":1\r\n-ERR RPUSHX works when all members are upgraded; upgrade 10.0.0.3:6660\r\n");
+        QVERIFY(client.send("multi\nlpop l\nlpos l a\nexec\n").contains("-EXECABORT"));
+        // The first release would not understand another state of a missing key.
+        QVERIFY(client.send("watch a\nmulti\nset a 1\nexec\n").endsWith("*1\r\n+OK\r\n"));
+        QCOMPARE(node.last.contentType, "none");
+        view.members[2].knownLevel = core::kKnownLevel;
+        node.setView(view);
+        QCOMPARE(client.send("rpushx l b\n"), ":2\r\n");
+    }
+
+    void repeatedEntriesStayWithinTheLimitOfAReply()
+    {
+        SteppedNode node;
+        node.context.valueBytesMax = 1000;
+        SteppedClient client(node);
+        client.send(command({"hset", "h", "f", QByteArray(600, 'x')}) +
+                    command({"rpush", "l", QByteArray(600, 'x')}));
+        QCOMPARE(client.send("hrandfield h -2\n"), "*2\r\n$1\r\nf\r\n$1\r\nf\r\n");
+        for (const char *large : {"hrandfield h -2 withvalues\n", "hrandfield h -4000000000\n",
+                                  "sort l alpha get # get # get #\n"})
+            QCOMPARE(client.send(large), redis::errorReply(redis::kReplyTooLarge));
     }
 };
 

@@ -20,6 +20,7 @@ QJsonObject objectOf(const ClusterStatus &status)
 ClusterStatus exampleStatus()
 {
     MemberStatus full;
+    full.redisRefusals = {{"XADD", 3}};
     full.id = "0123456789abcdef";
     full.address = "127.0.0.1:6660";
     full.clusterAddress = "127.0.0.1:16660";

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/refusals.h"
+#include "daemon/redis/unsupported_commands.h"
+#include "tests/daemon/redis/stepped_node.h"
+
+#include <QRegularExpression>
+#include <QTest>
+
+#include <numeric>
+
+using namespace dynakv;
+using test::SteppedClient;
+using test::SteppedNode;
+
+/// Tests that each error that Redis would not give counts once, and that no other error counts.
+class TestRefusals : public QObject
+{
+    Q_OBJECT
+
+private:
+    /// Returns how the counts grow while \a client sends \a input, such as `XADD=1`.
+    static QByteArray countedFor(SteppedClient &client, const QByteArray &input)
+    {
+        std::map<QByteArray, qint64> grown;
+        for (const auto &[kind, count] : redis::refusals())
+            grown[kind] -= count;
+        client.send(input + '\n');
+        for (const auto &[kind, count] : redis::refusals())
+            grown[kind] += count;
+        QByteArrayList parts;
+        for (const auto &[kind, count] : grown) {
+            if (count != 0)
+                parts.append(kind + '=' + QByteArray::number(count));
+        }
+        return parts.join(' ');
+    }
+
+private Q_SLOTS:
+    void onlyTheFirstOfAKindIsLogged()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        QTest::ignoreMessage(QtWarningMsg, QRegularExpression(QStringLiteral("lacks PFADD")));
+        QTest::failOnWarning(QRegularExpression(QStringLiteral("PFADD")));
+        QCOMPARE(countedFor(client, "pfadd a b\nPFADD a b"), "PFADD=2");
+    }
+
+    void refusalCountsOnce_data()
+    {
+        QTest::addColumn<QByteArray>("input");
+        QTest::addColumn<QByteArray>("counted");
+        const QByteArray large(200, 'x');
+        const auto script = [](const QByteArray &source) {
+            return QByteArray("eval \"" + source + "\" 1 a");
+        };
+        const QByteArray hiding = script("redis.pcall('xadd') pcall(redis.call, 'xadd') return 1");
+        const std::pair<QByteArray, QByteArray> rows[] = {
+            {"hunter2\nclient hunter2\nget\nset a x\nincr a\nhget a f\nexec", ""},
+            {script("return redis.error_reply('ERR mine')"), ""},
+            {"XADD s * a 1\njson.get a\nclient list", "CLIENT LIST=1 JSON.*=1 XADD=1"},
+            {"msetnx a 1 b 2\nsort a store b\nmulti\nget a\nget b\nexec", "several_keys=3"},
+            {"set a " + large + "\nrpush a " + large, "value_size=2"},
+            {"get " + QByteArray(1100, 'k'), "key_size=1"},
+            {"set a 1 exat 253402300801", "other=1"},
+            {"multi\nflushdb\nexec", "not_in_transaction=1"},
+            {"multi\n" + QByteArray("ping\n").repeated(1001) + "exec", "transaction_limit=1"},
+            {"multi\nget a\nset a " + large + "\nset a " + large + "\nexec", "value_size=2"},
+            {script("return redis.call('xadd')"), "XADD=1"},
+            {script("return redis.pcall('xadd')"), "XADD=1"},
+            {hiding, "XADD=2"},
+            {"multi\n" + hiding + '\n' + script("redis.call('xadd')") + "\nexec", "XADD=3"},
+            {script("redis.pcall('keys', '*')"), "not_in_script=1"},
+            {script("redis.pcall('setrange', KEYS[1], 500, 'x')"), "value_size=1"},
+            {script("redis.pcall('get', 'b')"), "several_keys=1"},
+            // This script runs twice, because it needs the highest effort.
+            {script("redis.pcall('xadd') while true do end"), "XADD=1 script_limit=1"}};
+        for (int row = 0; const auto &[input, counted] : rows)
+            QTest::addRow("%d", row++) << input << counted;
+    }
+
+    void refusalCountsOnce()
+    {
+        QFETCH(QByteArray, input);
+        QFETCH(QByteArray, counted);
+        SteppedNode node;
+        node.context.valueBytesMax = 100;
+        SteppedClient client(node);
+        QCOMPARE(countedFor(client, input), counted);
+    }
+
+    void refusalOfTheClusterCounts()
+    {
+        SteppedNode node;
+        node.context.allowsMultiKeyTransactions = true;
+        SteppedClient client(node);
+        QCOMPARE(countedFor(client, "multi\nget a\nsetrange b 9999999 x\nexec"), "value_size=1");
+        node.isFull = true;
+        QCOMPARE(countedFor(client, "incr a"), "no_space=1");
+        node.endLease(false);
+        QCOMPARE(countedFor(client, "get a"), "unavailable=1");
+    }
+
+    void listedSubcommandsAreMissing()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        for (QByteArray name : redis::unsupportedSubcommands()) {
+            name.replace('|', ' ');
+            QCOMPARE(countedFor(client, name + " mymaster"), name.toUpper() + "=1");
+        }
+        for (const redis::Command &command : redis::commands())
+            QCOMPARE(redis::unsupportedName(command.name.toByteArray()), "");
+    }
+
+    void heartbeatHasTheSumOfManyKinds()
+    {
+        for (const QByteArray &name : redis::unsupportedSubcommands()) {
+            const redis::Args words{name.split('|').first(), name.split('|').last()};
+            redis::countRefusalsIn(redis::errorReply(redis::unknownSubcommand(words)), nullptr);
+        }
+        const auto sumOf = [](const base::api::RedisRefusals &all) {
+            return std::accumulate(all.begin(), all.end(), qint64{0},
+                                   [](qint64 sum, const auto &each) { return sum + each.count; });
+        };
+        QCOMPARE(redis::mainRefusals().size(), base::api::kRedisRefusalKindsMax);
+        QCOMPARE(redis::mainRefusals().back().kind, "more");
+        QCOMPARE(sumOf(redis::mainRefusals()), sumOf(redis::refusals()));
+    }
+};
+
+QTEST_GUILESS_MAIN(TestRefusals)
+#include "tst_refusals.moc"
