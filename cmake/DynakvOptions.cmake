@@ -58,7 +58,10 @@ endif()
 # must have only one stack unwinder. A sanitizer needs its shared library from the compiler's directory.
 if(LINUX AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     if(DYNAKV_SANITIZE)
-        set(CMAKE_BUILD_RPATH ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES})
+        execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-file-name=libtsan.so
+            OUTPUT_VARIABLE sanitizer_library OUTPUT_STRIP_TRAILING_WHITESPACE)
+        file(REAL_PATH "${sanitizer_library}" sanitizer_library)
+        cmake_path(GET sanitizer_library PARENT_PATH CMAKE_BUILD_RPATH)
     else()
         target_link_options(dynakv_options INTERFACE -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
     endif()
