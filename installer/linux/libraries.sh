@@ -4,9 +4,8 @@
 # Functions for the scripts that ship Debian's libraries. Load this file with `source`.
 
 # Prints the paths of all libraries that the files need, including the loader. Fails if one is missing.
-# They are Debian's, also if the loader of this machine prefers those of another compiler.
 libraries_of() { # FILE...
-    LD_LIBRARY_PATH=/lib/$(uname -m)-linux-gnu ldd "$@" | awk '
+    ldd "$@" | awk '
         /not found/ { print > "/dev/stderr"; exit 1 }
         $2 == "=>" { print $3 }
         /^\t\// && $2 != "=>" { print $1 }' | LC_ALL=C sort -u

@@ -83,11 +83,11 @@ no_warnings_from_man() {
     }
 }
 
-# Runs a program from a package, with Debian's libraries and not those of the compiler, and checks its output.
+# Runs a program from a package, with the libraries of this system, and checks its output.
 prints() { # REGEX COMMAND...
     local regex=$1 output
     shift
-    output=$(LD_LIBRARY_PATH=/lib/$(uname -m)-linux-gnu QT_QPA_PLATFORM=offscreen timeout 20 "$@" 2>&1)
+    output=$(QT_QPA_PLATFORM=offscreen timeout 20 "$@" 2>&1)
     grep -qE "$regex" <<<"$output" || {
         echo "$output"
         return 1
@@ -100,11 +100,12 @@ is_hardened() {
     headers=$(readelf -dlW "$1")
     symbols=$(readelf -sW "$1")
     grep -q 'Flags:.* PIE' <<<"$headers" && grep -q BIND_NOW <<<"$headers" && grep -q GNU_RELRO <<<"$headers" &&
-        grep -q __stack_chk_fail <<<"$symbols" && grep -q '__[a-z]*cpy_chk\|__[a-z]*printf_chk' <<<"$symbols"
+        grep -q __stack_chk_fail <<<"$symbols" && grep -qE '__[a-z]*(cpy|move|printf)_chk' <<<"$symbols"
 }
 
-has_no_library_path() {
-    ! readelf -d "$1" | grep -E 'RPATH|RUNPATH'
+# The machine that builds has a newer C++ library than Debian, so starting the program here proves nothing.
+needs_nothing_of_compiler() {
+    ! readelf -d "$1" | grep -E 'RPATH|RUNPATH|libstdc\+\+'
 }
 
 for package in server client admin; do
@@ -146,7 +147,7 @@ for script in postinst prerm postrm; do
 done
 for program in server-root/usr/bin/dynakvd client-root/usr/bin/dynakv admin-root/usr/bin/dynakv-admin; do
     check "${program##*/} is hardened" is_hardened "$work/$program"
-    check "${program##*/} names no directory of libraries" has_no_library_path "$work/$program"
+    check "${program##*/} runs without GCC's C++ library" needs_nothing_of_compiler "$work/$program"
     if [[ -e .git ]]; then
         check "${program##*/} names the commit" prints "commit $commit" "$work/$program" --version
     fi

@@ -21,7 +21,12 @@ qt=$(qmake6 -query QT_INSTALL_PLUGINS)
 plugins=("$qt"/{tls/libqopensslbackend,platforms/libqxcb,iconengines/libqsvgicon}.so
     "$qt"/imageformats/libq{gif,ico,jpeg,svg,webp}.so
     "$qt"/platforminputcontexts/lib{compose,ibus}platforminputcontextplugin.so)
-list=$(libraries_of "${programs[@]}" "${plugins[@]}")
+# A newer compiler can make the loader prefer its libraries, or replace the link libstdc++.so.6.
+# The archive gets those of Debian.
+debian=$build/portable/debian
+mkdir "$debian"
+ln -s "$(dpkg-query -L libstdc++6 | grep '^/usr/lib/.*\.so\.6\.')" "$debian/libstdc++.so.6"
+list=$(LD_LIBRARY_PATH=$debian:/lib/$(uname -m)-linux-gnu libraries_of "${programs[@]}" "${plugins[@]}")
 mapfile -t libraries <<<"$list"
 
 cp -L "${libraries[@]}" "$root/lib/"
