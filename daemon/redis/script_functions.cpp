@@ -33,6 +33,12 @@ const char *readCall(lua_State *lua, ScriptRun &run)
                             : nullptr;
 }
 
+/// As in Redis, a read-only script may not publish either.
+bool breaksReadOnly(const ScriptRun &run, const Command &command)
+{
+    return run.isReadOnly && (command.has(Command::Writes) || isWord(command.name, "publish"));
+}
+
 /// Runs the command on the stack, and puts its reply into ScriptRun::callReply.
 void runCall(lua_State *lua, ScriptRun &run)
 {
@@ -45,7 +51,7 @@ void runCall(lua_State *lua, ScriptRun &run)
         reply.error(unknownCommand(run.call));
     else if (command->has(Command::Script))
         reply.error("ERR This Redis command is not allowed from script");
-    else if (run.isReadOnly && command->has(Command::Writes) && command->fits(run.call))
+    else if (breaksReadOnly(run, *command) && command->fits(run.call))
         reply.error("ERR Write commands are not allowed from read-only scripts.");
     else
         runCommand(run.call, *run.keyContext, reply);
@@ -85,7 +91,7 @@ int redisAclCheckCmd(lua_State *lua)
     if (command == nullptr)
         return raiseError(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
     const auto isOwn = [&run](const QByteArray &key) { return run.keyContext->isNamed(key); };
-    const bool isAllowed = !(run.isReadOnly && command->has(Command::Writes)) &&
+    const bool isAllowed = !breaksReadOnly(run, *command) &&
                            (!command->fits(run.call) || command->allKeys(run.call, isOwn));
     lua_pushboolean(lua, isAllowed ? 1 : 0);
     return 1;
