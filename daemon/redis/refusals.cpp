@@ -20,9 +20,11 @@ struct RefusalKind
     const char *name = nullptr;
     const char *reason = nullptr; ///< A clause for the log. The error itself can have a value.
     /// An error has this kind if it contains one of these. One with `-` matches only at the start.
-    std::array<QByteArrayView, 8> marks = {};
+    std::array<QByteArrayView, 10> marks = {};
 };
 
+/// Also the kind of each other `ERR` that names DynaKV.
+constexpr char kOtherRefusal[] = "other";
 /// The first kind that matches counts. docs/monitoring.md lists them.
 constexpr RefusalKind kRefusalKinds[] = {
     {"outcome_unknown", "its outcome is unknown", {"-ERR outcome unknown"}},
@@ -43,12 +45,16 @@ constexpr RefusalKind kRefusalKinds[] = {
     {"request_size",
      "it is too large",
      {"a command has at most", "the command has more than", "EXISTS takes at most",
-      "pattern is too long", "invalid bulk length", "invalid multibulk length"}},
+      "pattern is too long", "invalid bulk length", "invalid multibulk length",
+      "a channel has at most", "a connection has at most", "publishes at most"}},
     {"connections", "there are more clients than --max-connections allows", {"max number of"}},
-    {"older_member", "a member is not upgraded yet", {"when all members are upgraded"}},
+    {"older_member",
+     "a member is not upgraded yet",
+     {"when all members are upgraded", "needs feature level"}},
+    {kOtherRefusal,
+     "DynaKV differs from Redis there",
+     {"only the nodes publish", "--redis-advertise"}},
 };
-/// The kind of each other `ERR` that names DynaKV.
-constexpr char kOtherRefusal[] = "other";
 
 /// Returns the part of \a text between \a before and the next \a after. Empty if there is none.
 QByteArray textBetween(const QByteArray &text, QByteArrayView before, char after)
@@ -112,15 +118,15 @@ void countRefusal(const QByteArray &kind, qint64 count, const QByteArray &subjec
 {
     RefusalCounts &counts = RefusalCounts::ofProcess();
     std::unique_lock lock(counts.mutex);
-    if ((counts.byKind[kind] += count) > count)
+    qint64 &total = counts.byKind[kind];
+    total += count;
+    if (total > count)
         return;
     lock.unlock();
     const auto *const known = std::ranges::find_if(
         kRefusalKinds, [&kind](const RefusalKind &each) { return kind == each.name; });
     const QByteArray reason = known != std::end(kRefusalKinds) ? QByteArray(known->reason)
-                              : kind == kOtherRefusal
-                                  ? QByteArray("DynaKV differs from Redis there")
-                                  : QByteArray("DynaKV lacks " + kind);
+                                                               : QByteArray("DynaKV lacks " + kind);
     qCWarning(lcRefusals,
               "a Redis client got an error for %s, because %s; check that its program works. "
               "`dynakv status` and the metrics count further errors of the kind %s",
