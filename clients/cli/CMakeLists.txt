@@ -18,6 +18,7 @@ dynakv_library(dynakv_cli
         session.h session.cpp
         target.h target.cpp
         without_glib.h
+        cluster/cache_command.cpp
         cluster/cluster_commands.cpp
         cluster/cluster_report.h cluster/cluster_report.cpp
         cluster/node_commands.cpp

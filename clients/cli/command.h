@@ -71,6 +71,7 @@ Command repairCommand();   // node_commands.cpp
 Command compactCommand();  // node_commands.cpp
 Command logLevelCommand(); // node_commands.cpp
 Command copiesCommand();   // cluster_commands.cpp
+Command cacheCommand();    // cache_command.cpp
 Command leaveCommand();    // node_commands.cpp
 Command forgetCommand();   // node_commands.cpp
 

@@ -59,6 +59,7 @@ std::vector<Command> allCommands()
             compactCommand(),
             logLevelCommand(),
             copiesCommand(),
+            cacheCommand(),
             leaveCommand(),
             forgetCommand(),
             secretCommand(),

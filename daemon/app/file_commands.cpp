@@ -265,6 +265,9 @@ void writeSettings(base::api::JsonWriter &json, const transfer::ExportHeader &he
     json.beginArray("history");
     for (const auto &[prefix, keep] : header.history)
         json.beginObject().bytes("prefix", prefix).integer("keep", keep).endObject();
+    json.endArray().beginArray("caches");
+    for (const QByteArray &prefix : header.caches)
+        json.beginObject().bytes("prefix", prefix).endObject();
     json.endArray().beginArray("revoked_tokens");
     for (const auto &[id, untilSeconds] : header.revokedTokens)
         json.beginObject().text("id", id).integer("until_seconds", untilSeconds).endObject();

@@ -275,7 +275,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
             "1"),
         row("max-memory", Value, "SIZE", into(options.memoryMax, parseMemory),
             "memory for the data: 512M, 4G, or a share of the memory of the machine or container. "
-            "Values are refused at 95 % of it, and nothing is evicted",
+            "Values are refused at 95 % of it, and only caches are evicted",
             "70%"),
         row("max-value-bytes", Value, "SIZE", into(options.valueBytesMax, parseValueBytes),
             "the largest value, for example 512K, and at most 16M",

@@ -359,8 +359,16 @@ void describe(Of<core::HistoryRule> auto &rule, auto &&visit)
     asAdded(visit)(4, rule.sinceMs);
 }
 
-/// A layout is a message, and a part of the stored state. Its keys follow \a lastKey.
-void describeLayout(Of<core::Layout> auto &layout, auto &&visit, int lastKey)
+void describe(Of<core::CacheRule> auto &rule, auto &&visit)
+{
+    visit(1, Bytes{rule.prefix, core::kRulePrefixBytesMax});
+    visit(2, rule.isOn);
+    visit(3, rule.clock);
+}
+
+/// A layout is a message, and a part of the stored state. Its keys follow \a lastKey, except for
+/// \a cachesKey.
+void describeLayout(Of<core::Layout> auto &layout, auto &&visit, int lastKey, int cachesKey)
 {
     visit(lastKey + 1, layout.step);
     visit(lastKey + 2, layout.revision);
@@ -369,6 +377,7 @@ void describeLayout(Of<core::Layout> auto &layout, auto &&visit, int lastKey)
     visit(lastKey + 5, AtMost{layout.copies, base::limits::kMembersMax});
     visit(lastKey + 6, layout.copiesClock);
     visit(lastKey + 7, List{layout.history, base::limits::kHistoryRulesMax});
+    asAdded(visit)(cachesKey, List{layout.caches, core::kRulesMax});
 }
 
 void describe(Of<core::RevokedToken> auto &token, auto &&visit)

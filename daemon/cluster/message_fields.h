@@ -436,7 +436,7 @@ void describe(Of<core::CompactionReply> auto &m, auto &&visit)
 
 void describe(Of<core::Layout> auto &m, auto &&visit)
 {
-    describeLayout(m, visit, 0);
+    describeLayout(m, visit, 0, 8);
 }
 
 void describe(Of<core::ChangesRequest> auto &m, auto &&visit)

@@ -25,7 +25,7 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(13, state.founders);
     visit(14, List{state.revokedTokens, core::kRevokedTokensMax});
     visit(15, state.ballotLimit);
-    describeLayout(state.layout, visit, 15);
+    describeLayout(state.layout, visit, 15, 33);
     visit(23, state.clockMark.clock);
     visit(24, state.clockMark.wallMs);
     visit(25, state.owedPartitions);

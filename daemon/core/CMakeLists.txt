@@ -10,6 +10,7 @@ dynakv_library(dynakv_core
         data/event.h
         data/feature_level.h
         data/history.h data/history.cpp
+        data/cache.h data/cache.cpp data/prefix_rules.h
         data/hybrid_clock.h data/hybrid_clock.cpp
         data/invariant.h
         data/key_hash.h data/key_hash.cpp
@@ -85,6 +86,7 @@ dynakv_library(dynakv_core
         repair/fence.h repair/fence.cpp
         repair/purge_watermark.h repair/purge_watermark.cpp
         repair/purger.h repair/purger.cpp
+        repair/evictor.h repair/evictor.cpp
         repair/retiring.h repair/retiring.cpp
         repair/sickness.h repair/sickness.cpp
         repair/sync_responder.h repair/sync_responder.cpp

@@ -283,6 +283,7 @@ ClusterView Node::Impl::view() const
     view.counts.syncs = m_sync.counts();
     view.counts.hints = m_handoff.counts();
     view.counts.refusedRecords = m_requests.refusedRecords();
+    view.counts.evictedKeys = m_evictor.evictedCount();
     return view;
 }
 

@@ -40,13 +40,16 @@ void Node::Impl::finish()
     m_isViewDirty |= m_dissemination.hasChanges();
     if (m_isViewDirty)
         tellProblems(); // They decide whether this node can be a home.
+    m_evictor.proceed(turn());
     m_requests.proceed(turn());
     m_isSyncUrgent |= m_requests.waits().takeNews() || news.neededSyncs;
     if (m_dissemination.hasChanges()) {
         m_node.saver.membersChanged(m_now.monoMs);
         m_dissemination.spread(turn()); // A peer must know this node before they compare.
     }
-    if (m_requests.homes().takeReport()) {
+    // A cache can fill a small member faster than ticks come.
+    if (m_requests.homes().takeReport() ||
+        (!m_node.placement.layout().caches.empty() && m_clusterMemory.hasNews())) {
         m_node.links.beatToAll(m_now.monoMs);
         sendHeartbeats();
     }
@@ -214,6 +217,7 @@ void Node::Impl::on(const Tick &tick)
     if (m_retiring.tick(turn())) // A fence must not end before the disk is measured.
         followRetirement();
     m_purger.tick(turn());
+    m_evictor.tick();
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
     // A probe always syncs. If most writes do not, a time without waits counts as a quick write.
     if (m_node.config.durability != Durability::Sync)
@@ -226,8 +230,9 @@ void Node::Impl::on(const Tick &tick)
 
 void Node::Impl::on(const Resumed &resumed)
 {
-    if (!m_responder.resumed(resumed, turn()) && !m_handoff.resumed(resumed, turn()) &&
-        m_sync.running() && m_sync.running()->resumed(resumed, turn()))
+    if (!m_evictor.resumed(resumed) && !m_responder.resumed(resumed, turn()) &&
+        !m_handoff.resumed(resumed, turn()) && m_sync.running() &&
+        m_sync.running()->resumed(resumed, turn()))
         finishSync();
 }
 

@@ -12,6 +12,7 @@
 #include "daemon/core/placement/departure.h"
 #include "daemon/core/placement/mover.h"
 #include "daemon/core/repair/catch_up.h"
+#include "daemon/core/repair/evictor.h"
 #include "daemon/core/repair/purger.h"
 #include "daemon/core/repair/retiring.h"
 #include "daemon/core/repair/sync_responder.h"
@@ -234,6 +235,7 @@ private:
                               m_node.ownMemory, m_node.promises, m_node.disk,
                               m_clusterMemory,  m_handoff,       m_leases};
     Purger m_purger{m_node, m_node.clock, m_node.saver, m_requests, m_sync};
+    Evictor m_evictor{m_node, m_requests, m_leases};
     Mover m_mover{m_node,       m_node.placement, m_node.saver, m_node.clock,
                   m_node.links, m_requests,       m_sync};
     Departure m_departure{m_node, m_requests};

@@ -37,6 +37,9 @@ void Node::Impl::on(Requested<OperatorRequest> &client)
     case OperatorRequest::Kind::History:
         m_isViewDirty = true;
         return answer(m_mover.setHistory(client.what.history, turn()));
+    case OperatorRequest::Kind::Cache:
+        m_isViewDirty = true;
+        return answer(m_mover.setCache(client.what.cache, turn()));
     }
 }
 

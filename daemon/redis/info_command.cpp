@@ -55,7 +55,8 @@ QByteArray statsSection(const Session &session)
     return infoField("total_connections_received", context.lastClientId.load()) +
            infoField("total_commands_processed",
                      std::accumulate(context.calls.begin(), context.calls.end(), qint64{0})) +
-           infoField("total_error_replies", context.errors.load()) + infoField("evicted_keys", "0");
+           infoField("total_error_replies", context.errors.load()) +
+           infoField("evicted_keys", context.coordinator.clusterView()->counts.evictedKeys);
 }
 
 /// Returns the line about one database of the whole cluster, or nothing if it is empty. Keys are

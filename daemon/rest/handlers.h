@@ -38,6 +38,10 @@ Handler deleteHistory; ///< Erases one page of them, except those of the current
 Handler getHistoryRules;
 Handler postHistoryRule; ///< Sets how many versions the keys of a prefix keep.
 
+// Caches.
+Handler postCache;   ///< Lets the cluster evict the keys of a prefix.
+Handler deleteCache; ///< Ends that. The keys stay.
+
 // The cluster.
 Handler getMembership; ///< The API addresses of the alive and suspect members, sorted bytewise.
 Handler getCluster;    ///< Every known member as this node sees it.

@@ -70,6 +70,8 @@ constexpr std::array kRoutes{
           postHistoryRule,
           Permission::Everything,
           {"prefix", "keep"}},
+    Route{Method::Post, "/v1/admin/cache", postCache, Permission::Everything, {"prefix"}},
+    Route{Method::Delete, "/v1/admin/cache", deleteCache, Permission::Everything, {"prefix"}},
     Route{Method::Get, "/v1/stats", getStats, Permission::Monitoring},
     Route{Method::Get, "/v1/top", getTop, Permission::Monitoring, {"node"}},
     Route{Method::Get,

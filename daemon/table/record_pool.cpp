@@ -112,7 +112,7 @@ void *RecordPool::allocateSlow(std::size_t bytes)
         unlink(m_open[sizeClass], page);
     if (page->firstFree == 0)
         return takeUnusedBlock(page);
-    --m_holes[sizeClass];
+    addHoles(*page, -1);
     char *block = reinterpret_cast<char *>(page) + page->firstFree;
     ASAN_UNPOISON_MEMORY_REGION(block, page->blockBytes);
     std::memcpy(&page->firstFree, block, sizeof page->firstFree);
@@ -133,17 +133,18 @@ void RecordPool::free(void *block, std::size_t bytes)
     std::memcpy(block, &page->firstFree, sizeof page->firstFree);
     ASAN_POISON_MEMORY_REGION(block, page->blockBytes);
     page->firstFree = offset;
-    ++m_holes[page->sizeClass];
+    addHoles(*page, 1);
     if (--page->used == 0)
         closePage(page);
 }
 
-qint64 RecordPool::wastedBytes() const
+void RecordPool::addHoles(const Page &page, qint64 count)
 {
-    qint64 pages = 0;
-    for (std::size_t i = 0; i < kClassCount; ++i)
-        pages += m_holes[i] / static_cast<qint64>(kBlocksBytes / sizeOfClass(i));
-    return pages * static_cast<qint64>(kPageBytes);
+    qint64 &holes = m_holes[page.sizeClass];
+    const qint64 pagesBefore = holes / page.capacity;
+    holes += count;
+    if (const qint64 added = holes / page.capacity - pagesBefore; added != 0)
+        m_wastedPages.fetch_add(added, std::memory_order_relaxed);
 }
 
 void RecordPool::beginEvacuation()
@@ -209,7 +210,7 @@ void RecordPool::closePage(Page *page)
 {
     const qint64 unused = qint64{page->capacity - page->everUsed} * page->blockBytes;
     addUsed(unused - static_cast<qint64>(kPageBytes));
-    m_holes[page->sizeClass] -= page->everUsed;
+    addHoles(*page, -qint64{page->everUsed});
     unlink(page->isEvacuated ? m_evacuated : m_open[page->sizeClass], page);
     ASAN_UNPOISON_MEMORY_REGION(page, kPageBytes);
     if (m_emptyCount < kEmptyPagesKept) {

@@ -21,7 +21,7 @@ namespace dynakv::table {
 /// freed at most once, with the size it was allocated with. Destroying the pool frees all remaining
 /// blocks. The address sanitizer detects the use of freed blocks, as with malloc().
 ///
-/// Thread: one at a time (the table's writer); any for usedBytes().
+/// Thread: one at a time (the table's writer); any for usedBytes() and wastedBytes().
 class RecordPool
 {
 public:
@@ -49,7 +49,10 @@ public:
     void free(void *block, std::size_t bytes);
 
     /// Returns how much memory becomes free if the blocks are moved together.
-    [[nodiscard]] qint64 wastedBytes() const;
+    [[nodiscard]] qint64 wastedBytes() const
+    {
+        return m_wastedPages.load(std::memory_order_relaxed) * qint64{kPageBytes};
+    }
     /// Chooses the pages to empty: the emptiest ones whose blocks fit into the other pages. They
     /// get no new blocks until endEvacuation(). The owners of the blocks have to move them.
     void beginEvacuation();
@@ -112,6 +115,7 @@ private:
     void *newPage();
     void *allocateLarge(std::size_t bytes);
     void freeLarge(void *block, std::size_t bytes);
+    void addHoles(const Page &page, qint64 count);
     /// Only one thread writes the counter, so no atomic addition is needed.
     void addUsed(qint64 bytes)
     {
@@ -130,6 +134,7 @@ private:
     std::size_t m_lastRegionUsed = 0; ///< Bytes of the last region that are used as pages.
     qint64 m_regionBytes = 0;
     std::atomic<qint64> m_usedBytes = 0;
+    std::atomic<qint64> m_wastedPages = 0; ///< The whole pages that m_holes add up to.
 };
 
 /// Lets a container allocate its memory from a RecordPool, which must outlive the container.

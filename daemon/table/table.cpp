@@ -313,6 +313,14 @@ void Table::visitPrefix(quint8 partition, const QByteArray &prefix, Order order,
     }
 }
 
+void Table::visitFrom(quint8 partition, const QByteArray &first,
+                      const std::function<bool(const core::RecordView &)> &visit) const
+{
+    Bound bound = {first, false};
+    while (visitSlice(partition, bound, visit) == Walk::SliceFull) {
+    }
+}
+
 qint64 Table::recordCount() const
 {
     return m_impl->records;
@@ -339,6 +347,14 @@ Walk Table::visitSlice(quint8 partition, Bound &bound,
 qint64 Table::memoryBytes() const
 {
     return m_impl->memoryBytes();
+}
+
+qint64 Table::wastedBytes() const
+{
+    qint64 sum = 0;
+    for (const RecordPool &pool : m_impl->pools)
+        sum += pool.wastedBytes();
+    return sum;
 }
 
 core::MemoryUse Table::memoryUse() const
@@ -502,12 +518,9 @@ bool Table::defragment(int visits)
     const std::scoped_lock lock(m_impl->writer);
     auto &[removedBytes, partition, after] = m_impl->defragmenting;
     if (partition == core::kPartitionCount) {
-        qint64 wastedBytes = 0;
-        for (const RecordPool &pool : m_impl->pools)
-            wastedBytes += pool.wastedBytes();
         // A round visits all records. The second condition limits that work for each write.
         const qint64 usedBytes = m_impl->memoryBytes();
-        if (wastedBytes < usedBytes / 32 || removedBytes < usedBytes / 128)
+        if (wastedBytes() < usedBytes / 32 || removedBytes < usedBytes / 128)
             return false;
         removedBytes = 0;
         partition = 0;

@@ -75,10 +75,13 @@ public:
                                           QByteArrayView after, int visits) const override;
     void visitPrefix(quint8 partition, const QByteArray &prefix, Order order, int visits,
                      const core::KeyVisitor &visit) const override;
+    void visitFrom(quint8 partition, const QByteArray &first,
+                   const std::function<bool(const core::RecordView &)> &visit) const override;
     [[nodiscard]] qint64 recordCount() const override;
     [[nodiscard]] qint64 liveCount() const override;
     [[nodiscard]] qint64 byteCount() const override;
     [[nodiscard]] qint64 memoryBytes() const override;
+    [[nodiscard]] qint64 wastedBytes() const override;
     [[nodiscard]] core::MemoryUse memoryUse() const override;
 
     /// Passes the value of \a key to \a read, or null if it has none at \a wallMs. The record lacks

@@ -232,6 +232,12 @@ Request copiesRequest(qint64 copies)
     return operation("copies?count=" + QByteArray::number(copies));
 }
 
+Request cacheRequest(const QByteArray &prefix, bool isOn)
+{
+    return {.method = isOn ? Method::Post : Method::Delete,
+            .target = "/v1/admin/cache?prefix=" + prefix.toPercentEncoding()};
+}
+
 Request compactRequest()
 {
     return operation("compact");

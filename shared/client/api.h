@@ -123,6 +123,9 @@ Request readinessRequest(Readiness readiness);
 /// Sets on how many nodes the cluster keeps each key.
 Request copiesRequest(qint64 copies);
 
+/// Declares \a prefix a cache, or ends that. ClusterStatus lists the caches.
+Request cacheRequest(const QByteArray &prefix, bool isOn);
+
 /// Rewrites the data file of one node in a job, so send the request with runToEnd().
 Request compactRequest();
 

@@ -63,6 +63,7 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     if (!m_options.isBackup)
         return open(header);
     header.copies = status.placement.copies;
+    header.caches.assign(status.caches.begin(), status.caches.end());
     addRevokedTokens(std::move(header));
 }
 

@@ -61,6 +61,19 @@ void readHistory(MemberReader &reader, ExportHeader &header)
     }
 }
 
+void readCaches(MemberReader &reader, ExportHeader &header)
+{
+    const auto caches = text::parseJsonObject(reader.source("caches"));
+    if (!caches)
+        return reader.fail("its member 'caches' is not an object");
+    for (const JsonMember &cache : *caches) {
+        const auto prefix = base::api::percentDecoded(cache.name);
+        if (!prefix || prefix->isEmpty() || cache.text != QByteArrayView("true"))
+            return reader.fail("its member 'caches' needs `true` for each prefix");
+        header.caches.push_back(*prefix);
+    }
+}
+
 ExportLine readHeader(MemberReader &reader)
 {
     const qint64 form = reader.number("dynakv_export");
@@ -77,8 +90,10 @@ ExportLine readHeader(MemberReader &reader)
         readSettings(reader, header);
     if (reader.has("history"))
         readHistory(reader, header);
+    if (reader.has("caches"))
+        readCaches(reader, header);
     reader.allowOnly({"dynakv_export", "cluster_id", "node", "prefix", "prefix_b64", "started",
-                      "copies", "revoked_tokens", "history"});
+                      "copies", "revoked_tokens", "history", "caches"});
     if (header.prefix.size() > limits::kKeyBytesMax)
         reader.fail("its prefix has more than 1024 bytes");
     return header;
@@ -223,6 +238,12 @@ QByteArray textOf(const ExportHeader &header)
             json.integer(prefix.toPercentEncoding("/:"), keep);
         json.endObject();
     }
+    if (!header.caches.empty()) {
+        json.beginObject("caches");
+        for (const QByteArray &prefix : header.caches)
+            json.flag(prefix.toPercentEncoding("/:"), true);
+        json.endObject();
+    }
     return json.endObject().endLine().take();
 }
 
@@ -272,6 +293,9 @@ std::vector<SettingText> describeSettings(const ExportHeader &header)
             {"history",
              keys + " keep " + (keep == 0 ? "no versions" : countText(keep, "version"))});
     }
+    for (const QByteArray &prefix : header.caches)
+        settings.push_back({"cache", "keys that begin with " + prefix.toPercentEncoding("/:") +
+                                         " may be evicted"});
     for (const auto &[id, untilSeconds] : header.revokedTokens)
         settings.push_back(
             {"revoked", "token " + id.toPercentEncoding() + ", which expires at " +

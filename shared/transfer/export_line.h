@@ -29,13 +29,14 @@ struct ExportHeader
     /// Only in a backup: the id of each revoked token, and when the token expires in Unix seconds.
     std::map<QByteArray, qint64> revokedTokens = {};
     std::map<QByteArray, qint64> history = {}; ///< Only in a backup: versions to keep, by prefix.
+    std::vector<QByteArray> caches = {};       ///< Only in a backup: the prefixes that are caches.
     bool operator==(const ExportHeader &) const = default;
 };
 
 /// One setting of a backup, for people. Its text is safe to print on a terminal.
 struct SettingText
 {
-    const char *name = nullptr; ///< `copies`, `history` or `revoked`.
+    const char *name = nullptr; ///< `copies`, `history`, `cache` or `revoked`.
     QByteArray text = {};
 };
 /// Describes each setting in \a header. An export that is not a backup has none.

@@ -493,6 +493,13 @@ void TestContract::operationsPass()
     expect(200, "POST", "/v1/admin/history?prefix=kept&keep=3");
     expect(400, "POST", "/v1/admin/history?prefix=kept&keep=101");
     expect(200, "GET", "/v1/admin/history");
+    expect(200, "POST", "/v1/admin/cache?prefix=pages/");
+    expect(200, "GET", "/v1/cluster");
+    for (const char *method : {"POST", "DELETE"}) {
+        expect(400, method, "/v1/admin/cache?prefix=");
+        expect(409, method, "/v1/admin/cache?prefix=pages/a");
+    }
+    expect(200, "DELETE", "/v1/admin/cache?prefix=pages/");
     expect(200, "PUT", "/key/kept", kJson, R"({"value":1})");
     expect(200, "DELETE", "/key/kept");
     expect(200, "GET", "/v1/history?key=kept&values=true");
@@ -644,6 +651,8 @@ void TestContract::nodeLeavesCluster()
     expect(503, "POST", "/v1/admin/copies?count=3");
     expect(503, "POST", "/v1/admin/history?prefix=kept&keep=3");
     expect(503, "GET", "/v1/admin/history");
+    expect(503, "POST", "/v1/admin/cache?prefix=pages/");
+    expect(503, "DELETE", "/v1/admin/cache?prefix=pages/");
     expect(503, "GET", "/v1/history?key=kept");
     expect(503, "DELETE", "/v1/history?key=kept");
     expect(503, "POST", "/v1/admin/revoke?token=5f0c2a9be4d17733");

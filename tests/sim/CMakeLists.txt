@@ -16,7 +16,7 @@ dynakv_tests(sim_tests
         membership/tst_replaced_nodes membership/tst_revocations membership/tst_single_nodes
         membership/tst_feature_levels
         placement/tst_copies placement/tst_full_members placement/tst_move_steps placement/tst_moves
-        placement/tst_partitions placement/tst_capacity
+        placement/tst_partitions placement/tst_capacity placement/tst_caches
         repair/tst_missed_writes repair/tst_purge repair/tst_purge_faults repair/tst_repair repair/tst_retiring
         repair/tst_retiring_faults repair/tst_returns repair/tst_sick_members repair/tst_truncated_files
         requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history

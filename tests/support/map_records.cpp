@@ -90,6 +90,15 @@ void MapRecords::visitPrefix(quint8 partition, const QByteArray &prefix, core::O
         visit(key, m_records.at(key).kind == core::RecordKind::Value);
 }
 
+void MapRecords::visitFrom(quint8 partition, const QByteArray &first,
+                           const std::function<bool(const core::RecordView &)> &visit) const
+{
+    const std::set<QByteArray> &keys = m_keys[partition];
+    auto at = keys.lower_bound(first);
+    while (at != keys.end() && visit(core::viewOf(m_records.at(*at))))
+        ++at;
+}
+
 qint64 MapRecords::liveCount() const
 {
     return m_valueCount - std::distance(m_expiries.begin(), m_expiries.upper_bound(m_wallMs));

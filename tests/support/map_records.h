@@ -53,6 +53,8 @@ public:
                                             const core::SliceBounds &bounds) const override;
     void visitPrefix(quint8 partition, const QByteArray &prefix, core::Order order, int visits,
                      const core::KeyVisitor &visit) const override;
+    void visitFrom(quint8 partition, const QByteArray &first,
+                   const std::function<bool(const core::RecordView &)> &visit) const override;
     /// Returns how many records stamps() and records() have visited so far.
     [[nodiscard]] qint64 visited() const { return m_visited; }
     [[nodiscard]] quint64 newestClock() const override;
@@ -63,6 +65,7 @@ public:
     {
         return byteCount() + recordCount() * kOverheadBytes;
     }
+    [[nodiscard]] qint64 wastedBytes() const override { return 0; }
     [[nodiscard]] core::MemoryUse memoryUse() const override
     {
         return {memoryBytes() - m_historyBytes - m_deletedBytes, m_historyBytes, m_deletedBytes};

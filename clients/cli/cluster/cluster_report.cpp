@@ -117,10 +117,11 @@ QByteArray overview(const ClusterStatus &status)
                       (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
                       "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
                       " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
-                      lineOf("memory", memory) + lineOf("capacity", capacityText(status)) +
-                      layoutLines(status) + lineOf("moves", movesText(status)) +
-                      lineOf("level", levelText(status)) + lineOf("redis", refusalsText(status)) +
-                      "health   " + (problems.empty() ? "good" : "needs attention") + '\n';
+                      lineOf("memory", memory) + lineOf("caches", safe(status.caches.join(", "))) +
+                      lineOf("capacity", capacityText(status)) + layoutLines(status) +
+                      lineOf("moves", movesText(status)) + lineOf("level", levelText(status)) +
+                      lineOf("redis", refusalsText(status)) + "health   " +
+                      (problems.empty() ? "good" : "needs attention") + '\n';
     for (const MemberProblem &problem : problems)
         text += "  - " + safe(problem.detail) + '\n';
     return text;

@@ -94,23 +94,24 @@ ExitCode runExport(Session &session, const TransferOptions &options)
 Command backupCommand()
 {
     const auto options = std::make_shared<TransferOptions>(TransferOptions{.isBackup = true});
-    return {.name = "backup",
-            .topic = Topic::Operation,
-            .summary = "save the whole cluster to one file",
-            .details =
-                "The file has every write that a majority acknowledged before the backup "
-                "began, the number\n"
-                "of copies, the revoked tokens and the history. `dynakvd verify` checks it, "
-                "`dynakv restore`\nloads it. If the backup fails, an older FILE stays as it is.",
-            .options = {{.name = "file",
-                         .form = Option::Word,
-                         .store = into(options->file, console::parseOutput),
-                         .isRequired = true,
-                         .help = "the file to write or replace; - is standard output"},
-                        progressOption(options->showsProgress)},
-            .examples = {{"backup monday.backup", "back up a cluster of any size"}},
-            .synonyms = {"snapshot"},
-            .run = [options](Session &session) { return runExport(session, *options); }};
+    return {
+        .name = "backup",
+        .topic = Topic::Operation,
+        .summary = "save the whole cluster to one file",
+        .details =
+            "The file has every write that a majority acknowledged before the backup "
+            "began, the number\n"
+            "of copies, the caches, the revoked tokens and the history. `dynakvd verify` checks "
+            "it,\n`dynakv restore` loads it. If the backup fails, an older FILE stays as it is.",
+        .options = {{.name = "file",
+                     .form = Option::Word,
+                     .store = into(options->file, console::parseOutput),
+                     .isRequired = true,
+                     .help = "the file to write or replace; - is standard output"},
+                    progressOption(options->showsProgress)},
+        .examples = {{"backup monday.backup", "back up a cluster of any size"}},
+        .synonyms = {"snapshot"},
+        .run = [options](Session &session) { return runExport(session, *options); }};
 }
 
 Command exportCommand()

@@ -149,7 +149,7 @@ bool Importer::mayPrune()
 }
 
 /// Prints the settings that this restore applies, and then applies them. So the tokens are revoked
-/// before any key can be read with them.
+/// before any key can be read with them, and a cache cannot take the space of other keys.
 bool Importer::restoreSettings(const base::api::ClusterStatus &status)
 {
     if (!options().prefix.isEmpty())
@@ -159,6 +159,7 @@ bool Importer::restoreSettings(const base::api::ClusterStatus &status)
                   [&status](const auto &token) { return token.second <= status.timeMs / 1000; });
     if (options().isModeNamed && options().mode == WriteMode::OnlyMissing) {
         header.history.clear();
+        header.caches.clear();
         header.copies = 0;
     }
     for (const transfer::SettingText &setting : describeSettings(header))
@@ -167,6 +168,10 @@ bool Importer::restoreSettings(const base::api::ClusterStatus &status)
         return true;
     for (const auto &[id, untilSeconds] : header.revokedTokens) {
         if (!succeeded(m_session.ask(client::revokeRequest(id, untilSeconds))))
+            return false;
+    }
+    for (const QByteArray &prefix : header.caches) {
+        if (!succeeded(m_session.ask(client::cacheRequest(prefix, true))))
             return false;
     }
     m_historyRules = header.history;

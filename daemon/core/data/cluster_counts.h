@@ -69,6 +69,7 @@ struct ClusterCounts : DriverCounts
     SyncCounts syncs = {};
     HintCounts hints = {};
     qint64 refusedRecords = 0; ///< Records that a peer sent although they were purged here.
+    qint64 evictedKeys = 0;    ///< Keys of caches that this node has deleted.
     bool operator==(const ClusterCounts &) const = default;
 };
 

@@ -18,6 +18,8 @@ inline constexpr FeatureLevel kFenceLevel = 2;
 inline constexpr FeatureLevel kCompactionLevel = 2;
 /// The history marks gaps. The first release would save such an entry, and refuse to restore it.
 inline constexpr FeatureLevel kGapLevel = 2;
+/// A prefix can be a cache. The first release would let it fill the memory, and forget the rule.
+inline constexpr FeatureLevel kCacheLevel = 2;
 /// The highest level that this program knows.
 inline constexpr FeatureLevel kKnownLevel = kFenceLevel;
 

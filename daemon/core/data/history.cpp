@@ -4,7 +4,6 @@
 #include <QtEndian>
 
 #include <algorithm>
-#include <tuple>
 
 namespace dynakv::core {
 namespace {
@@ -47,21 +46,6 @@ std::optional<qint64> historySinceMs(const HistoryRules &rules, QByteArrayView k
         return std::nullopt;
     // A clock is never behind real time, so it claims too little at worst.
     return rule->sinceMs != 0 ? rule->sinceMs : Version{rule->clock}.clockMs();
-}
-
-bool mergeRules(HistoryRules &rules, const HistoryRules &other)
-{
-    const HistoryRules before = rules;
-    for (const HistoryRule &rule : other) {
-        const auto at = std::ranges::lower_bound(rules, rule.prefix, {}, &HistoryRule::prefix);
-        if (at == rules.end() || at->prefix != rule.prefix)
-            rules.insert(at, rule);
-        else if (std::tie(rule.clock, rule.keep, rule.sinceMs) >
-                 std::tie(at->clock, at->keep, at->sinceMs))
-            *at = rule;
-    }
-    rules.resize(std::min(rules.size(), base::limits::kHistoryRulesMax));
-    return rules != before;
 }
 
 QByteArray HistoryEntry::recordKey() const

@@ -5,6 +5,7 @@
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/limits.h"
 
+#include <tuple>
 #include <vector>
 
 /// The history of keys: its setting and its entries. See docs/decisions/0039-history.md.
@@ -21,6 +22,8 @@ struct HistoryRule
     quint64 clock = 0;
     /// The Unix time since which history is on for the prefix. 0: only the clock is known.
     qint64 sinceMs = 0;
+
+    [[nodiscard]] auto rank() const { return std::tuple(clock, keep, sinceMs); }
     bool operator==(const HistoryRule &) const = default;
 };
 using HistoryRules = std::vector<HistoryRule>; ///< Sorted by prefix.
@@ -31,8 +34,6 @@ int keepOf(const HistoryRules &rules, QByteArrayView key);
 bool hasRule(const HistoryRules &rules, QByteArrayView key);
 /// Returns the Unix time since which history is on for \a key without a break. Nothing: it is off.
 std::optional<qint64> historySinceMs(const HistoryRules &rules, QByteArrayView key);
-/// Takes the rules of \a other that are newer. Returns whether \a rules have changed.
-bool mergeRules(HistoryRules &rules, const HistoryRules &other);
 
 /// The token with which a client writes.
 struct Author

@@ -34,7 +34,16 @@ bool Layout::merge(const Layout &other)
         std::tie(other.copiesClock, other.copies) > std::tie(copiesClock, copies);
     if (hasCopies)
         std::tie(copiesClock, copies) = std::tie(other.copiesClock, other.copies);
-    return mergeRules(history, other.history) || hasGroups || hasCopies;
+    const bool hasCaches = mergeRules(caches, other.caches);
+    return mergeRules(history, other.history) || hasGroups || hasCopies || hasCaches;
+}
+
+bool Layout::isCached(QByteArrayView key) const
+{
+    const auto covers = [key](const CacheRule &rule) {
+        return rule.isOn && key.startsWith(rule.prefix);
+    };
+    return std::ranges::any_of(caches, covers) && !isHidden(key) && keepOf(history, key) == 0;
 }
 
 } // namespace dynakv::core

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/data/history.h"
+#include "daemon/core/data/cache.h"
 #include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/prefix_rules.h"
 #include "daemon/core/data/version.h"
 
 #include <QList>
@@ -64,8 +65,12 @@ struct Layout
     /// How many copies an operator wants of each key, and the clock of that command. 0: not set.
     int copies = 0;
     quint64 copiesClock = 0;
-    HistoryRules history = {}; ///< The other setting of the cluster.
+    HistoryRules history = {};
+    CacheRules caches = {};
 
+    /// Whether \a key may be evicted. If two operators have declared a cache and a history at the
+    /// same time, the history wins.
+    [[nodiscard]] bool isCached(QByteArrayView key) const;
     /// The greater one wins.
     [[nodiscard]] auto number() const { return std::tuple(step, revision, writer); }
     /// Takes the parts of \a other that are newer. Returns whether there were any.

@@ -90,6 +90,10 @@ public:
     /// \a visit must not call this source.
     virtual void visitPrefix(quint8 partition, const QByteArray &prefix, Order order, int visits,
                              const KeyVisitor &visit) const = 0;
+    /// Visits the records of \a partition in key order, from the key \a first on, until \a visit
+    /// returns false. \a visit must not call this source.
+    virtual void visitFrom(quint8 partition, const QByteArray &first,
+                           const std::function<bool(const RecordView &)> &visit) const = 0;
     /// Returns the greatest clock of all records, except those that are just being applied.
     [[nodiscard]] virtual quint64 newestClock() const = 0;
     /// Returns the number of records, tombstones included.
@@ -101,6 +105,9 @@ public:
     [[nodiscard]] virtual qint64 byteCount() const = 0;
     /// Returns how much memory the table uses, about. The node's memory limit is compared with it.
     [[nodiscard]] virtual qint64 memoryBytes() const = 0;
+    /// Returns the part of memoryBytes() that removed records have left, and that becomes free when
+    /// the others are moved together.
+    [[nodiscard]] virtual qint64 wastedBytes() const = 0;
     /// Returns the parts of memoryBytes(). Values count as expired a moment late.
     [[nodiscard]] virtual MemoryUse memoryUse() const = 0;
 };

@@ -352,6 +352,7 @@ struct OperatorRequest
         Copies,  ///< The cluster keeps `copies` copies of each key from now on.
         History, ///< The keys of a prefix keep as many versions as `history` says.
         Compact, ///< All members compact their files after `erasure`, see CompactionInquiry.
+        Cache,   ///< A prefix becomes a cache or stops being one, as `cache` says.
     };
     Kind kind = Kind::Repair;
     NodeId member = 0;
@@ -361,6 +362,7 @@ struct OperatorRequest
     HistoryRule history = {}; ///< The new rule, without a clock.
     quint64 erasure = 0;      ///< Compact: a random number for the erasure.
     int timeoutMs = 0; ///< Compact: the answer is NotInTime after so long, and the members go on.
+    CacheRule cache = {}; ///< The new rule, without a clock.
     bool operator==(const OperatorRequest &) const = default;
 };
 

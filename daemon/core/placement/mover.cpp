@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/placement/mover.h"
 
+#include "daemon/core/membership/feature_levels.h"
 #include "daemon/core/placement/capacity.h"
 
 #include <algorithm>
@@ -249,7 +250,48 @@ OperatorOutcome Mover::setHistory(HistoryRule rule, const Turn &turn)
                 "change the setting of one of them"};
     rule.clock = m_clock.next(turn.now, old == rules.end() ? 0 : old->clock);
     rule.sinceMs = historySinceMs(rules, rule.prefix).value_or(turn.wallMs());
+    HistoryRules next = rules;
+    mergeRules(next, {rule});
+    for (const QByteArray &cache : cachePrefixesOf(m_node.placement.layout().caches)) {
+        if (rule.keep > 0 && overlaps(cache, rule.prefix) && hasHistoryWithin(next, cache))
+            return {OperatorOutcome::Status::Conflict,
+                    cache.toPercentEncoding("/:") +
+                        " is a cache, and a cache cannot have a history; choose another prefix, "
+                        "or end the cache with `dynakv cache --off`"};
+    }
     adopt({.history = {std::move(rule)}}, turn);
+    return {};
+}
+
+OperatorOutcome Mover::setCache(CacheRule rule, const Turn &turn)
+{
+    const auto conflict = [](const QByteArray &why) {
+        return OperatorOutcome{OperatorOutcome::Status::Conflict, why};
+    };
+    if (const QByteArray obstacle = obstacleToSetting(); !obstacle.isEmpty())
+        return conflict(obstacle);
+    if (const QByteArray why = whyBelow(m_node, kCacheLevel); !why.isEmpty())
+        return conflict("the cluster cannot have a cache yet: " + why);
+    // The others would go on evicting keys that the operator believes to be safe.
+    if (m_requests.reachableMembers(turn.now.monoMs) < majorityOf(m_node.members.replicaCount()))
+        return conflict("this node reaches no majority; ask another member");
+    const Layout &layout = m_node.placement.layout();
+    for (const QByteArray &other : cachePrefixesOf(layout.caches)) {
+        if (other != rule.prefix && overlaps(other, rule.prefix))
+            return conflict("this prefix overlaps with the cache " + other.toPercentEncoding("/:") +
+                            "; end that one first with `dynakv cache --off`");
+    }
+    if (rule.isOn && hasHistoryWithin(layout.history, rule.prefix))
+        return conflict("keys of this prefix have a history, and a cache cannot have one; choose "
+                        "another prefix, or turn it off with `dynakv history --keep 0`");
+    const auto old = std::ranges::find(layout.caches, rule.prefix, &CacheRule::prefix);
+    if (old == layout.caches.end() && !rule.isOn)
+        return {};
+    if (old == layout.caches.end() && layout.caches.size() == kRulesMax)
+        return conflict(
+            "256 prefixes are or were caches, and no more are possible; use one of them");
+    rule.clock = m_clock.next(turn.now, old == layout.caches.end() ? 0 : old->clock);
+    adopt({.caches = {std::move(rule)}}, turn);
     return {};
 }
 
@@ -282,6 +324,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     const Placement &placement = m_node.placement;
     PlacementView &shown = view.placement;
     view.history = placement.layout().history;
+    view.caches = cachePrefixesOf(placement.layout().caches);
     shown.copies = placement.copies();
     shown.step = placement.layout().step;
     shown.groups = placement.layout().groups;

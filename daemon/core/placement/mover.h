@@ -45,6 +45,8 @@ public:
     OperatorOutcome setCopies(int copies, const Turn &turn);
     /// Sets how many versions the keys of a prefix keep, for all members.
     OperatorOutcome setHistory(HistoryRule rule, const Turn &turn);
+    /// Declares a cache or ends it, for all members.
+    OperatorOutcome setCache(CacheRule rule, const Turn &turn);
     /// Returns the value of Heartbeat::confirmed.
     [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
     /// Whether a confirmation waits for anti-entropy sessions.

@@ -20,9 +20,10 @@ ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Link
     , m_acceptor(node, clock, links, ownMemory, promises)
     , m_homes(node, links, leases)
     , m_forwarder(node, clock, links, m_homes)
-    , m_judge(node, m_replicator, m_homes, [this](auto &write, bool keepsValue, auto &turn) {
-        return refusalToPropose(write, keepsValue, turn);
-    })
+    , m_judge(node, m_replicator, m_homes, clusterMemory,
+              [this](auto &write, bool keepsValue, auto &turn) {
+                  return refusalToPropose(write, keepsValue, turn);
+              })
 {
 }
 

@@ -51,6 +51,16 @@ public:
     {
         m_acceptor.receive(kOwnLink, {0, std::move(records)}, turn);
     }
+    /// Coordinates writes of this node's own, like a batch of a client.
+    void writeOwn(Job<WriteGroup> group, const Turn &turn)
+    {
+        route(std::move(group), Origin::Batch, turn);
+    }
+    /// Returns the newest version of \a key, in the table or on its way there.
+    [[nodiscard]] Version newestVersionOf(const QByteArray &key) const
+    {
+        return m_acceptor.stateOf(key, 0).version;
+    }
     /// Passes \a message to the parts that handle it. Ignores messages of membership and repair.
     void receive(const Link &link, const Message &message, const Turn &turn);
 

@@ -219,7 +219,9 @@ std::optional<WriteOutcome> ClientRequests::refusalForSpace(const WriteRequest &
                                                             bool isConditional, bool keepsValue,
                                                             const Turn &turn) const
 {
-    if (auto reason = keepsValue ? std::nullopt : m_clusterMemory.refusalOf(write)) {
+    if (auto reason = keepsValue
+                          ? std::nullopt
+                          : m_clusterMemory.refusalOf(write, m_replicator.unfinishedBytes())) {
         return WriteOutcome{.status = WriteOutcome::Status::NoSpace,
                             .replicas = m_node.placement.replicasOf(write.key),
                             .detail = *std::move(reason)};

@@ -18,9 +18,16 @@ QByteArray explainMemory(const MemoryUse &use, const QByteArray &forValues)
                         "raise --max-memory";
 }
 
-/// Returns a text about the first member that is up and uses more than \a permille of its limit.
-/// This node comes first. A member that is down cannot store a record anyway, and one that is new
-/// or being repaired does not count yet. With \a partition, only its voters count.
+/// A member that is down cannot store a record anyway, and one that is new or being repaired does
+/// not count yet.
+bool ClusterMemory::counts(const Link &link) const
+{
+    const MemberRecord *member = m_node.members.find(link.theirs->node);
+    return member != nullptr && member->state < MemberState::Down && !link.last.mayLack;
+}
+
+/// Returns a text about the first member that counts and uses more than \a permille of its limit.
+/// This node comes first. With \a partition, only its voters count.
 std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
                                                     std::optional<quint8> partition) const
 {
@@ -37,21 +44,68 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
         if (used <= permille || !link.isEstablished)
             continue;
         const MemberRecord *member = m_node.members.find(link.theirs->node);
-        if (member != nullptr && member->state < MemberState::Down && !link.last.mayLack &&
-            (partition ? m_node.placement.isVoter(*partition, member->id)
-                       : m_node.placement.isVoter(member->id)))
+        if (counts(link) && (partition ? m_node.placement.isVoter(*partition, member->id)
+                                       : m_node.placement.isVoter(member->id)))
             return text("member " + toHex16(member->id) + " at " + member->api.toString(), used,
                         link.last.memory);
     }
     return std::nullopt;
 }
 
-std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) const
+/// Each voter may accept as much as this node before they hear of each other. So the unfinished
+/// values count once for each voter. This node has already counted its own.
+bool ClusterMemory::hasSpaceForCache(quint8 partition, qint64 bytes, qint64 unfinishedBytes) const
+{
+    const std::vector<NodeId> &voters = m_node.placement.votersOf(partition);
+    const qint64 comingBytes = std::ssize(voters) * (bytes + unfinishedBytes);
+    const auto fits = [](quint32 usedPermille, qint64 moreBytes, qint64 limitBytes) {
+        return limitBytes <= 0 ||
+               usedPermille + moreBytes * 1000 / limitBytes <= OwnMemory::kCacheFullPermille;
+    };
+    const auto hasSpace = [&](NodeId voter) {
+        if (voter == m_node.state.node)
+            return fits(m_node.ownMemory.usedPermille(), comingBytes - unfinishedBytes,
+                        m_node.config.memoryBytesMax);
+        const Link *const link = m_node.links.to(voter);
+        return link == nullptr || !counts(*link) ||
+               fits(link->last.memoryUsedPermille, comingBytes, link->theirs->memoryBytesMax);
+    };
+    return std::ranges::all_of(voters, hasSpace);
+}
+
+/// With a history, the old value would stay.
+bool ClusterMemory::shrinks(const WriteRequest &write) const
+{
+    if (write.value.size() >= m_node.records.valueBytesOf(write.key) ||
+        keepOf(m_node.placement.layout().history, write.key) > 0)
+        return false;
+    const auto held = m_node.records.find(write.key);
+    return held && write.value.size() + write.contentType.size() <
+                       held->value.size() + held->contentType.size();
+}
+
+std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write,
+                                                   qint64 unfinishedBytes) const
+{
+    auto refusal = refusalOfGrowth(write, unfinishedBytes);
+    const bool isDelete = write.kind == RecordKind::Tombstone;
+    if (refusal && (isDelete ? m_node.records.stampOf(write.key).has_value() : shrinks(write)))
+        return std::nullopt;
+    return refusal;
+}
+
+std::optional<QByteArray> ClusterMemory::refusalOfGrowth(const WriteRequest &write,
+                                                         qint64 unfinishedBytes) const
 {
     const quint8 group = m_node.placement.groupOf(write.key);
+    if (m_node.placement.layout().isCached(write.key) &&
+        !hasSpaceForCache(group, bytesOf(write), unfinishedBytes))
+        return "the memory has no space for this cache now, because the rest is kept for other "
+               "keys. This node has " +
+               explainMemory(m_node.records.memoryUse(), "try again, or raise --max-memory") +
+               "; nothing was changed";
     // The delete of an unknown key needs memory, so it passes only up to the limit itself.
-    if (write.kind == RecordKind::Tombstone &&
-        (!fullMember(OwnMemory::kLimitPermille, group) || m_node.records.stampOf(write.key)))
+    if (write.kind == RecordKind::Tombstone && !fullMember(OwnMemory::kLimitPermille, group))
         return std::nullopt;
     if (const auto full = fullMember(OwnMemory::kFullPermille, group))
         return "the memory is full: " + *full + "; nothing was changed";
@@ -70,7 +124,11 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
 bool ClusterMemory::hasNews()
 {
     const quint32 permille = m_node.ownMemory.usedPermille();
-    return permille / 10 > std::exchange(m_toldPermille, permille) / 10;
+    const quint32 told = std::exchange(m_toldPermille, permille);
+    // Otherwise the peers would refuse the values of caches until the next heartbeat.
+    const bool hasEased = permille / 50 < told / 50 && told >= OwnMemory::kEvictionPermille &&
+                          !m_node.placement.layout().caches.empty();
+    return permille / 10 > told / 10 || hasEased;
 }
 
 bool ClusterMemory::tick(const Turn &turn)

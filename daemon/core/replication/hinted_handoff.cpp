@@ -39,6 +39,12 @@ void HintedHandoff::hint(Member &member, const QByteArray &key, quint64 number)
         known->second = std::max(known->second, number);
         return;
     }
+    // In the order of keys, the new values of a cache could come before all its evictions, and fill
+    // the member. Anti-entropy brings both together, one partition at a time.
+    if (m_node.placement.layout().isCached(key)) {
+        member.dropped = std::max(member.dropped, number);
+        return;
+    }
     const qint64 bytes = key.size() + kOverheadBytes;
     if (member.hints.size() >= kHintsMax || member.bytes + bytes > kBytesMax ||
         m_bytes + bytes > kTotalBytesMax) {

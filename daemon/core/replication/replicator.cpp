@@ -30,6 +30,14 @@ std::vector<std::size_t> pushEnds(const std::vector<Record> &records)
     return ends;
 }
 
+qint64 valueMemoryOf(const std::vector<Record> &records)
+{
+    qint64 bytes = 0;
+    for (const Record &record : records)
+        bytes += record.kind == RecordKind::Value ? OwnMemory::bytesOf(record) : 0;
+    return bytes;
+}
+
 Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
 {
     Record record{std::move(write.key), write.kind, version};
@@ -212,7 +220,14 @@ void Replicator::append(Pending pending, const Turn &turn)
     turn.out.push_back(Append{ticket, pending.records, pending.mayUseReserve, pending.durability});
     if (pending.durability)
         m_acceptor.appended(ticket, *pending.durability);
+    m_unfinishedBytes += valueMemoryOf(pending.records);
     m_pending.emplace(ticket, std::move(pending));
+}
+
+void Replicator::remove(Writes::iterator write)
+{
+    m_unfinishedBytes -= valueMemoryOf(write->second.records);
+    m_pending.erase(write);
 }
 
 const std::vector<Record> *Replicator::coordinatedAs(Ticket ticket) const
@@ -234,12 +249,12 @@ std::optional<std::vector<SentPush>> Replicator::committed(const Committed &even
     const bool isDone = event.result == Committed::Result::Done;
     auto pushes = isDone ? push(write, recipients, turn) : std::vector<SentPush>();
     if (pending.state == State::Abandoned) {
-        m_pending.erase(write);
+        remove(write);
     } else if (!isDone) {
         const bool isFull = event.result == Committed::Result::NoSpace;
         answer(pending, isFull ? WriteOutcome::Status::NoSpace : WriteOutcome::Status::Failed,
                event.detail, turn);
-        m_pending.erase(write);
+        remove(write);
     } else {
         pending.state = State::Spreading;
         pending.holders.append(m_node.state.node);
@@ -419,7 +434,7 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
     }
     m_awaited.erase(m_awaited.upper_bound(pending.pushIds.first),
                     m_awaited.upper_bound(pending.pushIds.second));
-    m_pending.erase(write);
+    remove(write);
 }
 
 void Replicator::handOver(Pending &pending)

@@ -117,6 +117,8 @@ public:
     [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs);
     /// Whether a write of a client is under way.
     [[nodiscard]] bool hasWrites() const { return !m_pending.empty(); }
+    /// Returns the memory that the values of those writes take at each member.
+    [[nodiscard]] qint64 unfinishedBytes() const { return m_unfinishedBytes; }
     /// Whether one with a ticket up to \a last is.
     [[nodiscard]] bool hasWritesUpTo(Ticket last) const
     {
@@ -197,6 +199,7 @@ private:
     std::optional<int> answerAccepted(Pending &pending, bool hasCopies, const Turn &turn) const;
     void proceed(Writes::iterator write, const Turn &turn);
     void handOver(Pending &pending);
+    void remove(Writes::iterator write);
     static WriteGroup::Outcome takeOutcomes(Pending &pending, WriteOutcome::Status status,
                                             const QByteArray &detail);
     static void answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
@@ -208,6 +211,7 @@ private:
     HistoryWriter m_history{m_node, m_clock, m_acceptor};
     std::vector<Pending> m_proposals; ///< The proposals of this turn.
     Writes m_pending;
+    qint64 m_unfinishedBytes = 0;
     std::vector<Outbid> m_outbid;
     std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.
     quint64 m_purgePromise = 0;              ///< The greatest result of promise().

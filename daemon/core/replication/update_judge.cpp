@@ -148,11 +148,12 @@ void UpdateJudge::compute(Queues::iterator at, std::size_t size, const Found &fo
         writes.emplace_back(update->what).effort = queue.effort;
         computation.updates.push_back(update->arrived);
     }
+    // At a full node, a change that makes the value smaller must not be judged by a later one.
+    const bool keepsEachValue = m_replicator.history().follows(at->first) || m_memory.isFull();
     auto work = [round = computation.round, writes = std::move(writes), steps = computation.steps,
                  &functions = m_node.config.functions,
-                 hasHistory = m_replicator.history().follows(at->first)](
-                    const std::function<bool()> &hasTime) {
-        runSteps(round, writes, functions, hasHistory, hasTime, *steps);
+                 keepsEachValue](const std::function<bool()> &hasTime) {
+        runSteps(round, writes, functions, keepsEachValue, hasTime, *steps);
     };
     turn.out.push_back(Compute{++m_node.ids, queue.effort, std::move(work)});
     m_computations.emplace(m_node.ids, std::move(computation));

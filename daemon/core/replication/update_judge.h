@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/replication/cluster_memory.h"
 #include "daemon/core/replication/homes.h"
 #include "daemon/core/replication/quorum_reader.h"
 #include "daemon/core/replication/replicator.h"
@@ -39,10 +40,11 @@ public:
                                                               bool keepsValue, const Turn &)>;
 
     UpdateJudge(const NodeContext &node, Replicator &replicator, const Homes &homes,
-                Refusal refusal)
+                const ClusterMemory &memory, Refusal refusal)
         : Part(node)
         , m_replicator(replicator)
         , m_homes(homes)
+        , m_memory(memory)
         , m_refusal(std::move(refusal))
     {
     }
@@ -140,6 +142,7 @@ private:
 
     Replicator &m_replicator;
     const Homes &m_homes;
+    const ClusterMemory &m_memory;
     Refusal m_refusal;
     Queues m_queues;
     std::array<Lane, kEfforts> m_lanes = {};

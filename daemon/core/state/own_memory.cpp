@@ -5,7 +5,6 @@
 
 namespace dynakv::core {
 
-/// Returns about how much memory the table will use for \a record.
 qint64 OwnMemory::bytesOf(const Record &record)
 {
     constexpr qint64 kOverhead = 48;
@@ -31,6 +30,14 @@ quint32 OwnMemory::usedPermille() const
     const qint64 used = m_records.memoryBytes() + m_aheadBytes;
     const qint64 permille = (used * 1000 + m_limitBytes - 1) / m_limitBytes;
     return static_cast<quint32>(std::clamp<qint64>(permille, 0, kShownMax));
+}
+
+qint64 OwnMemory::bytesAbove(quint32 permille) const
+{
+    if (m_limitBytes <= 0)
+        return 0;
+    const qint64 used = m_records.memoryBytes() - m_records.wastedBytes();
+    return std::max<qint64>(used - m_limitBytes / 1000 * permille, 0);
 }
 
 bool OwnMemory::hasSpaceFor(const Record &record, qint64 extraBytes) const

@@ -337,6 +337,10 @@ void addMembers(MetricsText &text, const core::ClusterView &view)
                  "Records that a member sent though they had been purged here; each is one that "
                  "would have come back.",
                  view.counts.refusedRecords);
+    text.gauge("cache_prefixes", "Prefixes that are declared as caches.",
+               qint64{view.caches.size()});
+    text.counter("cache_evicted_keys_total", "Keys of caches that this node deleted to make space.",
+                 view.counts.evictedKeys);
     perMember(text, view, "replication_lag_seconds",
               "Age of the oldest record that was sent to a member and is not confirmed.",
               [](const MemberView &member) { return secondsOf(member.pushLagMs); });

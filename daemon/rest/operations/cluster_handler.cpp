@@ -151,6 +151,17 @@ void writeRule(JsonWriter &json, const core::HistoryRule &rule)
     json.bytes("prefix", rule.prefix).integer("keep", rule.keep);
 }
 
+HandlerResult setCache(const Query &query, bool isOn)
+{
+    const QByteArray prefix = query.value("prefix").value_or(QByteArray());
+    if (prefix.isEmpty() || prefix.size() > core::kRulePrefixBytesMax)
+        return problemResponse(400, "bad_parameter", "Name a 'prefix' of 1 to 255 bytes.");
+    return operate({.kind = OperatorRequest::Kind::Cache, .cache = {prefix, isOn}},
+                   [prefix, isOn](JsonWriter &json, const OperatorOutcome &) {
+                       json.bytes("prefix", prefix).flag("cache", isOn);
+                   });
+}
+
 } // namespace
 
 base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContext &context)
@@ -182,7 +193,7 @@ HandlerResult getMembership(const HttpRequest &, const Query &, const ApiContext
     return jsonResponse(json.endArray().take());
 }
 
-HandlerResult getCluster(const HttpRequest &, const Query &query, const ApiContext &context)
+HandlerResult getCluster(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     const auto wantsGroups = query.flag("placement");
     if (!wantsGroups)
@@ -191,6 +202,10 @@ HandlerResult getCluster(const HttpRequest &, const Query &query, const ApiConte
     base::api::ClusterStatus status = statusOf(*view, context);
     if (*wantsGroups)
         status.groups = groupsOf(view->placement.groups);
+    for (const QByteArray &prefix : view->caches) {
+        if (request.rights->canMonitor || request.rights->mayRead(prefix))
+            status.caches += prefix;
+    }
     return jsonResponse(toJson(status));
 }
 
@@ -233,6 +248,16 @@ HandlerResult postHistoryRule(const HttpRequest &, const Query &query, const Api
     const core::HistoryRule rule{*prefix, static_cast<int>(*keep)};
     return operate({.kind = OperatorRequest::Kind::History, .history = rule},
                    [rule](JsonWriter &json, const OperatorOutcome &) { writeRule(json, rule); });
+}
+
+HandlerResult postCache(const HttpRequest &, const Query &query, const ApiContext &)
+{
+    return setCache(query, true);
+}
+
+HandlerResult deleteCache(const HttpRequest &, const Query &query, const ApiContext &)
+{
+    return setCache(query, false);
 }
 
 HandlerResult postForget(const HttpRequest &, const Query &query, const ApiContext &)

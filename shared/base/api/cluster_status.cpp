@@ -3,6 +3,7 @@
 
 #include "shared/base/api/json_reader.h"
 #include "shared/base/api/json_writer.h"
+#include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
 
 #include <QDateTime>
@@ -282,6 +283,12 @@ QByteArray toJson(const ClusterStatus &status)
     writePlacement(json, status.placement);
     if (status.groups)
         writeGroups(json, *status.groups);
+    if (!status.caches.isEmpty()) {
+        json.beginArray("caches");
+        for (const QByteArray &prefix : status.caches)
+            json.beginObject().bytes("prefix", prefix).endObject();
+        json.endArray();
+    }
     if (status.purgedUpToMs)
         json.timestamp("purged_up_to", *status.purgedUpToMs);
     return json.endObject().take();
@@ -313,6 +320,13 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
         status.groups = groupsFromJson(groups.toArray());
     if (status.groups && !status.groups->isEmpty() && status.groups->size() != kPartitions)
         return {ErrorCode::Invalid, "cluster status: there must be 256 groups"};
+    const QJsonArray caches = object.value(QLatin1String("caches")).toArray();
+    for (const auto &cache : caches) {
+        const auto prefix = takeBytes(cache.toObject(), QLatin1String("prefix"));
+        if (!prefix)
+            return prefix.error();
+        status.caches += *prefix;
+    }
     if (members.size() > limits::kMembersMax)
         return {ErrorCode::Invalid, "cluster status: too many members"};
     status.members.reserve(static_cast<std::size_t>(members.size()));

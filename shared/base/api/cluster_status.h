@@ -127,6 +127,8 @@ struct ClusterStatus
     /// Only with `?placement`. It has kPartitions entries.
     std::optional<QList<GroupStatus>> groups = {};
     qint64 featureLevel = 1; ///< The level of the cluster. A node of level 1 may not tell it.
+    /// The prefixes that are caches, if the client may read them or monitor the cluster.
+    QByteArrayList caches = {};
 
     /// Returns the entry of the answering node. It is empty if the response has none.
     [[nodiscard]] MemberStatus self() const;

@@ -31,6 +31,7 @@ core::PersistedState sampleState(quint32 seed)
     state.runs = {seed, 5};
     state.featureLevel = seed % 2 == 0 ? core::kFirstLevel : core::kKnownLevel;
     state.forgotten = {seed + 7};
+    state.layout.caches = {{"pages/", seed % 2 == 0, seed}};
     RandomMessages random(seed);
     for (quint32 i = 0; i < seed; ++i)
         state.members.push_back(random.member());
@@ -123,8 +124,8 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.retirement = {0xb2, 2, 6};
     state.wasRetired = true;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b8200118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
-                        "1000110012001340140015001680170018180018195820") +
+             QByteArray("b8210118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
+                        "1000110012001340140015001680182180170018180018195820") +
                  QByteArray(64, '0') + "181a80181b00181c18b2181d02181e06181ff5182001");
 }
 

@@ -15,7 +15,7 @@ class TestNodeSpace : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void fullNodeAcceptsOnlyDeletes();
+    void fullNodeRefusesValuesButAcceptsDeletes();
     void tooLargeValueIsRefused();
     void fullMemberStopsWritesHere();
     void fullMemberThatIsDownDoesNotCount();
@@ -25,7 +25,7 @@ private Q_SLOTS:
     void fullDiskIsLoggedOnce();
 };
 
-void TestNodeSpace::fullNodeAcceptsOnlyDeletes()
+void TestNodeSpace::fullNodeRefusesValuesButAcceptsDeletes()
 {
     Bench bench;
     bench.config.memoryBytesMax = 1000;
@@ -37,7 +37,7 @@ void TestNodeSpace::fullNodeAcceptsOnlyDeletes()
     QVERIFY2(refused.detail.contains("this node uses 95 %"), refused.detail.constData());
     QVERIFY2(refused.detail.contains("--max-memory"), refused.detail.constData());
     QVERIFY(!bench.records.find("l"));
-    QCOMPARE(bench.write("k").status, Status::NoSpace);
+    QCOMPARE(bench.write("k", RecordKind::Value, QByteArray(902, 'w')).status, Status::NoSpace);
     // The tombstone of an unknown key needs more memory, so it passes only up to the limit.
     QCOMPARE(bench.write("m", RecordKind::Tombstone, {}).status, Status::Done);
     QCOMPARE(bench.write("n", RecordKind::Tombstone, {}).status, Status::Done);

@@ -129,6 +129,7 @@ private Q_SLOTS:
                                    "store_keys",
                                    "store_tombstones",
                                    "store_purged_total",
+                                   "cache_evicted_keys_total",
                                    "purge_watermark_seconds",
                                    "purge_held_back",
                                    "replication_refused_records_total",

@@ -71,6 +71,8 @@ const std::map<QByteArray, Row> kTable{
     {"DELETE /v1/history", {"", "/v1/history?key=a/1"}},
     {"GET /v1/admin/history", {"", "/v1/admin/history"}},
     {"POST /v1/admin/history", {"", "/v1/admin/history"}},
+    {"POST /v1/admin/cache", {"", "/v1/admin/cache"}},
+    {"DELETE /v1/admin/cache", {"", "/v1/admin/cache"}},
     {"GET /v1/revoked-tokens", {"", "/v1/revoked-tokens"}},
 };
 
