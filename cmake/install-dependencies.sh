@@ -78,7 +78,7 @@ packages_of() {
     commands) echo "redis-server" ;;
     redis)
         echo "openssl redis-server redis-tools python3-redis python3-django python3-django-redis"
-        echo "php-cli php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
+        echo "php-cli php-predis php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
         ;;
     failover) echo "iproute2 etcd-server etcd-client golang-go golang-etcd-server-dev redis-server python3-redis" ;;
     width) echo "etcd-server redis-server nginx-light nghttp2-client wrk golang-go python3" ;;

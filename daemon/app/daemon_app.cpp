@@ -373,8 +373,11 @@ std::optional<StartFailure> DaemonApp::startApi()
     for (const redis::Command &command : redis::commands())
         config.api.process.redisCommands.append(command.name.toByteArray());
     config.api.process.missingRedisSubcommands = redis::unsupportedSubcommands();
-    if (m_options.redisPort != 0)
+    if (m_options.redisPort != 0) {
         addRedisPort(config);
+        if (const auto started = m_redis->channels.start(); !started)
+            return StartFailure{ExitCode::Unavailable, started.error().message};
+    }
     m_rest = std::make_unique<rest::RestServer>(config, *m_table, *m_node, m_storage->keeper());
     if (const auto started = m_rest->start(); !started)
         return StartFailure{ExitCode::Unavailable, started.error().message};
@@ -395,6 +398,10 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
                          {named.isEmpty() ? m_options.advertise.host : named.host,
                           named.port == 0 ? m_options.redisPort : named.port},
                          !named.isEmpty()};
+    m_redis->channels.subscriptions.bytesMax =
+        std::max(m_bufferBytesMax / 4, 3 * m_options.valueBytesMax);
+    m_redis->channels.members = m_node.get();
+    m_node->listen(std::bind_front(&redis::Channels::hear, &m_redis->channels));
     config.server.secondPort = redis::makePort(m_options.redisPort, *m_redis);
     config.api.process.redisStats = [this] {
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,
@@ -574,6 +581,8 @@ void DaemonApp::stopParts()
     }
     m_rest.reset();
     m_import.reset();
+    if (m_redis)
+        m_redis->channels.stop();
     m_node.reset();
     m_redis.reset();
     m_storage.reset();

@@ -18,6 +18,7 @@ dynakv_library(dynakv_cluster
         node_clock.h
         node_driver.h node_driver.cpp
         node_service.h node_service.cpp
+        note_relay.h note_relay.cpp
         persisted_state_codec.h persisted_state_codec.cpp
         send_queue.h send_queue.cpp
         socket_options.h socket_options.cpp

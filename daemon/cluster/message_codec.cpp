@@ -45,6 +45,8 @@ constexpr MessageType kTypes[] = {
     MessageType::PrepareReply,
     MessageType::CompactionRequest,
     MessageType::CompactionReply,
+    MessageType::NotesRequest,
+    MessageType::NotesReply,
 };
 static_assert(std::size(kTypes) == core::kMessageKinds);
 

@@ -49,6 +49,8 @@ enum class MessageType : quint8 {
     PrepareReply = 42,
     CompactionRequest = 43,
     CompactionReply = 44,
+    NotesRequest = 45,
+    NotesReply = 46,
 };
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.

@@ -460,4 +460,23 @@ void describe(Of<core::ChangesReply> auto &m, auto &&visit)
     visit(7, m.isLost);
 }
 
+void describe(Of<core::Opaque> auto &m, auto &&visit)
+{
+    visit(1, Bytes{m.bytes, core::kFrameBytesMax});
+}
+
+void describe(Of<core::NotesRequest> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+    visit(2, List{m.bodies, core::kNotesMax});
+    visit(3, List{m.missedTopics, core::kNotesMax});
+    visit(4, m.hasMissedOthers);
+}
+
+void describe(Of<core::NotesReply> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+    visit(2, List{m.answers, core::kNotesMax});
+}
+
 } // namespace dynakv::cluster::cbor

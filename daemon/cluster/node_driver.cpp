@@ -68,6 +68,9 @@ NodeDriver::NodeDriver(NodeServiceConfig config, table::Table &table,
     , m_follower(
           table, [this](core::NodeId member) { return m_node->linkTo(member); },
           [this](core::LinkId link, const core::Message &sent) { m_transport.send(link, sent); })
+    , m_relay(
+          [this](core::NodeId member) { return m_node->linkTo(member); },
+          [this](core::LinkId link, const core::Message &sent) { m_transport.send(link, sent); })
 {
     connect(&m_sourceTimer, &QTimer::timeout, this, &NodeDriver::answerFollowers);
     m_tick.setTimerType(Qt::PreciseTimer);
@@ -111,7 +114,10 @@ void NodeDriver::tick()
     std::vector<core::LinkId> busyLinks = m_transport.busyLinks();
     m_window.tick(!busyLinks.empty(), monotonicMs());
     if (!m_isTreeRebuilding) {
-        withEventsHeld([this] { m_follower.tick(); });
+        withEventsHeld([this] {
+            m_follower.tick();
+            m_relay.tick(monotonicMs());
+        });
         storage::FileStatus file = m_storage.keeper().status();
         enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
                             std::move(file.whyNotCompacted), file.diskFreeBytes, file.refusesCopies,
@@ -130,8 +136,10 @@ void NodeDriver::handleEvents()
     std::size_t handled = 0;
     while (handled < m_events.size() && !m_isTreeRebuilding && m_phase != Phase::Stopped) {
         core::Event event = std::move(m_events[handled++]); // Handling it may append to the list.
-        if (const auto *const received = std::get_if<core::Received>(&event))
+        if (const auto *const received = std::get_if<core::Received>(&event)) {
             passChanges(*received);
+            passNotes(*received);
+        }
         applyEffects(m_node->handle(std::move(event), currentTime()));
     }
     m_events.erase(m_events.begin(), m_events.begin() + static_cast<std::ptrdiff_t>(handled));
@@ -152,6 +160,38 @@ void NodeDriver::passChanges(const core::Received &received)
     m_source.receive(received.link, *request);
     if (!m_sourceTimer.isActive())
         m_sourceTimer.start(ChangeSource::kAnswerMs);
+}
+
+void NodeDriver::broadcast(const core::Note &note, core::Broadcaster::TakeAnswers done)
+{
+    withEventsHeld([&] { m_relay.add(note, std::move(done), monotonicMs()); });
+}
+
+/// Handles the messages of core::Broadcaster. Core only takes them as a sign of life.
+void NodeDriver::passNotes(const core::Received &received)
+{
+    if (const auto *const reply = std::get_if<core::NotesReply>(&received.message))
+        return m_relay.receive(m_node->peerAt(received.link), *reply, monotonicMs());
+    const auto *const request = std::get_if<core::NotesRequest>(&received.message);
+    if (!request || m_node->peerAt(received.link) == 0)
+        return;
+    core::HeardNotes heard{.hasMissedOthers = request->hasMissedOthers};
+    for (const core::Opaque &body : request->bodies)
+        heard.bodies.push_back(body.bytes);
+    for (const core::Opaque &topic : request->missedTopics)
+        heard.missedTopics.push_back(topic.bytes);
+    ++m_pendingCompletions;
+    m_listener(std::move(heard),
+               [this, link = received.link, id = request->id](const auto &answers) {
+                   core::NotesReply reply{id};
+                   for (const QByteArray &answer : answers)
+                       reply.answers.push_back({answer});
+                   m_inbox.post([this, link, reply = std::move(reply)] {
+                       --m_pendingCompletions;
+                       m_transport.send(link, reply);
+                       continueStop();
+                   });
+               });
 }
 
 void NodeDriver::answerFollowers()
@@ -397,6 +437,7 @@ void NodeDriver::publishView()
     m_clock = view.clock;
     m_source.setReadiness(view.readiness);
     m_follower.setView(view);
+    m_relay.setView(view);
     m_counts.traffic = m_transport.counts();
     static_cast<core::DriverCounts &>(view.counts) = m_counts;
     if (m_phase != Phase::Running)

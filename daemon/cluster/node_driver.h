@@ -6,6 +6,7 @@
 #include "daemon/cluster/erasure_compactor.h"
 #include "daemon/cluster/listing_worker.h"
 #include "daemon/cluster/node_service.h"
+#include "daemon/cluster/note_relay.h"
 #include "daemon/cluster/transport.h"
 #include "daemon/core/node.h"
 #include "shared/base/mailbox.h"
@@ -48,6 +49,9 @@ public:
     /// Passes \a calls to core in one event, see core::RequestedTogether.
     void submit(std::vector<core::Coordinator::Call<core::WriteRequest>> calls);
 
+    void broadcast(const core::Note &note, core::Broadcaster::TakeAnswers done);
+    void listen(core::Broadcaster::Listener listener) { m_listener = std::move(listener); }
+
     /// Waits up to 2 s for running requests, answers the remaining ones with an unknown outcome and
     /// closes the links. Calls \a stopped after the last completion of the storage worker.
     void stop(std::function<void()> stopped);
@@ -68,6 +72,7 @@ private:
     void tick();
     void handleEvents();
     void passChanges(const core::Received &received);
+    void passNotes(const core::Received &received);
     void answerFollowers();
     void withEventsHeld(const std::function<void()> &work);
     void applyEffects(core::Effects effects);
@@ -143,6 +148,8 @@ private:
     ChangeSource m_source;
     QTimer m_sourceTimer; ///< Runs only while other members follow.
     ChangeFollower m_follower;
+    NoteRelay m_relay;
+    core::Broadcaster::Listener m_listener = [](const auto &, const auto &reply) { reply({}); };
 };
 
 } // namespace dynakv::cluster

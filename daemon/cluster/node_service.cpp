@@ -184,6 +184,21 @@ void NodeService::stop()
     endThread();
 }
 
+void NodeService::broadcast(core::Note note, TakeAnswers done)
+{
+    m_inbox.post([this, note = std::move(note), done = std::move(done)]() mutable {
+        if (m_driver)
+            m_driver->broadcast(note, std::move(done));
+        else
+            done({});
+    });
+}
+
+void NodeService::listen(Listener listener)
+{
+    m_inbox.post([this, listener = std::move(listener)] { m_driver->listen(listener); });
+}
+
 void NodeService::publish(core::ClusterView view)
 {
     auto next = std::make_shared<const core::ClusterView>(std::move(view));

@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/backlog.h"
 #include "daemon/cluster/write_window.h"
+#include "daemon/core/broadcaster.h"
 #include "daemon/core/coordinator.h"
 #include "daemon/core/data/request_limit.h"
 #include "daemon/core/node.h"
@@ -55,7 +56,7 @@ struct NodeServiceConfig
 /// writes pass a WriteWindow.
 ///
 /// Thread: start() and stop() on the owner's thread; the Coordinator functions on any thread.
-class NodeService final : public core::Coordinator
+class NodeService final : public core::Coordinator, public core::Broadcaster
 {
 public:
     /// \a table and \a storage must outlive the service.
@@ -71,6 +72,10 @@ public:
 
     [[nodiscard]] std::shared_ptr<const core::ClusterView> clusterView() const override;
     [[nodiscard]] qint64 monoMs() const override;
+
+    void broadcast(core::Note note, TakeAnswers done) override;
+    /// Gives the notes of the other members to \a listener. The service must be running.
+    void listen(Listener listener);
 
 private:
     enum class Phase : quint8 { New, Running, Stopped };

@@ -4,6 +4,7 @@ find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 find_package(absl REQUIRED)
 dynakv_library(dynakv_core
     SOURCES
+        broadcaster.h
         data/cluster_counts.h
         data/cluster_view.h data/cluster_view.cpp
         data/effect.h data/effect.cpp

@@ -224,6 +224,11 @@ void Node::Impl::on(const Tick &tick)
         m_node.disk.waitEnded(m_now.monoMs);
     else if (m_node.disk.takeProbe(m_now.monoMs))
         m_node.saver.edit();
+    // Clients leave a node that has lost its majority, so the view must not show that late.
+    const auto onTime = std::ranges::count_if(m_node.links.byPeer(), [this](const auto &each) {
+        return m_node.detector.isOnTime(each.first, m_now.monoMs);
+    });
+    m_isViewDirty |= std::exchange(m_peersOnTime, onTime) > onTime;
     if (m_now.monoMs - m_viewMs >= kViewPeriodMs)
         m_isViewDirty = true; // Round trips and key counts are worth showing once a second.
 }

@@ -265,6 +265,7 @@ private:
     bool m_isViewDirty = false;
     bool m_isShownBehind = false;
     qint64 m_viewMs = 0;
+    qint64 m_peersOnTime = 0; ///< At the last tick.
 };
 
 } // namespace dynakv::core

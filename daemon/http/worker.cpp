@@ -28,7 +28,8 @@ int sweepIntervalMs(const ServerConfig &config)
 {
     const int shortest = std::min({config.headTimeoutMs, config.bodyGraceMs, config.idleTimeoutMs,
                                    config.writeStallMs, config.answerTimeoutMs, config.lingerMs});
-    return std::clamp(shortest / 4, 5, 500);
+    // The clients of the second port look for another node only when a sweep has closed them.
+    return std::clamp(shortest / 4, 5, config.secondPort.port != 0 ? 200 : 500);
 }
 
 } // namespace

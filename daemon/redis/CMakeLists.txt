@@ -5,11 +5,14 @@ find_path(LUA51_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 lua-5.1 REQUIRED)
 find_library(LUA51_LIBRARY NAMES lua5.1 lua-5.1 lua NAMES_PER_DIR REQUIRED)
 dynakv_library(dynakv_redis
     SOURCES
+        channel_names.h channel_names.cpp
+        channels.h channels.cpp
         collection_commands.h collection_commands.cpp
         hash_commands.cpp list_commands.cpp set_commands.cpp sorted_set_commands.cpp
         command_log.h command_log.cpp
         command_reader.h command_reader.cpp
         commands.h commands.cpp
+        config_command.cpp
         connection.h connection.cpp
         connection_commands.cpp
         context.h
@@ -28,9 +31,11 @@ dynakv_library(dynakv_redis
         lua_sandbox.h lua_sandbox.cpp
         lua_values.h
         new_scripts.h
+        notifications.h notifications.cpp
         numbers.h numbers.cpp
         pipeline.h pipeline.cpp
         program.h program.cpp
+        publication.h
         random_entries.h random_entries.cpp
         refusals.h refusals.cpp
         resp.h resp.cpp
@@ -38,7 +43,7 @@ dynakv_library(dynakv_redis
         script_budget.h
         script_commands.cpp
         script_run.h script_functions.cpp script_replies.cpp
-        sentinel.h sentinel_commands.cpp
+        sentinel.h sentinel.cpp sentinel_commands.cpp
         session.h session.cpp
         key_context.h key_context.cpp
         sort_command.cpp
@@ -46,6 +51,7 @@ dynakv_library(dynakv_redis
         split_commands.h split_commands.cpp
         store.h store.cpp
         subscribe_commands.cpp
+        subscriptions.h subscriptions.cpp
         transaction_commands.cpp
         unsupported_commands.h unsupported_commands.cpp
         upgrade.h upgrade.cpp

@@ -43,6 +43,7 @@ Connection::Connection(qintptr descriptor, http::Worker &worker, Context &contex
     // Otherwise the connection of a vanished machine would stay forever.
     net::keepAlive(descriptor);
     m_session->localHost = net::localHostOf(descriptor);
+    (void)hasLostMajority();
     if (!isProtected())
         identify(security::unlimitedRights());
     connect(&m_client, &http::ClientSocket::readable, this, [this] {
@@ -256,8 +257,8 @@ void Connection::sweep(qint64 nowMs)
     if (hasLostToken())
         return close();
     m_session->sweep(nowMs, m_worker.config().bodyPauseMsMax);
-    if (!m_session->hasEnded() && m_majorityWait.isOver(m_context.coordinator)) {
-        m_session->end();
+    if (!m_session->hasEnded() && hasLostMajority()) {
+        m_session->abandon();
         return pump();
     }
     if (m_awaitsNode || !m_hasInputSpace)
@@ -278,6 +279,12 @@ void Connection::sweep(qint64 nowMs)
         m_worker.metrics().addCut(*cut);
         close();
     }
+}
+
+bool Connection::hasLostMajority()
+{
+    return m_majorityWait.isOver(*m_context.coordinator.clusterView(),
+                                 m_context.coordinator.monoMs());
 }
 
 bool Connection::isProtected() const

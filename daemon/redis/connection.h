@@ -47,6 +47,7 @@ private:
     [[nodiscard]] bool isBackedUp() const;
     [[nodiscard]] qsizetype aheadBytesMax() const;
     [[nodiscard]] bool hasLostToken() const;
+    [[nodiscard]] bool hasLostMajority();
     [[nodiscard]] bool authenticate();
     [[nodiscard]] bool isAbandoned(const Args &args);
     void finish();

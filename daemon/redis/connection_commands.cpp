@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/glob.h"
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/session.h"
 #include "daemon/redis/key_context.h"
@@ -161,32 +160,6 @@ void handlers::client(Args &args, Session &session)
             reply.bulk(session.state.name);
     } else if (what == "setinfo" || setName(args[2], session))
         reply.ok();
-}
-
-void handlers::config(Args &args, Session &session)
-{
-    if (!isWord(args[1], "get"))
-        return session.reject(unknownSubcommand(args));
-    if (args.size() < 3)
-        return session.reject(wrongArity("config|get"));
-    std::vector<std::pair<QByteArray, QByteArray>> settings{
-        {"appendonly", "yes"},
-        {"databases", QByteArray::number(kDatabases)},
-        {"maxmemory-policy", "noeviction"},
-        {"proto-max-bulk-len", QByteArray::number(session.context.valueBytesMax)},
-        {"save", ""},
-        {"timeout", "0"}};
-    std::erase_if(settings, [&args](const auto &setting) {
-        return std::none_of(args.begin() + 2, args.end(), [&setting](const QByteArray &pattern) {
-            return pattern.size() <= 64 && matchesGlob(pattern.toLower(), setting.first);
-        });
-    });
-    Reply reply = session.reply();
-    reply.map(std::ssize(settings));
-    for (const auto &[name, value] : settings) {
-        reply.bulk(name);
-        reply.bulk(value);
-    }
 }
 
 void handlers::command(Args &args, Session &session)

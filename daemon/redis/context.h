@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
+#include "daemon/redis/channels.h"
 #include "daemon/redis/commands.h"
 #include "daemon/redis/new_scripts.h"
 #include "daemon/redis/sentinel.h"
@@ -36,6 +37,7 @@ struct Context
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     NewScripts newScripts = {};
     SentinelConfig sentinel = {};
+    Channels channels{table, coordinator, wallMs};
 
     std::atomic<qint64> lastClientId = 0;
     std::atomic<int> clients = 0; ///< Connections that may send commands now.

@@ -32,11 +32,14 @@ SessionHandler runSplit, prepareMsetnx, moveKey;
 KeyHandler expire, pexpire, expireat, pexpireat, ttl, pttl, expiretime, pexpiretime, persist;
 // connection_commands.cpp
 KeyHandler ping, echo, time;
-SessionHandler hello, auth, select, client, info, config, command, quit, reset;
+SessionHandler hello, auth, select, client, info, command, quit, reset;
+// config_command.cpp
+SessionHandler config;
 // sentinel_commands.cpp
 SessionHandler sentinel, role;
 // subscribe_commands.cpp
-SessionHandler subscribe, psubscribe, unsubscribe, punsubscribe;
+KeyHandler publishLater;
+SessionHandler publish, pubsub, subscribe, psubscribe, unsubscribe, punsubscribe;
 // database_commands.cpp
 SessionHandler scan, keys, dbsize, flushdb, flushall;
 // transaction_commands.cpp

@@ -25,7 +25,9 @@ QByteArray infoField(const char *name, qint64 value)
 
 QByteArray serverSection(const Session &session)
 {
-    return infoField("redis_version", kRedisVersion) + infoField("redis_mode", "standalone") +
+    return infoField("redis_version", kRedisVersion) +
+           infoField("redis_mode",
+                     session.state.isSentinel.value_or(false) ? "sentinel" : "standalone") +
            infoField("server_name", "dynakv") +
            infoField("dynakv_version", session.context.programVersion);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/update.h"
+#include "daemon/redis/publication.h"
 #include "daemon/redis/refusals.h"
 #include "daemon/redis/resp.h"
 #include "daemon/redis/script_budget.h"
@@ -81,6 +82,9 @@ public:
     bool needsMoreEffort = false;
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
+    QByteArray channelGrant = {}; ///< See Program.
+    std::vector<Publication> published = {};
+    qsizetype publishedBytes = 0;
     ScriptBudget budget;            ///< All scripts that run in this context share this budget.
     CallRefusals callRefusals = {}; ///< Scripts add the reply of each command that they call.
 

@@ -22,6 +22,37 @@ qsizetype bytesOf(const Pipeline::Task &task)
            redis::bytesOf(task.plainWrite) + Pipeline::kTaskBytes;
 }
 
+qsizetype bytesOf(const Publication &each)
+{
+    return each.channel.size() + each.message.size() + Pipeline::kTaskBytes;
+}
+
+/// The number of receivers for each part of an answer, and each Publication::place.
+using Receivers = std::map<std::size_t, std::map<qint64, qint64>>;
+
+/// Returns the reply \a part with the numbers of \a receivers in their places.
+QByteArray withReceivers(const QByteArray &part, const Receivers::mapped_type &receivers)
+{
+    QByteArray filled;
+    Reply reply(filled, false);
+    if (receivers.contains(Publication::kWholeReply)) {
+        reply.integer(receivers.at(Publication::kWholeReply));
+        return filled;
+    }
+    const auto elements =
+        receivers.rbegin()->first >= 0 ? elementsOf(part) : std::vector<QByteArrayView>();
+    if (elements.empty())
+        return part;
+    reply.array(std::ssize(elements));
+    for (qint64 place = 0; const QByteArrayView element : elements) {
+        if (const auto found = receivers.find(place++); found != receivers.end())
+            reply.integer(found->second);
+        else
+            reply.encoded(element);
+    }
+    return filled;
+}
+
 } // namespace
 
 Pipeline::Pipeline(Store &store, QByteArray &output, PipelineHost &host, CommandLog &log)
@@ -49,12 +80,15 @@ void Pipeline::answer(QByteArrayView reply)
 
 void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
 {
+    if (m_isAbandoned)
+        return answer(errorReply(kNoMajority));
     m_answers.push_back({.parts = std::vector<QByteArray>(tasks.size()),
                          .missing = tasks.size(),
                          .join = std::move(join),
                          .hasWrite = std::ranges::any_of(tasks, &Task::isWrite),
                          .trace = trace});
     m_answers.back().trace->beginWaiting();
+    countWaiting(m_answers.back());
     for (std::size_t part = 0; Task & task : tasks) {
         const qsizetype bytes = bytesOf(task);
         m_commandBytes += bytes;
@@ -65,8 +99,36 @@ void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
     }
 }
 
+void Pipeline::countWaiting(Answer &added)
+{
+    added.number = ++m_lastNumber;
+    added.hasTasks = true;
+    const int waiting = ++(added.hasWrite ? m_writes : m_reads);
+    m_hasBulk = added.isBulk = waiting >= kBulkCommands;
+    if (waiting != kBulkCommands)
+        return;
+    for (Answer &answer : m_answers)
+        answer.isBulk |= answer.hasWrite == added.hasWrite;
+    unblock();
+}
+
+void Pipeline::unblock()
+{
+    m_ready.insert(m_ready.end(), m_blocked.begin(), m_blocked.end());
+    m_blocked.clear();
+}
+
+void Pipeline::publish(const QByteArray &channel, const QByteArray &message,
+                       const CommandTrace &trace)
+{
+    m_answers.push_back({.parts = {{}}, .trace = trace, .number = ++m_lastNumber});
+    m_answers.back().trace->beginWaiting();
+    keep(m_answers.back(), 0, {channel, message, Publication::kWholeReply});
+}
+
 void Pipeline::start()
 {
+    sendMessages();
     std::vector<core::WriteRequest> writes;
     std::vector<QByteArray> replies;
     qsizetype readBytes = 0;
@@ -75,6 +137,10 @@ void Pipeline::start()
          m_ready.pop_front()) {
         Lane &lane = m_lanes[m_ready.front()];
         const Waiting &first = lane.front();
+        if (!first.answer->isBulk && !isFirst(*first.answer)) {
+            m_blocked.push_back(m_ready.front());
+            continue;
+        }
         const bool isRefused = m_isStopping && first.answer->parts.size() == 1;
         core::Change change = lane.size() == 1 && !first.plainWrite.empty() && !isRefused
                                   ? runPlainWrite(first.program, first.plainWrite, m_store.wallMs())
@@ -133,12 +199,19 @@ Pipeline::Run Pipeline::nextRun(const Lane &lane) const
     const qsizetype eachBytes = (first.isHeavy() ? kHeavyReplyBytes : kReplyBytes) +
                                 (mayReturnValue ? m_store.valueBytesHere(first.program.key) : 0);
     Run run{first.program.key, 1, eachBytes};
+    bool isInOrder = isFirst(*first.answer);
     // Tasks share a run only while their replies are small, so that none is refused for the others.
     for (qsizetype bytes = first.program.commands.size(); run.tasks < lane.size(); ++run.tasks) {
         const Waiting &next = lane[run.tasks];
+        const Answer &before = *lane[run.tasks - 1].answer;
+        isInOrder &= next.answer == &before ||
+                     (before.parts.size() == 1 && next.answer->number == before.number + 1);
+        if (!isInOrder && !next.answer->isBulk)
+            break;
         bytes += next.program.commands.size();
-        if (first.isHeavy() || next.isHeavy() || next.isWrite != first.isWrite ||
-            bytes > kSharedBytesMax || run.freeBytes + eachBytes >= base::Reservation::kStepBytes)
+        if (first.isHeavy() || next.isHeavy() || first.isDeletion || next.isDeletion ||
+            next.isWrite != first.isWrite || bytes > kSharedBytesMax ||
+            run.freeBytes + eachBytes >= base::Reservation::kStepBytes)
             break;
         run.freeBytes += eachBytes;
     }
@@ -156,7 +229,7 @@ void Pipeline::begin(const Lane &lane, const Run &run)
     if (lane.front().isWrite) {
         program.replyBytesMax = run.freeBytes;
         return m_store.update(program, [this, run](const Store::Replies &got, auto &error) {
-            if (got.neededBytes > 0)
+            if (got.neededBytes > 0 && !m_isAbandoned)
                 return repeat(run, got.neededBytes);
             finish(run, got.replies, error);
         });
@@ -164,7 +237,8 @@ void Pipeline::begin(const Lane &lane, const Run &run)
     m_store.read(run.key, [this, program, run](const Store::Found &found, auto &error) {
         if (!error.isEmpty())
             return finish(run, {}, error);
-        finishRead(run, runAsRead(program, found.live(), found.wallMs, found.tagClock));
+        if (!m_isAbandoned)
+            finishRead(run, runAsRead(program, found.live(), found.wallMs, found.tagClock));
     });
 }
 
@@ -197,8 +271,11 @@ void Pipeline::repeat(const Run &run, qsizetype neededBytes)
 
 void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &error)
 {
+    if (m_isAbandoned)
+        return;
     m_replyBytes -= run.freeBytes;
     std::vector<QByteArrayView> parts = splitReplies(replies);
+    std::vector<Publication> messages = takePublications(parts);
     QByteArray failure;
     if (!error.isEmpty() || parts.empty() || parts.size() > run.tasks) {
         failure = errorReply(error.isEmpty() ? "ERR outcome unknown: a member's reply is invalid"
@@ -207,8 +284,16 @@ void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &
     }
     const auto at = m_lanes.find(run.key);
     Lane &lane = *at;
+    // Only a script or a transaction publishes, and those share no run.
+    for (Publication &message : failure.isEmpty() ? messages : std::span<Publication>())
+        keep(*lane.front().answer, lane.front().part, std::move(message));
     for (std::size_t i = 0; i < parts.size(); ++i)
         fill(lane[i], parts[i]);
+    // A transaction that has failed at one of its keys publishes nothing.
+    if (Answer &answer = *lane.front().answer; !answer.error.isEmpty()) {
+        for (const auto &[message, part] : std::exchange(answer.messages, {}))
+            m_commandBytes -= bytesOf(message);
+    }
     lane.erase(lane.begin(), lane.begin() + std::ssize(parts));
     if (lane.empty())
         m_lanes.erase(at);
@@ -244,10 +329,75 @@ void Pipeline::fill(const Waiting &task, QByteArrayView reply)
     }
 }
 
+void Pipeline::keep(Answer &answer, std::size_t part, Publication message)
+{
+    m_commandBytes += bytesOf(message);
+    answer.messages.emplace_back(std::move(message), part);
+}
+
+/// Sends the messages of the first answers that have ended, all in one note.
+void Pipeline::sendMessages()
+{
+    if (m_isPublishing || isIdle() || m_answers.front().messages.empty())
+        return;
+    std::vector<Publication> messages;
+    qsizetype bytes = 0;
+    for (const Answer &answer : m_answers) {
+        if (answer.missing > 0 || bytes >= kPipelineBytesMax)
+            break;
+        for (const auto &[message, part] : answer.messages)
+            bytes += bytesOf(messages.emplace_back(message));
+    }
+    m_isPublishing = !messages.empty();
+    if (m_isPublishing)
+        m_store.publish(messages, [this](const auto &counts) { countReceivers(counts); });
+}
+
+void Pipeline::countReceivers(std::span<const qint64> counts)
+{
+    m_isPublishing = false;
+    for (auto answer = m_answers.begin(); !counts.empty() && answer != m_answers.end(); ++answer) {
+        Receivers receivers;
+        for (const auto &[message, part] : std::exchange(answer->messages, {})) {
+            m_commandBytes -= bytesOf(message);
+            receivers[part][message.place] = counts.front();
+            counts = counts.subspan(1);
+        }
+        for (const auto &[part, ofPart] : receivers)
+            answer->parts[part] = withReceivers(answer->parts[part], ofPart);
+    }
+    sendFinished();
+    m_host.progressed();
+}
+
+void Pipeline::abandon()
+{
+    for (Answer &answer : m_answers) {
+        if (answer.error.isEmpty() && (answer.missing > 0 || !answer.messages.empty())) {
+            answer.error = errorReply(
+                answer.hasWrite || !answer.messages.empty()
+                    ? "ERR outcome unknown: the command may still take effect; this node reaches "
+                      "no majority"
+                    : kNoMajority);
+        }
+        answer.missing = 0;
+        answer.messages.clear();
+    }
+    sendFinished();
+    m_isAbandoned = true;
+    m_ready.clear();
+    m_blocked.clear();
+    m_lanes.clear();
+}
+
 void Pipeline::sendFinished()
 {
-    for (; !m_answers.empty() && m_answers.front().missing == 0; m_answers.pop_front()) {
+    for (; !isIdle() && m_answers.front().missing == 0 && m_answers.front().messages.empty();
+         m_answers.pop_front()) {
         const Answer &answer = m_answers.front();
+        if (answer.hasTasks)
+            --(answer.hasWrite ? m_writes : m_reads);
+        unblock();
         m_replyBytes -= answer.bytes;
         const qsizetype begin = m_output.size();
         Reply reply(m_output, false);

@@ -11,6 +11,7 @@
 namespace dynakv::redis {
 
 inline constexpr char kStopping[] = "TRYAGAIN this node is stopping; nothing was changed";
+inline constexpr char kNoMajority[] = "TRYAGAIN this node reaches no majority";
 inline constexpr char kNoSpace[] =
     "TRYAGAIN too many large commands and replies are under way; nothing was changed";
 
@@ -28,10 +29,11 @@ protected:
     ~PipelineHost() = default;
 };
 
-/// The commands of one connection that are under way. Different keys run at the same time. The
-/// commands of one key keep their order, and those that wait share one update. Replies leave in
-/// order. A plain write that is the only command of its key needs no update, which saves a round of
-/// Paxos.
+/// The commands of one connection that are under way. A command begins when the earlier ones have
+/// ended. But if kBulkCommands writes wait, they are a bulk load, in which different keys run at
+/// the same time. The same holds for reads. The commands of one key always keep their order, and
+/// neighbours share one update. A plain write that is the only command of its key needs no update,
+/// which saves a round of Paxos. Replies and published messages leave in order.
 ///
 /// A task begins when there is space for its reply. Until then it waits for the earlier replies to
 /// leave. If there are none, it is refused.
@@ -49,6 +51,7 @@ public:
         /// update.
         Args plainWrite = {};
         bool returnsValue = false; ///< See Command::Returns.
+        bool isDeletion = false;   ///< A shared update would hide it from the notifications.
 
         /// Whether it can take long, or have a large reply.
         [[nodiscard]] bool isHeavy() const
@@ -56,6 +59,7 @@ public:
             return returnsValue || program.effort != core::Effort::Light;
         }
     };
+    static constexpr int kBulkCommands = 16;
     /// The memory that a task takes besides its key and its commands.
     static constexpr qsizetype kTaskBytes = 400;
     /// Writes one reply for those of several tasks, of which none is an error. Empty: the reply is
@@ -70,21 +74,25 @@ public:
     /// Adds a reply that waits for \a tasks. There must be at least one. The log gets that reply
     /// with \a trace.
     void add(std::span<Task> tasks, Join join, const CommandTrace &trace);
+    /// Adds a PUBLISH, whose message leaves when the earlier commands have ended.
+    void publish(const QByteArray &channel, const QByteArray &message, const CommandTrace &trace);
     /// Begins the tasks that can run now.
     void start();
     /// Makes start() refuse the commands that have not begun, because the node stops. A command
     /// with several keys still runs, since some of them may have been changed.
     void stop() { m_isStopping = true; }
+    /// Answers each command now, without waiting for its outcome. Later ones are refused.
+    void abandon();
 
     [[nodiscard]] bool isStopping() const { return m_isStopping; }
     [[nodiscard]] bool isIdle() const { return m_answers.empty(); }
     [[nodiscard]] bool isFull() const;
     /// Whether the last start() has left a task that lacks space for its reply.
     [[nodiscard]] bool waitsForSpace() const { return m_waitsForSpace; }
-    /// Whether a task for \a key has not ended yet.
-    [[nodiscard]] bool has(const QByteArray &key) const
+    /// Whether a new read of \a key may run before the commands that wait.
+    [[nodiscard]] bool letsReadPass(const QByteArray &key) const
     {
-        return !m_lanes.isEmpty() && m_lanes.contains(key);
+        return m_lanes.isEmpty() || (m_hasBulk && !m_lanes.contains(key));
     }
     [[nodiscard]] qsizetype commandBytes() const { return m_commandBytes; }
     /// Returns the size of the replies that wait for earlier ones, and of those that are expected.
@@ -100,6 +108,11 @@ private:
         qsizetype bytes = 0;                    ///< The size of the parts.
         QByteArray error = {};                  ///< Replaces the parts.
         std::optional<CommandTrace> trace = {}; ///< Nothing for a reply from answer().
+        quint64 number = 0; ///< Counts the answers with tasks or messages. 0: it has neither.
+        bool hasTasks = false;
+        bool isBulk = false;
+        /// The messages that have to leave before the reply, each with the index of its part.
+        std::vector<std::pair<Publication, std::size_t>> messages = {};
     };
     struct Waiting : Task
     {
@@ -117,6 +130,9 @@ private:
         qsizetype freeBytes = 0; ///< Reserved for the replies.
     };
 
+    void countWaiting(Answer &added);
+    [[nodiscard]] bool isFirst(const Answer &answer) const { return &answer == &m_answers.front(); }
+    void unblock();
     [[nodiscard]] Run nextRun(const Lane &lane) const;
     void put(std::vector<core::WriteRequest> writes, std::vector<QByteArray> replies);
     void begin(const Lane &lane, const Run &run);
@@ -124,6 +140,9 @@ private:
     void repeat(const Run &run, qsizetype neededBytes);
     void finish(const Run &run, QByteArrayView replies, const QByteArray &error);
     void fill(const Waiting &task, QByteArrayView reply);
+    void keep(Answer &answer, std::size_t part, Publication message);
+    void sendMessages();
+    void countReceivers(std::span<const qint64> counts);
     void sendFinished();
 
     Store &m_store;
@@ -133,6 +152,13 @@ private:
     std::deque<Answer> m_answers = {};
     QHash<QByteArray, Lane> m_lanes = {}; ///< The tasks of each key. The first ones may be running.
     std::deque<QByteArray> m_ready = {};  ///< Keys with tasks of which none is running.
+    std::deque<QByteArray> m_blocked = {}; ///< The same, if they wait for earlier commands.
+    quint64 m_lastNumber = 0;
+    int m_reads = 0; ///< The number of answers with tasks that only read.
+    int m_writes = 0;
+    bool m_hasBulk = false; ///< The last answer with tasks is a part of a bulk load.
+    bool m_isPublishing = false;
+    bool m_isAbandoned = false;
     bool m_isStopping = false;
     bool m_waitsForSpace = false;
     int m_running = 0;

@@ -15,6 +15,8 @@ namespace {
 /// Each reply follows its size, in little-endian order.
 constexpr qsizetype kSizeBytes = sizeof(quint32);
 constexpr qsizetype kUsualRepliesBytes = 32;
+/// Begins the part behind the replies that has the publications. No reply begins like this.
+constexpr char kPublicationsMark = '@';
 /// A transaction that handles more needs core::Effort::Long.
 constexpr qsizetype kShortRunBytesMax = 2 * core::kShortBytesMax;
 constexpr char kTooLong[] = "ERR the transaction handles more than 16 MiB; nothing was changed";
@@ -50,7 +52,10 @@ void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply
     qsizetype grownBytes = 0;
     for (const Args &args : queued) {
         const qsizetype before = keyContext.value().size();
+        const std::size_t published = keyContext.published.size();
         runCommand(args, keyContext, reply);
+        if (keyContext.published.size() > published && isWord(args[0], "publish"))
+            keyContext.published.back().place = &args - queued.data();
         grownBytes += std::max<qsizetype>(keyContext.value().size() - before, 0);
         if (grownBytes + keyContext.collectionWork() + reply.bytes() > bytesMax &&
             keyContext.fault.isEmpty())
@@ -64,6 +69,7 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext, quint64 tagC
 {
     QByteArray replies;
     Reply reply(replies, program.isResp3);
+    keyContext.channelGrant = program.channelGrant;
     if (!program.watched.isEmpty() && !keyContext.beganIn(program.watched, tagClock)) {
         appendSized(replies, [&] { reply.nullArray(); });
     } else if (program.isTransaction) {
@@ -76,6 +82,13 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext, quint64 tagC
             if (valueBytes + keyContext.collectionWork() + replies.size() >= core::kGroupBytesMax)
                 break;
         }
+    }
+    if (!keyContext.published.empty()) {
+        appendSized(replies, [&] {
+            replies += kPublicationsMark;
+            for (const auto &[channel, message, place] : keyContext.published)
+                appendCommand(replies, {channel, message, QByteArray::number(place)});
+        });
     }
     return keyContext.fault.isEmpty() ? replies : onlyError(keyContext.fault);
 }
@@ -120,32 +133,43 @@ void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
         keyContext.run(*command, args, reply);
 }
 
-/// The field for the content type is free in an update, so it has the watched state.
+/// The field for the content type is free in an update, so it has the watched state. A grant comes
+/// before the commands, and a fifth argument is its size.
 core::WriteRequest toUpdate(const Program &program)
 {
-    return {.key = program.key,
-            .value = program.commands,
-            .contentType = program.watched,
-            .concern = core::kDefaultWriteConcern,
-            .function = QByteArray::fromRawData(kUpdateFunction, sizeof(kUpdateFunction) - 1),
-            .arguments = {program.isResp3, program.valueBytesMax, program.isTransaction,
-                          program.replyBytesMax},
-            .effort = program.effort};
+    core::WriteRequest write{
+        .key = program.key,
+        .value = program.commands,
+        .contentType = program.watched,
+        .concern = core::kDefaultWriteConcern,
+        .function = QByteArray::fromRawData(kUpdateFunction, sizeof(kUpdateFunction) - 1),
+        .arguments = {program.isResp3, program.valueBytesMax, program.isTransaction,
+                      program.replyBytesMax},
+        .effort = program.effort};
+    if (!program.channelGrant.isEmpty()) {
+        write.value = program.channelGrant + program.commands;
+        write.arguments.push_back(program.channelGrant.size());
+    }
+    return write;
 }
 
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
                          quint64 tagClock)
 {
-    if (write.arguments.size() != 4)
+    if (write.arguments.size() != 4 && write.arguments.size() != 5)
         return {.reply = onlyError("ERR the update has the wrong number of arguments")};
+    const qsizetype grantBytes = write.arguments.size() == 5
+                                     ? std::clamp<qint64>(write.arguments[4], 0, write.value.size())
+                                     : 0;
     const Program program{write.key,
-                          write.value,
+                          write.value.mid(grantBytes),
                           write.arguments[0] != 0,
                           std::clamp<qint64>(write.arguments[1], 0, base::limits::kValueBytesMax),
                           write.arguments[2] != 0,
                           write.contentType,
                           write.effort,
-                          std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax)};
+                          std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax),
+                          write.value.left(grantBytes)};
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
     QByteArray replies = runOnKey(program, keyContext, tagClock);
     return changeOf(program, keyContext, std::move(replies));
@@ -182,6 +206,18 @@ std::vector<QByteArrayView> splitReplies(QByteArrayView replies)
         replies = replies.sliced(kSizeBytes + size);
     }
     return replies.isEmpty() ? all : std::vector<QByteArrayView>();
+}
+
+std::vector<Publication> takePublications(std::vector<QByteArrayView> &replies)
+{
+    std::vector<Publication> all;
+    if (replies.empty() || !replies.back().startsWith(kPublicationsMark))
+        return all;
+    CommandReader reader(replies.back().sliced(1).toByteArray());
+    replies.pop_back();
+    for (auto words = reader.next(); words && words->size() == 3; words = reader.next())
+        all.push_back({words->at(0), words->at(1), words->at(2).toLongLong()});
+    return all;
 }
 
 } // namespace dynakv::redis

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/update.h"
+#include "daemon/redis/publication.h"
 #include "daemon/redis/resp.h"
 #include "shared/base/limits.h"
 
@@ -27,6 +28,9 @@ struct Program
     /// The memory that is reserved for the replies. If they need more, the update is rejected, and
     /// its reply is the least size that they need, in decimal digits.
     qsizetype replyBytesMax = base::limits::kValueBytesMax;
+    /// What a script or a transaction may publish, see channelGrantOf(). Empty: nothing, because
+    /// a member is not upgraded yet.
+    QByteArray channelGrant = {};
 };
 
 /// The name of runAsUpdate() among the core::UpdateFunctions.
@@ -45,6 +49,9 @@ std::optional<QByteArray> runAsRead(const Program &program, const core::Record *
                                     quint64 tagClock);
 /// Returns the single replies. Empty if \a replies has another form.
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies);
+/// Removes what the program has published from the result of splitReplies(), and returns it. The
+/// node of the client sends that on, because a home can run a program several times.
+std::vector<Publication> takePublications(std::vector<QByteArrayView> &replies);
 
 /// Runs a command of a program or a script. Checks its name, its words and its keys.
 void runCommand(const Args &args, KeyContext &keyContext, Reply &reply);

@@ -20,7 +20,7 @@ struct RefusalKind
     const char *name = nullptr;
     const char *reason = nullptr; ///< A clause for the log. The error itself can have a value.
     /// An error has this kind if it contains one of these. One with `-` matches only at the start.
-    std::array<QByteArrayView, 10> marks = {};
+    std::array<QByteArrayView, 9> marks = {};
 };
 
 /// Also the kind of each other `ERR` that names DynaKV.
@@ -48,12 +48,10 @@ constexpr RefusalKind kRefusalKinds[] = {
       "pattern is too long", "invalid bulk length", "invalid multibulk length",
       "a channel has at most", "a connection has at most", "publishes at most"}},
     {"connections", "there are more clients than --max-connections allows", {"max number of"}},
-    {"older_member",
-     "a member is not upgraded yet",
-     {"when all members are upgraded", "needs feature level"}},
-    {kOtherRefusal,
-     "DynaKV differs from Redis there",
-     {"only the nodes publish", "--redis-advertise"}},
+    {"missed_message", "it has missed a message and was closed", {"subscriber has missed"}},
+    {"notifications", "DynaKV has only the notifications del and expired", {"other notifications"}},
+    {"older_member", "a member is not upgraded yet", {"when all members are upgraded"}},
+    {kOtherRefusal, "DynaKV differs from Redis there", {"--redis-advertise"}},
 };
 
 /// Returns the part of \a text between \a before and the next \a after. Empty if there is none.

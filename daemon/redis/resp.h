@@ -55,6 +55,8 @@ public:
     void nullArray() { m_wire += m_isResp3 ? "_\r\n" : "*-1\r\n"; }
     /// Begins an array. Its elements follow.
     void array(qint64 size) { head('*', size); }
+    /// Begins an array that is no reply to a command. RESP3 has its own type for it.
+    void push(qint64 size) { head(m_isResp3 ? '>' : '*', size); }
     /// Begins a map. Its keys and values follow in turn.
     void map(qint64 size) { m_isResp3 ? head('%', size) : head('*', 2 * size); }
     /// Begins a set. Its members follow.

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/redis/commands.h"
+#include "daemon/core/data/cluster_view.h"
 #include "shared/base/endpoint.h"
 
-#include <set>
+#include <map>
 
-namespace dynakv::core {
-class Coordinator;
-}
-
-/// Each node answers as a Sentinel, and names itself as the primary while it reaches a majority.
-/// Otherwise it names no primary, and so the client asks the next node.
+/// Each node answers as a Sentinel, and names itself as the primary while it serves. Otherwise it
+/// names no primary, and so the client asks the next node.
 namespace dynakv::redis {
 
 struct SentinelConfig
@@ -21,35 +17,59 @@ struct SentinelConfig
     base::Endpoint address = {};
     /// Behind NAT, clients cannot use the addresses of the other members, so none are listed.
     bool isBehindNat = false;
+
+    /// A second name, for which all nodes name the same primary.
+    [[nodiscard]] QByteArray commonService() const { return service + "-common"; }
+    /// Returns this node's address for a client that has connected to \a localHost.
+    [[nodiscard]] base::Endpoint ownAddress(const QByteArray &localHost) const
+    {
+        return {address.isEmpty() ? localHost : address.host, address.port};
+    }
 };
 
-/// The subscriptions of one client. Only Sentinel's own channels are allowed, which limits their
-/// number. The node never publishes on them.
-struct Subscriptions
+/// In a large cluster, two dead nodes leave some partitions without a majority. The other nodes
+/// still serve most keys, and none of them is better. So most members must be out of reach too.
+bool lacksMajority(const core::ClusterView &view);
+/// Returns whether this node names itself.
+bool serves(const core::ClusterView &view);
+/// Returns the Redis address of \a member. Only a member with a link has told its port.
+std::optional<base::Endpoint> redisAddressOf(const core::MemberView &member);
+/// The members that serve, with their Redis addresses. The first is the common primary.
+using ServingMembers = std::map<core::NodeId, base::Endpoint>;
+ServingMembers servingMembers(const core::ClusterView &view);
+
+/// Finds the failovers that one subscriber has to hear of. No node knows whose client it is, so
+/// each member that stops serving counts.
+class SwitchWatch
 {
-    std::set<QByteArray> channels = {};
-    std::set<QByteArray> patterns = {};
+public:
+    SwitchWatch() = default;
+    explicit SwitchWatch(const core::ClusterView &view)
+        : m_serving(servingMembers(view))
+    {
+    }
 
-    [[nodiscard]] qint64 count() const { return std::ssize(channels) + std::ssize(patterns); }
+    /// Returns the messages for `+switch-master` since the last call.
+    std::vector<QByteArray> follow(const core::ClusterView &view, const SentinelConfig &config,
+                                   const QByteArray &localHost);
+
+private:
+    ServingMembers m_serving = {};
 };
 
-/// Answers \a command if a subscription changes its reply, as in RESP2. Returns whether it did.
-bool answerSubscriber(const Command &command, const Args &args, Session &session);
-
-/// Decides when a node without a majority closes a connection. A client looks for another node only
-/// after that. Each connection has its own wait, so a new client still gets its replies.
-///
-/// Thread: the connection's.
+/// Decides when a node without a majority closes a connection, because a client looks for another
+/// node only after that. One that has seen a majority closes immediately. A newer one still gets
+/// its replies for kWaitMs.
 class MajorityWait
 {
 public:
     static constexpr qint64 kWaitMs = 3000;
 
-    /// Returns whether \a node has lacked a majority at each call for kWaitMs. Call it regularly.
-    [[nodiscard]] bool isOver(const core::Coordinator &node);
+    /// Call it when the connection opens, and then regularly.
+    [[nodiscard]] bool isOver(const core::ClusterView &view, qint64 nowMs);
 
 private:
-    std::optional<qint64> m_sinceMs = {};
+    std::optional<qint64> m_endMs = {};
 };
 
 } // namespace dynakv::redis

@@ -11,51 +11,38 @@ namespace {
 
 using SentinelFields = std::vector<std::pair<const char *, QByteArray>>;
 
-/// In a large cluster, two dead nodes leave some partitions without a majority. The other nodes
-/// still serve most keys, and none of them is better. So most members must be out of reach too.
-bool lacksMajority(const core::ClusterView &view)
+struct Primary
 {
-    using core::MemberState;
-    if (view.readiness == core::Readiness::Left)
-        return true;
-    if (view.ownProblem(core::ProblemKind::NoMajority) == nullptr)
-        return false;
-    const auto self = std::ranges::find_if(view.members, &core::MemberView::isSelf);
-    int present = 0;
-    int reached = 0;
-    for (const core::MemberView &member : view.members) {
-        const bool isUp = member.state == MemberState::Alive &&
-                          std::ranges::count(self->unreached, member.id) == 0;
-        present += member.state != MemberState::Left ? 1 : 0;
-        reached += member.isSelf || isUp ? 1 : 0;
-    }
-    return 2 * reached <= present;
+    QByteArray service;
+    core::NodeId id;
+    base::Endpoint address;
+};
+
+/// Returns the primary of each service. A node that does not serve names none.
+std::vector<Primary> namedPrimaries(const Session &session)
+{
+    const core::ClusterView &view = session.store.view();
+    const SentinelConfig &config = session.context.sentinel;
+    if (!serves(view))
+        return {};
+    std::vector<Primary> all{{config.service, view.self, config.ownAddress(session.localHost)}};
+    if (const ServingMembers serving = servingMembers(view);
+        !config.isBehindNat && !serving.empty())
+        all.push_back({config.commonService(), serving.begin()->first, serving.begin()->second});
+    return all;
 }
 
-bool namesItself(const core::ClusterView &view)
-{
-    return view.readiness == core::Readiness::Ready && !lacksMajority(view);
-}
-
-base::Endpoint namedAddress(const Session &session)
-{
-    const base::Endpoint &address = session.context.sentinel.address;
-    return {address.isEmpty() ? session.localHost : address.host, address.port};
-}
-
-/// Returns the other members with a Redis port. Only a member with a link has told its port.
+/// Returns the other members with a Redis port.
 std::vector<SentinelFields> otherSentinels(const Session &session)
 {
     std::vector<SentinelFields> sentinels;
     if (session.context.sentinel.isBehindNat)
         return sentinels;
     for (const core::MemberView &member : session.store.view().members) {
-        if (member.isSelf || member.redisPort == 0 || member.state == core::MemberState::Left)
-            continue;
-        if (const auto api = base::parseEndpoint(member.address)) {
+        if (const auto address = redisAddressOf(member); address && !member.isSelf) {
             sentinels.push_back({{"name", core::toHex16(member.id)},
-                                 {"ip", api->host},
-                                 {"port", QByteArray::number(member.redisPort)},
+                                 {"ip", address->host},
+                                 {"port", QByteArray::number(address->port)},
                                  {"runid", core::toHex16(member.id)},
                                  {"flags", "sentinel"}});
         }
@@ -63,14 +50,13 @@ std::vector<SentinelFields> otherSentinels(const Session &session)
     return sentinels;
 }
 
-SentinelFields primaryFields(const Session &session)
+SentinelFields primaryFields(const Primary &primary, const Session &session)
 {
-    const base::Endpoint address = namedAddress(session);
     const std::size_t others = otherSentinels(session).size();
-    return {{"name", session.context.sentinel.service},
-            {"ip", address.host},
-            {"port", QByteArray::number(address.port)},
-            {"runid", core::toHex16(session.store.view().self)},
+    return {{"name", primary.service},
+            {"ip", primary.address.host},
+            {"port", QByteArray::number(primary.address.port)},
+            {"runid", core::toHex16(primary.id)},
             {"flags", "master"},
             {"role-reported", "master"},
             {"config-epoch", "0"},
@@ -97,21 +83,12 @@ void writeSentinelList(const std::vector<SentinelFields> &list, Reply &reply)
 
 } // namespace
 
-bool MajorityWait::isOver(const core::Coordinator &node)
-{
-    if (!lacksMajority(*node.clusterView())) {
-        m_sinceMs.reset();
-        return false;
-    }
-    const qint64 nowMs = node.monoMs();
-    m_sinceMs = m_sinceMs.value_or(nowMs);
-    return nowMs - *m_sinceMs >= kWaitMs;
-}
-
-/// A node that does not name itself answers as if it did not know the service. A primary with the
-/// flag `s_down` would not do: node-redis then asks the same Sentinel again.
+/// A node that does not serve gives each client what makes it ask the next Sentinel. For the
+/// address, that is a closed connection: Predis takes an empty answer as final, and redis-rb any
+/// error. A primary with the flag `s_down` would not do: node-redis then asks the same one again.
 void handlers::sentinel(Args &args, Session &session)
 {
+    session.state.isSentinel = session.state.isSentinel.value_or(true);
     const QByteArray what = args[1].left(32).toLower();
     const bool wantsAddress = what == "get-master-addr-by-name";
     if (!wantsAddress && what != "master" && what != "masters" && what != "sentinels" &&
@@ -120,30 +97,40 @@ void handlers::sentinel(Args &args, Session &session)
     if (args.size() != (what == "masters" ? 2U : 3U))
         return session.reject(wrongArity("sentinel|" + what));
 
-    const QByteArray &service = session.context.sentinel.service;
-    const bool isPrimary = namesItself(session.store.view());
+    const SentinelConfig &config = session.context.sentinel;
+    const std::vector<Primary> primaries = namedPrimaries(session);
     Reply reply = session.reply();
     if (what == "masters") {
-        reply.array(isPrimary ? 1 : 0);
-        if (isPrimary)
-            writeSentinelFields(primaryFields(session), reply);
-    } else if (wantsAddress && (args[2] != service || !isPrimary)) {
-        reply.nullArray();
-    } else if (wantsAddress) {
-        const base::Endpoint address = namedAddress(session);
-        reply.array(2);
-        reply.bulk(address.host);
-        reply.bulk(QByteArray::number(address.port));
-    } else if (args[2] != service) {
-        reply.error("ERR No such master with that name; --redis-service is " + service);
+        reply.array(std::ssize(primaries));
+        for (const Primary &primary : primaries)
+            writeSentinelFields(primaryFields(primary, session), reply);
+        return;
+    }
+    const auto primary = std::ranges::find(primaries, args[2], &Primary::service);
+    const bool isCommon = args[2] == config.commonService();
+    if (isCommon && config.isBehindNat) {
+        reply.error("ERR with --redis-advertise, a node knows only its own address; use the name " +
+                    config.service);
+    } else if (args[2] != config.service && !isCommon) {
+        if (wantsAddress)
+            reply.nullArray();
+        else
+            reply.error("ERR No such master with that name; --redis-service is " + config.service);
     } else if (what == "sentinels") {
         writeSentinelList(otherSentinels(session), reply);
-    } else if (what != "master") {
+    } else if (what == "replicas" || what == "slaves") {
         reply.array(0); // No node is a replica: each one takes writes.
-    } else if (isPrimary) {
-        writeSentinelFields(primaryFields(session), reply);
+    } else if (primary == primaries.end()) {
+        if (wantsAddress)
+            session.end();
+        else
+            reply.error("TRYAGAIN this node is not ready or reaches no majority; ask another node");
+    } else if (wantsAddress) {
+        reply.array(2);
+        reply.bulk(primary->address.host);
+        reply.bulk(QByteArray::number(primary->address.port));
     } else {
-        reply.error("TRYAGAIN this node is not ready or reaches no majority; ask another node");
+        writeSentinelFields(primaryFields(*primary, session), reply);
     }
 }
 

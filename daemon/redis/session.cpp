@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/session.h"
 
+#include "daemon/redis/channel_names.h"
+#include "daemon/redis/handlers.h"
 #include "daemon/redis/key_context.h"
 #include "daemon/redis/refusals.h"
 #include "daemon/redis/upgrade.h"
@@ -19,6 +21,7 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     , host(connection)
     , store(shared, std::move(post))
     , id(++shared.lastClientId)
+    , m_output(output)
     , m_log(log)
     , m_pipeline(store, output, connection, m_log)
     , m_memory(store.commandMemory())
@@ -45,18 +48,63 @@ void Session::proceed()
     }
     if (!m_pipeline.isIdle())
         m_pipeline.start();
+    writeMessages();
     releaseMemory();
+}
+
+Subscriber &Session::subscriber()
+{
+    if (!state.subscriber) {
+        state.subscriber = std::make_unique<Subscriber>(
+            context.channels.subscriptions, [this] { store.later([this] { takeMessages(); }); });
+        state.subscriber->follow(*host.rights(), state.isResp3);
+        state.switches = SwitchWatch(store.view());
+    }
+    return *state.subscriber;
+}
+
+void Session::takeMessages()
+{
+    if (!state.subscriber)
+        return;
+    if (!state.subscriber->takeTurn() && !m_hasEnded) {
+        countRefusalsIn("-ERR the subscriber has missed a message", findCommand("subscribe"));
+        end();
+    }
+    writeMessages();
+    host.progressed();
+}
+
+/// A large message leaves in parts, and no reply may come between them.
+bool Session::mayWriteMessages() const
+{
+    return !m_isPaused && m_held.empty() && m_pipeline.isIdle();
+}
+
+/// A slow client must not hold memory of the budget, so its messages stay with the subscriber.
+void Session::writeMessages()
+{
+    constexpr qsizetype kPartBytes = 64 * 1024;
+    if (hasDueMessages() && mayWriteMessages() && !host.hasUnsentReplies())
+        state.subscriber->write(m_output, kPartBytes);
+}
+
+QByteArray Session::channelGrant() const
+{
+    return olderMemberIn(store.view()) ? QByteArray() : channelGrantOf(*host.rights());
 }
 
 bool Session::canTake() const
 {
-    return !m_hasEnded && !m_isPaused && m_held.empty() && !m_pipeline.isFull();
+    return !m_hasEnded && !m_isPaused && m_held.empty() && !m_pipeline.isFull() &&
+           !hasDueMessages();
 }
 
 qsizetype Session::commandBytes() const
 {
     return m_pipeline.commandBytes() + bytesOf(m_held) + (m_isPaused ? m_lastBytes : 0) +
-           (state.transaction ? state.transaction->task.program.commands.size() : 0);
+           (state.transaction ? state.transaction->task.program.commands.size() : 0) +
+           (state.subscriber ? state.subscriber->nameBytes() : 0);
 }
 
 /// Reserves the memory that a command can take until it ends.
@@ -71,6 +119,11 @@ bool Session::reserveFor(const Command &command, const Args &args)
 
 void Session::sweep(qint64 nowMs, qint64 msMax)
 {
+    if (state.subscriber) {
+        for (const QByteArray &message :
+             state.switches.follow(*context.coordinator.clusterView(), context.sentinel, localHost))
+            state.subscriber->tell("+switch-master", message);
+    }
     if (!state.transaction)
         return;
     Transaction &open = *state.transaction;
@@ -145,6 +198,10 @@ bool Session::admits(const Command &command, const Args &args)
     } else if (const auto *const older =
                    command.has(Command::Recent) ? olderMemberIn(store.view()) : nullptr) {
         error = needsUpgrade(command.name, *older);
+    } else if (command.onKey == handlers::publishLater) {
+        error = publishFault(args, channelGrant(), context.valueBytesMax);
+        if (error.startsWith("NOPERM"))
+            host.logRefusal("NOPERM");
     }
     if (!error.isEmpty()) {
         reject(error);
@@ -180,8 +237,12 @@ bool Session::allows(const QByteArray &prefix, bool isWrite)
 
 void Session::dispatch(const Command &command, Args &args)
 {
-    if (state.subscriptions.count() > 0 && answerSubscriber(command, args, *this))
+    if (state.subscriber && state.subscriber->count() > 0 && answerSubscriber(command, args, *this))
         return;
+    // Lettuce and Redisson try another Sentinel only if their greeting fails.
+    if (command.firstKey == 0 && (command.name == "ping" || command.name == "hello") &&
+        !state.transaction && lacksMajority(store.view()))
+        return end();
     // A script is looked up before it is queued.
     const bool isQueued = state.transaction && command.onKey && !command.has(Command::Script);
     if (command.onSession == nullptr || isQueued)
@@ -200,8 +261,11 @@ Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,
 {
     Pipeline::Task task = taskFor(key, command.has(Command::Writes));
     task.returnsValue = command.returnsValue(args);
+    task.isDeletion = command.onKey == handlers::del;
     if (command.has(Command::Heavy))
         task.program.effort = core::Effort::Short;
+    if (command.has(Command::Script))
+        task.program.channelGrant = channelGrant();
     if (command.isPlainWrite(args)) {
         task.plainWrite = args;
     } else {
@@ -223,7 +287,7 @@ bool Session::readAlone(const Command &command, const Args &args, const QByteArr
     };
     if (command.firstKey == 0)
         read(nullptr);
-    else if (!m_pipeline.has(key))
+    else if (m_pipeline.letsReadPass(key))
         store.readAlone(key, std::cref(read));
     return isDone;
 }
@@ -286,19 +350,32 @@ void Session::resume()
 
 void Session::end(const QByteArray &error)
 {
-    m_hasEnded = true;
-    if (error.isEmpty())
-        return;
-    const QByteArray last = errorReply(error);
+    const QByteArray last = error.isEmpty() ? QByteArray() : errorReply(error);
     countRefusalsIn(last, nullptr);
-    m_pipeline.answer(last);
+    if (!hasDueMessages())
+        m_pipeline.answer(last);
+    m_hasEnded = true;
+}
+
+void Session::abandon()
+{
+    end();
+    m_pipeline.abandon();
+    if (!std::exchange(m_held, {}).empty())
+        m_pipeline.answer(errorReply(kNoMajority));
 }
 
 void Session::sendReply()
 {
     if (!m_reply.isEmpty())
         m_log.answered(m_trace, m_reply);
-    m_pipeline.answer(m_reply);
+    // Messages that were published before a command come before its reply, as in Redis.
+    const bool isBehind = state.subscriber && !std::exchange(isReplyFirst, false) &&
+                          !m_reply.isEmpty() && !m_hasEnded && m_pipeline.isIdle();
+    if (isBehind)
+        state.subscriber->follow(*host.rights(), state.isResp3);
+    if (!isBehind || !state.subscriber->putBehindMessages(m_reply))
+        m_pipeline.answer(m_reply);
     if (m_reply.capacity() > kKeptReplyBytes)
         m_reply.clear();
     m_reply.resize(0);

@@ -3,6 +3,7 @@
 
 #include "daemon/redis/key_space.h"
 #include "daemon/redis/pipeline.h"
+#include "daemon/redis/subscriptions.h"
 #include "shared/security/access_token.h"
 
 namespace dynakv::redis {
@@ -61,7 +62,10 @@ public:
         bool isResp3 = false;
         QByteArray prefix = prefixOf(0); ///< The prefix of the selected database.
         QByteArray name = {};
-        Subscriptions subscriptions = {};
+        /// What the client takes this node for. CONFIG or SENTINEL decides it, whichever is first.
+        std::optional<bool> isSentinel = {};
+        std::unique_ptr<Subscriber> subscriber = {}; ///< Null before the first subscription.
+        SwitchWatch switches = {};
         std::optional<Transaction> transaction = {};
         std::optional<Watch> watch = {};
     };
@@ -80,17 +84,24 @@ public:
     /// Ends the session after the replies that are due. Sends \a error after them, unless it is
     /// empty.
     void end(const QByteArray &error = {});
+    /// Ends the session now, because the node has lost its majority. See Pipeline::abandon().
+    void abandon();
     [[nodiscard]] bool hasEnded() const { return m_hasEnded; }
     /// Whether each command has its reply in the buffer.
     [[nodiscard]] bool isIdle() const
     {
-        return !m_isPaused && m_held.empty() && m_pipeline.isIdle();
+        return !m_isPaused && m_held.empty() && m_pipeline.isIdle() && !hasDueMessages();
     }
-    /// Discards a transaction that has held memory of the budget for \a msMax. Call it regularly.
+    /// Discards a transaction that has held memory of the budget for \a msMax, and announces a
+    /// failover. Call it regularly.
     void sweep(qint64 nowMs, qint64 msMax);
     /// Gives back the memory of the commands that have ended.
     void releaseMemory() { m_memory.count(commandBytes()); }
-    [[nodiscard]] bool waitsForSpace() const { return m_pipeline.waitsForSpace(); }
+    /// Whether proceed() has more to do when the buffer has been sent.
+    [[nodiscard]] bool waitsForSpace() const
+    {
+        return m_pipeline.waitsForSpace() || (hasDueMessages() && mayWriteMessages());
+    }
     [[nodiscard]] qsizetype replyBytes() const { return m_pipeline.replyBytes(); }
 
     // For handlers.
@@ -121,6 +132,14 @@ public:
     {
         m_pipeline.add(tasks, std::move(join), m_trace);
     }
+    void publish(const QByteArray &channel, const QByteArray &message)
+    {
+        m_pipeline.publish(channel, message, m_trace);
+    }
+    /// See Program::channelGrant.
+    [[nodiscard]] QByteArray channelGrant() const;
+    /// Returns the subscriber of this session, and creates it if needed.
+    Subscriber &subscriber();
     /// Takes no further command until resume(). The handler answers between the two.
     void pause();
     void resume();
@@ -131,6 +150,7 @@ public:
     const qint64 id;
     QByteArray localHost = {}; ///< The IP address that the client has connected to.
     State state = {};
+    bool isReplyFirst = false; ///< The current reply leaves before the messages that wait.
 
 private:
     /// Returns the memory of the commands that have not ended.
@@ -141,7 +161,15 @@ private:
     bool admits(const Command &command, const Args &args);
     void queue(const Command &command, const Args &args);
     void sendReply();
+    [[nodiscard]] bool hasDueMessages() const
+    {
+        return state.subscriber && state.subscriber->hasDue() && !m_hasEnded;
+    }
+    [[nodiscard]] bool mayWriteMessages() const;
+    void takeMessages();
+    void writeMessages();
 
+    QByteArray &m_output;
     CommandLog m_log;
     CommandTrace m_trace = {}; ///< The trace of the last command.
     Pipeline m_pipeline;
@@ -153,5 +181,8 @@ private:
     bool m_isPaused = false;
     bool m_hasEnded = false;
 };
+
+/// Answers \a command if a subscription changes its reply, as in RESP2. Returns whether it did.
+bool answerSubscriber(const Command &command, const Args &args, Session &session);
 
 } // namespace dynakv::redis

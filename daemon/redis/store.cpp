@@ -36,6 +36,11 @@ void Store::later(std::function<void()> task)
     });
 }
 
+void Store::publish(std::span<const Publication> messages, Channels::Counts then)
+{
+    m_line->context.channels.publish(messages, backHere(std::move(then)));
+}
+
 std::shared_ptr<base::Reservation> Store::newReservation() const
 {
     return std::make_shared<base::Reservation>(m_line->context.memory, author.token);
@@ -156,7 +161,7 @@ void Store::found(const QByteArray &key, std::optional<core::Record> record, qin
 
 void Store::update(const Program &program, Then<Replies> then)
 {
-    if (program.commands.size() > base::limits::kValueBytesMax)
+    if (program.commands.size() + program.channelGrant.size() > base::limits::kValueBytesMax)
         return later([then] { then({}, "ERR the command has more than 16 MiB"); });
     core::WriteRequest write = toUpdate(program);
     write.author = author;

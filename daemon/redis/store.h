@@ -76,12 +76,25 @@ public:
     /// Stores plain writes together. There must be at least one. Gives the error of each.
     void write(std::vector<core::WriteRequest> writes,
                std::function<void(const std::vector<QByteArray> &errors)> then);
+    /// Gives the number of receivers of each message.
+    void publish(std::span<const Publication> messages, Channels::Counts then);
+    /// Returns a function that any thread may call with a value, so that \a then gets it.
+    template <typename Value>
+    [[nodiscard]] std::function<void(Value)> backHere(std::function<void(Value)> then) const
+    {
+        return [line = m_line, then = std::move(then)](Value value) {
+            line->post([line, then, value = std::move(value)] {
+                if (line->store != nullptr)
+                    then(value);
+            });
+        };
+    }
     /// Returns the reservation for the connection's commands. It lasts until their requests have
     /// ended, also if the client has left.
     [[nodiscard]] base::Reservation &commandMemory() const { return m_line->commandMemory; }
     /// Returns an empty reservation that the client's token pays for.
     [[nodiscard]] std::shared_ptr<base::Reservation> newReservation() const;
-    /// Runs \a task after the other connections have had their turn.
+    /// Runs \a task after the other connections have had their turn. Any thread may call it.
     void later(std::function<void()> task);
 
 private:

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/channel_names.h"
 #include "daemon/redis/handlers.h"
+#include "daemon/redis/key_context.h"
 #include "daemon/redis/session.h"
 
 #include <algorithm>
@@ -7,93 +9,142 @@
 namespace dynakv::redis {
 namespace {
 
-/// The events of Sentinel that tell a client about a failover. A channel is a sign and an event.
-constexpr QByteArrayView kSentinelEvents[] = {
-    "convert-to-slave",
-    "failover-end",
-    "failover-end-for-timeout",
-    "odown",
-    "reboot",
-    "replica-reconf-done",
-    "reset-master",
-    "role-change",
-    "sdown",
-    "sentinel",
-    "slave",
-    "slave-reconf-done",
-    "switch-master",
-};
-
-/// A pattern such as `*` is refused, because its client may wait for messages of a program.
-bool isSentinelChannel(QByteArrayView name, bool isPattern)
-{
-    if (isPattern && name == QByteArrayView("switch-master"))
-        return true; // node-redis omits this sign.
-    const qsizetype signBytes = name.startsWith('+') || name.startsWith('-') ? 1
-                                : isPattern && name.startsWith("[-+]")       ? 4
-                                                                             : 0;
-    return signBytes > 0 && std::ranges::count(kSentinelEvents, name.sliced(signBytes)) > 0;
-}
-
-std::set<QByteArray> &subscribedNames(Session &session, bool isPattern)
-{
-    return isPattern ? session.state.subscriptions.patterns : session.state.subscriptions.channels;
-}
+constexpr std::size_t kNamesMax = base::limits::kBatchLinesMax;
+/// Each message is compared with each pattern of the node.
+constexpr std::size_t kPatternsMax = 1000;
 
 /// \a name is null if the client had no subscription to end.
 void confirmSubscription(const QByteArray &command, const QByteArray *name, Session &session)
 {
     Reply reply = session.reply();
-    reply.encoded(reply.isResp3() ? ">3\r\n" : "*3\r\n");
+    reply.push(3);
     reply.bulk(command.toLower());
     if (name)
         reply.bulk(*name);
     else
         reply.null();
-    reply.integer(session.state.subscriptions.count());
+    reply.integer(session.subscriber().count());
 }
 
-/// Answers if it returns false. Each name gets a reply that is much larger than the name.
-bool hasFewChannels(const Args &args, Session &session)
+/// Answers if it returns false.
+bool areChannels(std::span<const QByteArray> names, Session &session)
 {
-    constexpr std::size_t kChannelsMax = 100;
-    const auto isShort = [](const QByteArray &name) { return name.size() <= 256; };
-    if (args.size() <= 1 + kChannelsMax && std::ranges::all_of(args, isShort))
+    const auto isShort = [](const QByteArray &name) { return name.size() <= kChannelBytesMax; };
+    if (names.size() <= kNamesMax && std::ranges::all_of(names, isShort))
         return true;
-    session.reject("ERR DynaKV has no publish/subscribe. A command names at most 100 channels of "
-                   "256 bytes");
+    session.reject("ERR a command has at most 10000 channels of 1000 bytes");
     return false;
+}
+
+bool mayHear(const QByteArray &channel, const Session &session)
+{
+    return session.host.rights()->mayRead(keyOfChannel(channel));
+}
+
+/// Answers if it returns false.
+bool mayHearAll(std::span<const QByteArray> channels, Session &session)
+{
+    const auto refused = std::ranges::find_if(channels, [&session](const QByteArray &channel) {
+        return !isChannelOfNodes(channel) && !mayHear(channel, session);
+    });
+    if (refused == channels.end())
+        return true;
+    session.host.logRefusal("NOPERM");
+    session.reject("NOPERM this user has no permissions to access one of the channels used as "
+                   "arguments: the token must allow reading the prefix " +
+                   keyOfChannel(*refused).left(128));
+    return false;
+}
+
+/// Answers if it returns false.
+bool reachesOthers(Session &session)
+{
+    const core::ClusterView &view = session.store.view();
+    const bool isInside = !lacksMajority(view) && (!view.isOutside() || view.hasStandIn);
+    if (!isInside)
+        session.reject("TRYAGAIN this node is not ready or reaches no majority");
+    return isInside;
 }
 
 void addSubscriptions(const Args &args, Session &session, bool isPattern)
 {
-    if (!hasFewChannels(args, session))
-        return;
     const auto names = std::span(args).subspan(1);
+    if (!areChannels(names, session) || (!isPattern && !mayHearAll(names, session)))
+        return;
+    Subscriber &subscriber = session.subscriber();
+    const auto isNew = [&](const QByteArray &name) {
+        return !subscriber.names(true).contains(name);
+    };
+    if (isPattern && std::ssize(subscriber.names(true)) + std::ranges::count_if(names, isNew) >
+                         qint64{kPatternsMax})
+        return session.reject("ERR a connection has at most 1000 patterns");
     for (const QByteArray &name : names) {
-        if (!isSentinelChannel(name, isPattern))
-            return session.reject("ERR DynaKV has no publish/subscribe. " + args[0].toUpper() +
-                                  " takes only the channels of Sentinel, such as +switch-master");
-    }
-    for (const QByteArray &name : names) {
-        subscribedNames(session, isPattern).insert(name);
+        subscriber.add(name, isPattern);
         confirmSubscription(args[0], &name, session);
     }
+    session.isReplyFirst = true; // A message of these channels may be waiting already.
 }
 
 void removeSubscriptions(const Args &args, Session &session, bool isPattern)
 {
-    if (!hasFewChannels(args, session))
+    if (!areChannels(std::span(args).subspan(1), session))
         return;
-    std::set<QByteArray> &subscribed = subscribedNames(session, isPattern);
+    Subscriber &subscriber = session.subscriber();
+    const std::set<QByteArray> &subscribed = subscriber.names(isPattern);
     const Args names = args.size() > 1 ? Args(args.begin() + 1, args.end())
                                        : Args(subscribed.begin(), subscribed.end());
     if (names.empty())
         confirmSubscription(args[0], nullptr, session);
     for (const QByteArray &name : names) {
-        subscribed.erase(name);
+        subscriber.remove(name, isPattern);
         confirmSubscription(args[0], &name, session);
     }
+}
+
+void countSubscribers(const Args &channels, Session &session)
+{
+    if (!areChannels(channels, session) || !mayHearAll(channels, session))
+        return;
+    session.pause();
+    const auto answer = [channels, &session](const std::vector<qint64> &counts) {
+        Reply reply = session.reply();
+        reply.array(2 * std::ssize(channels));
+        for (std::size_t i = 0; i < channels.size(); ++i) {
+            reply.bulk(channels[i]);
+            reply.integer(counts[i]);
+        }
+        session.resume();
+    };
+    session.context.channels.countSubscribers(channels,
+                                              session.store.backHere<std::vector<qint64>>(answer));
+}
+
+/// Returns what answers a command with the names, by \a write.
+Channels::Names answerNames(Session &session, std::function<void(std::set<QByteArray>)> write)
+{
+    session.pause();
+    using Names = std::optional<std::set<QByteArray>>;
+    return session.store.backHere<Names>([&session, write = std::move(write)](Names names) {
+        if (names)
+            write(*std::move(names));
+        else
+            session.reply().error(kReplyTooLarge);
+        session.resume();
+    });
+}
+
+void listChannels(const QByteArray &pattern, Session &session)
+{
+    if (!areChannels({&pattern, 1}, session))
+        return;
+    session.context.channels.listChannels(
+        pattern, answerNames(session, [&session](auto names) {
+            std::erase_if(names, [&session](const auto &each) { return !mayHear(each, session); });
+            Reply reply = session.reply();
+            reply.array(std::ssize(names));
+            for (const QByteArray &name : names)
+                reply.bulk(name);
+        }));
 }
 
 } // namespace
@@ -116,6 +167,45 @@ bool answerSubscriber(const Command &command, const Args &args, Session &session
         reply.bulk(args.size() == 2 ? args[1] : QByteArray(""));
     }
     return true;
+}
+
+void handlers::publish(Args &args, Session &session)
+{
+    if (reachesOthers(session))
+        session.publish(args[1], args[2]);
+}
+
+/// In a script or a transaction. The pipeline corrects the number of receivers where it can.
+void handlers::publishLater(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const QByteArray fault =
+        publishFault(args, keyContext.channelGrant, keyContext.valueBytesMax());
+    if (!fault.isEmpty())
+        return reply.error(fault);
+    keyContext.publishedBytes += bytesOf(args);
+    if (keyContext.publishedBytes > base::limits::kValueBytesMax)
+        keyContext.fault =
+            "ERR a script or a transaction publishes at most 16 MiB; nothing was changed";
+    else
+        keyContext.published.push_back({args[1], args[2]});
+    reply.integer(0);
+}
+
+void handlers::pubsub(Args &args, Session &session)
+{
+    const QByteArray what = args[1].left(16).toLower();
+    if (what != "channels" && what != "numsub" && what != "numpat")
+        return session.reject(unknownSubcommand(args));
+    if (args.size() > (what == "numsub" ? args.size() : what == "channels" ? 3U : 2U))
+        return session.reject(wrongArity("pubsub|" + what));
+    if (!reachesOthers(session))
+        return;
+    if (what == "numsub")
+        return countSubscribers({args.begin() + 2, args.end()}, session);
+    if (what == "channels")
+        return listChannels(args.size() == 3 ? args[2] : "*", session);
+    session.context.channels.listPatterns(answerNames(
+        session, [&session](const auto &names) { session.reply().integer(std::ssize(names)); }));
 }
 
 void handlers::subscribe(Args &args, Session &session)

@@ -53,6 +53,7 @@ const char *SplitTransaction::add(const Args &args, const Session &session, bool
             Program &program = tasks.emplace_back(session.taskFor(key, isWrite)).program;
             program.isTransaction = true;
             program.effort = core::Effort::Short;
+            program.channelGrant = session.channelGrant();
         }
         queued.tasks.push_back(m_taskOfKey[key]);
         appendCommand(tasks[queued.tasks.back()].program.commands, part);
@@ -167,6 +168,7 @@ void handlers::exec(Args &, Session &session)
         return;
     program.isTransaction = true;
     program.watched = requiredState(watched, session);
+    program.channelGrant = session.channelGrant();
     program.effort = core::Effort::Short;
     session.run({&transaction->task, 1});
 }

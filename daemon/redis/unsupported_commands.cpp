@@ -12,7 +12,7 @@ constexpr QByteArrayView kUnsupportedNames =
     " georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore getbit hexpire"
     " hexpireat hexpiretime hgetdel hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex"
     " httl lastsave latency lcs lmove lmpop lolwut memory migrate module monitor move msetex"
-    " object pfadd pfcount pfdebug pfmerge pfselftest psync publish pubsub randomkey readonly"
+    " object pfadd pfcount pfdebug pfmerge pfselftest psync randomkey readonly"
     " readwrite renamenx replconf replicaof restore restore-asking rpoplpush save sdiff sdiffstore"
     " setbit shutdown sinter sintercard sinterstore slaveof slowlog smove spublish ssubscribe"
     " sunion sunionstore sunsubscribe swapdb sync vadd vcard vdim vemb vrem vsim wait waitaof xack"
@@ -23,7 +23,7 @@ constexpr QByteArrayView kUnsupportedSubcommands =
     " client|caching client|getredir client|help client|info client|kill client|list"
     " client|no-evict client|no-touch client|pause client|reply client|tracking"
     " client|trackinginfo client|unblock client|unpause command|getkeys command|getkeysandflags"
-    " command|help config|help config|resetstat config|rewrite config|set script|debug script|help"
+    " command|help config|help config|resetstat config|rewrite script|debug script|help"
     " sentinel|ckquorum sentinel|config sentinel|failover sentinel|flushconfig sentinel|info-cache"
     " sentinel|is-master-down-by-addr sentinel|monitor sentinel|myid sentinel|remove"
     " sentinel|reset sentinel|set ";

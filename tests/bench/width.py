@@ -24,6 +24,7 @@ import sys
 import time
 from pathlib import Path
 
+import width_channels
 import width_libraries
 import width_node
 import width_redis
@@ -32,7 +33,7 @@ import width_tasks
 from width_report import full_table, publish
 from width_results import Bench
 
-PARTS = [width_redis, width_rest, width_node, width_tasks, width_libraries]
+PARTS = [width_redis, width_channels, width_rest, width_node, width_tasks, width_libraries]
 
 
 def main():

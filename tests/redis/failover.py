@@ -30,8 +30,11 @@ from servers import SENTINEL_PORT, DynaKVHost, SentinelHost, enter_namespaces, s
 from hosts import PORT as API_PORT, ip
 
 HERE = Path(__file__).resolve().parent
-PROGRAMS = {"ioredis": ("node", "cjs"), "node-redis": ("node", "cjs"), "redis-py": ("/usr/bin/python3", "py"),
-            "redis-rb": ("ruby", "rb")}
+PROGRAMS = {"ioredis": ("node", "counter.cjs"), "node-redis": ("node", "counter.cjs"),
+            "redis-py": ("/usr/bin/python3", "counter.py"), "redis-rb": ("ruby", "counter.rb")}
+# These run only on DynaKV without a secret. The clients for Java are replayed.
+MORE_PROGRAMS = {"Predis": ("php", "counter.php"),
+                 **{name: (sys.executable, "replay.py") for name in ["Jedis", "Lettuce", "Redisson"]}}
 WRITES = 20  # So many increments show that a client works.
 REDIS_PATIENCE_S = 30  # Some clients never leave a primary of Redis that is cut off.
 
@@ -103,7 +106,7 @@ class Client:
         environment = {**os.environ, "NODE_PATH": str(HERE.parents[1] / "build/redis/node_modules")}
         if setup["token"]:
             environment["NODE_EXTRA_CA_CERTS"] = setup["ca"]
-        command = [interpreter, HERE / f"clients/sentinel_counter.{suffix}", json.dumps({**setup, "key": name})]
+        command = [interpreter, HERE / f"clients/sentinel_{suffix}", json.dumps({**setup, "key": name})]
         with open(directory / f"{name}.log", "a") as log:
             self.process = subprocess.Popen(command, env=environment, text=True, stdout=subprocess.PIPE, stderr=log)
         self.reader = threading.Thread(target=self.read, daemon=True)
@@ -212,6 +215,7 @@ def main():
         subprocess.check_output(["dynakv", "secret", directory / "cluster.secret"])
         hosts = [ProtectedHost(number, options.dynakvd, directory) for number in (1, 2, 3)]
     else:
+        PROGRAMS.update(MORE_PROGRAMS)
         hosts = [DynaKVHost(number, options.dynakvd, directory) for number in (1, 2, 3)]
     start_cluster(hosts)
     if options.protected:

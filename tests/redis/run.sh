@@ -21,6 +21,7 @@ check() { # COMMAND...
 check tests/redis/differential.py "$dynakvd"
 check tests/redis/differential.py "$dynakvd" --nodes 4 --commands 30000 --multi-key
 check python3 tests/redis/clients/tst_redis_clients.py
+check python3 tests/redis/tst_channels.py
 check python3 tests/redis/tst_import.py
 check tests/redis/faults.py "$dynakvd" --seconds 30
 check tests/redis/failover.py "$dynakvd"

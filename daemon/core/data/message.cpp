@@ -53,7 +53,9 @@ const char *kindName(std::size_t index)
                                       "prepare_request",
                                       "prepare_reply",
                                       "compaction_request",
-                                      "compaction_reply"};
+                                      "compaction_reply",
+                                      "notes_request",
+                                      "notes_reply"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }

@@ -464,13 +464,36 @@ struct CompactionReply
     bool operator==(const CompactionReply &) const = default;
 };
 
+/// Bytes that only the users of a Broadcaster understand.
+struct Opaque
+{
+    QByteArray bytes = {};
+    bool operator==(const Opaque &) const = default;
+};
+inline constexpr std::size_t kNotesMax = 1024; ///< Limit for each list of the next two messages.
+/// See HeardNotes. The driver handles this message and its reply, see cluster::NoteRelay.
+struct NotesRequest
+{
+    quint64 id = 0;
+    std::vector<Opaque> bodies = {};
+    std::vector<Opaque> missedTopics = {};
+    bool hasMissedOthers = false;
+    bool operator==(const NotesRequest &) const = default;
+};
+struct NotesReply
+{
+    quint64 id = 0;
+    std::vector<Opaque> answers = {}; ///< One for each body, or none if nobody listens.
+    bool operator==(const NotesReply &) const = default;
+};
+
 using AnyMessage =
     std::variant<Hello, Refusal, Heartbeat, Gossip, ProbeRequest, ProbeReply, Push, PushAck,
                  RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
                  ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
                  ChangesReply, LeaseRequest, LeaseStatus, ClockRequest, ClockReply, PrepareRequest,
-                 PrepareReply, CompactionRequest, CompactionReply>;
+                 PrepareReply, CompactionRequest, CompactionReply, NotesRequest, NotesReply>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 

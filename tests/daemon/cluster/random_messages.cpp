@@ -388,6 +388,13 @@ core::Message RandomMessages::message(std::size_t index)
         return core::CompactionRequest{number()};
     case 34:
         return core::CompactionReply{number(), coin(), bytes(0, 512)};
+    case 35:
+        return core::NotesRequest{
+            number(), std::vector<core::Opaque>(m_random.bounded(4U), {bytes(0, 2000)}),
+            std::vector<core::Opaque>(m_random.bounded(4U), {bytes(0, 100)}), coin()};
+    case 36:
+        return core::NotesReply{number(),
+                                std::vector<core::Opaque>(m_random.bounded(4U), {bytes(0, 100)})};
     default: {
         core::ChangesReply reply{
             number(), static_cast<qint64>(number() >> 1), number() | 1, number(), {}, coin(),

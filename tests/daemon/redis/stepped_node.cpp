@@ -3,12 +3,17 @@
 
 #include "daemon/core/replication/update_round.h"
 
+#include <QDeadlineTimer>
+
+#include <thread>
+
 namespace dynakv::test {
 
 SteppedNode::SteppedNode()
 {
     core::ClusterView view{.readiness = core::Readiness::Ready};
     view.lease.untilMs.fill(core::ReadLease::kForever);
+    view.featureLevel = core::kKnownLevel;
     m_view = std::make_shared<const core::ClusterView>(view);
 }
 
@@ -113,8 +118,12 @@ core::ClusterView viewOfCluster(int members, int down)
 }
 
 SteppedClient::SteppedClient(SteppedNode &node)
-    : session(node.context, [this](auto task) { tasks.push_back(std::move(task)); }, *this, output,
-              {node.context, activity, accessLog, caller})
+    : session(node.context,
+              [this](auto task) {
+                  const std::scoped_lock lock(tasksMutex);
+                  tasks.push_back(std::move(task));
+              },
+              *this, output, {node.context, activity, accessLog, caller})
 {
 }
 
@@ -132,11 +141,25 @@ QByteArray SteppedClient::settle()
         while (auto args = session.canTake() ? reader.next() : std::nullopt)
             session.take(*std::move(args));
         session.proceed();
-        if (tasks.empty())
+        std::unique_lock lock(tasksMutex);
+        const auto due = std::exchange(tasks, {});
+        lock.unlock();
+        if (due.empty())
             return std::exchange(output, {});
-        for (const auto &task : std::exchange(tasks, {}))
+        for (const auto &task : due)
             task();
     }
+}
+
+QByteArray SteppedClient::settleUntil(const QByteArray &last)
+{
+    QByteArray replies;
+    for (const QDeadlineTimer patience(20'000); !patience.hasExpired(); std::this_thread::yield()) {
+        replies += settle();
+        if (replies.endsWith(last) || session.hasEnded())
+            break;
+    }
+    return replies;
 }
 
 } // namespace dynakv::test

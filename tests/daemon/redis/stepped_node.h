@@ -65,6 +65,8 @@ public:
     QByteArray send(const QByteArray &input);
     /// Runs all that can run. Returns the new replies.
     QByteArray settle();
+    /// Also waits for other threads, until the new replies end with \a last or the session ends.
+    QByteArray settleUntil(const QByteArray &last);
 
     [[nodiscard]] bool isProtected() const override { return false; }
     [[nodiscard]] const security::Rights *rights() const override { return &granted; }
@@ -86,6 +88,7 @@ public:
     qsizetype replyBytesMax = base::MemoryBudget::kBytesMax;
     QByteArrayList log = {};
     QByteArray output = {};
+    std::mutex tasksMutex = {}; ///< The thread of redis::Channels adds tasks too.
     std::deque<std::function<void()>> tasks = {};
     redis::CommandReader reader = redis::CommandReader();
     http::Activity activity;

@@ -299,16 +299,12 @@ void TestRedisConnection::nodeWithoutMajorityClosesAfterItsReplies()
     busy.send("incr a\r\n");
     QTRY_COMPARE_WITH_TIMEOUT(node.waiting(), 1U, kPatienceMs);
     node.setView(test::viewOfCluster(3, 2));
-    const auto hasEnded = [&node](RedisClient &client) {
-        node.nowMs += redis::MajorityWait::kWaitMs;
-        return client.socket.state() != QTcpSocket::ConnectedState;
-    };
-    QTRY_VERIFY_WITH_TIMEOUT(hasEnded(idle), kPatienceMs);
+    QVERIFY(idle.isClosed());
+    QVERIFY(busy.line().startsWith("-ERR outcome unknown"));
+    QVERIFY(busy.isClosed());
     node.finish();
-    QCOMPARE(busy.line(), ":1");
-    QTRY_VERIFY_WITH_TIMEOUT(hasEnded(busy), kPatienceMs);
-    // The clock stands still now, and a new client has its own wait.
-    QCOMPARE(RedisClient(fixture).ask("sentinel get-master-addr-by-name mymaster"), "*-1");
+    // The clock stands still, and a new client has its own wait.
+    QCOMPARE(RedisClient(fixture).ask("sentinel masters"), "*0");
 }
 
 void TestRedisConnection::plainClientIsToldToUseTls()

@@ -17,7 +17,7 @@ class TestRedisSession : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void differentKeysRunAtOnceAndAnswerInOrder();
+    void bulkLoadRunsAtOnceAndAnswersInOrder();
     void commandsOfOneKeyKeepTheirOrder();
     void onlySetWithoutOldValueIsAPlainWrite();
     void commandsThatDoNotFitIntoAnUpdateRunOnce();
@@ -51,17 +51,18 @@ private Q_SLOTS:
     void infoCountsTheKeysOfEachDatabase();
 };
 
-void TestRedisSession::differentKeysRunAtOnceAndAnswerInOrder()
+void TestRedisSession::bulkLoadRunsAtOnceAndAnswersInOrder()
 {
     SteppedNode node;
     SteppedClient client(node);
     node.hold();
-    QCOMPARE(client.send("incr a\nincrby b 5\nget c\nping\n"), "");
+    QCOMPARE(client.send("incr a\n" + QByteArray("incrby b 0\n").repeated(15) + "get c\nping\n"),
+             "");
     QCOMPARE(node.waiting(), 2);
     node.finish(1);
     QCOMPARE(client.settle(), "");
     node.finish(0);
-    QCOMPARE(client.settle(), ":1\r\n:5\r\n$-1\r\n+PONG\r\n");
+    QCOMPARE(client.settle(), ":1\r\n" + QByteArray(":0\r\n").repeated(15) + "$-1\r\n+PONG\r\n");
 }
 
 void TestRedisSession::commandsOfOneKeyKeepTheirOrder()
@@ -156,7 +157,6 @@ void TestRedisSession::stopCompletesACommandWithSeveralKeys()
     client.send("del a b\n");
     client.session.stop();
     node.hold(false);
-    node.finish();
     node.finish();
     QCOMPARE(client.settle(), ":2\r\n:2\r\n");
 }

@@ -44,9 +44,12 @@ private Q_SLOTS:
     void otherMembersAreSentinels();
     void onlyReadyNodeWithMajorityIsPrimary_data();
     void onlyReadyNodeWithMajorityIsPrimary();
-    void waitStartsAgainWhenMajorityReturns();
+    void onlyNewConnectionWaitsForMajority();
     void wrongCommandsGetErrors();
-    void onlyChannelsOfSentinelAreAllowed();
+    void allNodesNameOneCommonPrimary();
+    void failureOfAMemberIsAnnouncedOnceByANodeThatServes();
+    void modeFollowsWhatTheClientExpects();
+    void greetingFailsWithoutMajority();
     void subscriberOfResp2CanOnlyPing();
     void subscriberOfResp3GetsPushes();
 };
@@ -59,12 +62,14 @@ void TestSentinel::nodeNamesItself()
         "name mymaster ip 192.168.0.1 port 6379 runid 0000000000000001 flags master role-reported "
         "master config-epoch 0 num-slaves 0 num-other-sentinels 2 quorum 2";
     QCOMPARE(fixture.ask("sentinel master mymaster"), "*20 " + fields);
-    QCOMPARE(fixture.ask("sentinel masters"), "*1 *20 " + fields);
+    const QByteArray common =
+        QByteArray(fields).replace("mymaster ip 192.168.0.1", "mymaster-common ip 10.0.0.1");
+    QCOMPARE(fixture.ask("sentinel masters"), "*2 *20 " + fields + " *20 " + common);
     QCOMPARE(fixture.ask("sentinel replicas mymaster"), "*0");
     QCOMPARE(fixture.ask("sentinel slaves mymaster"), "*0");
     QCOMPARE(fixture.ask("role"), "*3 master :0 *0");
     fixture.ask("hello 3");
-    QCOMPARE(fixture.ask("sentinel masters"), "*1 %10 " + fields);
+    QCOMPARE(fixture.ask("sentinel masters"), "*2 %10 " + fields + " %10 " + common);
     QCOMPARE(fixture.ask("sentinel get-master-addr-by-name other"), "_");
 }
 
@@ -117,27 +122,22 @@ void TestSentinel::onlyReadyNodeWithMajorityIsPrimary()
     QFETCH(bool, isPrimary);
     SentinelFixture fixture;
     fixture.node.setView(view);
-    QCOMPARE(fixture.ask("sentinel get-master-addr-by-name mymaster"),
-             isPrimary ? "*2 192.168.0.1 6379" : "*-1");
-    QVERIFY(fixture.ask("sentinel masters").startsWith(isPrimary ? "*1" : "*0"));
+    QVERIFY(fixture.ask("sentinel masters").startsWith(isPrimary ? "*2" : "*0"));
     QVERIFY(fixture.ask("sentinel master mymaster").startsWith(isPrimary ? "*20" : "-TRYAGAIN"));
+    QCOMPARE(fixture.ask("sentinel get-master-addr-by-name mymaster"),
+             isPrimary ? "*2 192.168.0.1 6379" : "");
+    QCOMPARE(fixture.client.session.hasEnded(), !isPrimary);
 }
 
-void TestSentinel::waitStartsAgainWhenMajorityReturns()
+void TestSentinel::onlyNewConnectionWaitsForMajority()
 {
-    SteppedNode node;
-    redis::MajorityWait wait;
-    const auto isOverAt = [&](qint64 ms, int down) {
-        node.nowMs = ms;
-        node.setView(viewOfCluster(3, down));
-        return wait.isOver(node);
-    };
-    QVERIFY(!isOverAt(5000, 2));
-    QVERIFY(!isOverAt(7999, 2));
-    QVERIFY(!isOverAt(8000, 1));
-    QVERIFY(!isOverAt(9000, 2));
-    QVERIFY(!isOverAt(11'999, 2));
-    QVERIFY(isOverAt(12'000, 2));
+    redis::MajorityWait young;
+    QVERIFY(!young.isOver(viewOfCluster(3, 2), 5000));
+    QVERIFY(!young.isOver(viewOfCluster(3, 2), 7999));
+    QVERIFY(young.isOver(viewOfCluster(3, 2), 8000));
+    redis::MajorityWait old;
+    QVERIFY(!old.isOver(viewOfCluster(3, 1), 5000));
+    QVERIFY(old.isOver(viewOfCluster(3, 2), 5000));
 }
 
 void TestSentinel::wrongCommandsGetErrors()
@@ -149,18 +149,63 @@ void TestSentinel::wrongCommandsGetErrors()
         QVERIFY(fixture.ask(command).startsWith("-ERR wrong number of arguments"));
 }
 
-void TestSentinel::onlyChannelsOfSentinelAreAllowed()
+void TestSentinel::allNodesNameOneCommonPrimary()
 {
     SentinelFixture fixture;
-    for (const QByteArray &command :
-         QByteArrayList{"subscribe news", "subscribe +switch-master news", "subscribe \"\"",
-                        "subscribe +", "subscribe sentinel", "subscribe [-+]sdown", "psubscribe *",
-                        "psubscribe +*", "subscribe" + QByteArray(" +sdown").repeated(101),
-                        "unsubscribe " + QByteArray(257, 'a')})
-        QVERIFY(fixture.ask(command).startsWith("-ERR DynaKV has no publish/subscribe"));
-    QCOMPARE(fixture.ask("ping"), "+PONG");
-    QCOMPARE(fixture.ask("psubscribe switch-master [-+]sdown +slave"),
-             "*3 psubscribe switch-master :1 *3 psubscribe [-+]sdown :2 *3 psubscribe +slave :3");
+    core::ClusterView view = viewOfCluster(3, 0);
+    const auto primaryAt = [&](std::size_t self) {
+        for (std::size_t i = 0; i < view.members.size(); ++i)
+            view.members[i].isSelf = i == self;
+        fixture.node.setView(view);
+        return fixture.ask("sentinel get-master-addr-by-name mymaster-common");
+    };
+    for (const std::size_t self : {0U, 1U, 2U})
+        QCOMPARE(primaryAt(self), "*2 10.0.0.1 6379");
+    view.members[0].state = core::MemberState::Suspect;
+    for (const std::size_t self : {1U, 2U})
+        QCOMPARE(primaryAt(self), "*2 10.0.0.2 6379");
+    fixture.node.context.sentinel.isBehindNat = true;
+    QVERIFY(primaryAt(1).startsWith("-ERR with --redis-advertise"));
+}
+
+void TestSentinel::failureOfAMemberIsAnnouncedOnceByANodeThatServes()
+{
+    SentinelFixture fixture;
+    fixture.client.granted = {};
+    fixture.ask("psubscribe *");
+    const auto heardWith = [&](int down) {
+        fixture.node.setView(viewOfCluster(3, down));
+        fixture.client.session.sweep(0, 1);
+        return fixture.ask("");
+    };
+    const QByteArray message =
+        "*4 pmessage * +switch-master mymaster 10.0.0.3 6379 192.168.0.1 6379";
+    QCOMPARE(heardWith(0), "");
+    QCOMPARE(heardWith(1), message);
+    QCOMPARE(heardWith(1), "");
+    QCOMPARE(heardWith(0), "");
+    QCOMPARE(heardWith(2), "");
+    QCOMPARE(heardWith(1), message);
+}
+
+/// StackExchange.Redis sends SENTINEL MASTERS and INFO to each server, but CONFIG only for data.
+void TestSentinel::modeFollowsWhatTheClientExpects()
+{
+    QVERIFY(SentinelFixture().ask("info server").contains("redis_mode:standalone"));
+    QVERIFY(SentinelFixture().ask("sentinel masters\ninfo server").contains("redis_mode:sentinel"));
+    QVERIFY(SentinelFixture()
+                .ask("config get databases\nsentinel masters\ninfo server")
+                .contains("redis_mode:standalone"));
+}
+
+void TestSentinel::greetingFailsWithoutMajority()
+{
+    for (const char *const greeting : {"ping", "hello 3"}) {
+        SentinelFixture fixture;
+        fixture.node.setView(viewOfCluster(3, 2));
+        QCOMPARE(fixture.ask(greeting), "");
+        QVERIFY(fixture.client.session.hasEnded());
+    }
 }
 
 void TestSentinel::subscriberOfResp2CanOnlyPing()

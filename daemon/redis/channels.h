@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/broadcaster.h"
+#include "daemon/redis/notifications.h"
+#include "daemon/redis/publication.h"
+#include "daemon/redis/resp.h"
+#include "shared/base/task_thread.h"
+
+namespace dynakv::redis {
+
+/// Publish/subscribe for the whole cluster. Each request is a note, which every node answers for
+/// its own subscribers. One thread of each node does that, so that no fan-out delays the node
+/// thread or a connection. See docs/decisions/0050-publishing.md.
+///
+/// Thread: any. Each `then` runs on another thread, and has the sum of all nodes.
+class Channels
+{
+public:
+    using Counts = std::function<void(std::vector<qint64> counts)>;
+    /// Gets nothing if there are too many names.
+    using Names = std::function<void(std::optional<std::set<QByteArray>> names)>;
+
+    /// The references must be valid until stop().
+    Channels(const table::Table &table, core::Coordinator &node, std::function<qint64()> wallMs);
+    ~Channels() { stop(); }
+    Q_DISABLE_COPY_MOVE(Channels)
+
+    /// Starts the thread. Otherwise the first request does, but could not report a failure.
+    base::Result<void> start() { return m_thread.start(); }
+    /// Call it when the last subscriber has ended. Notes are still answered.
+    void stop() { m_notifications.stop(); }
+
+    /// Gives the number of receivers of each message.
+    void publish(std::span<const Publication> messages, Counts then);
+    void countSubscribers(std::span<const QByteArray> channels, Counts then);
+    /// Gives the channels with a subscriber that match \a pattern.
+    void listChannels(const QByteArray &pattern, Names then);
+    void listPatterns(Names then);
+    /// See core::Broadcaster::Listener.
+    void hear(core::HeardNotes notes, const core::Broadcaster::TakeAnswers &reply);
+
+    core::Broadcaster *members = nullptr; ///< Null: there are no other nodes.
+    Subscriptions subscriptions = {};
+
+private:
+    void askAll(const Args &request, std::vector<QByteArray> topics,
+                core::Broadcaster::TakeAnswers then);
+    void count(const Args &request, std::vector<QByteArray> topics, std::size_t size, Counts then);
+    void list(const Args &request, Names then);
+    [[nodiscard]] QByteArray answer(const QByteArray &body);
+    void run(const std::function<void()> &task);
+
+    core::Coordinator &m_node;
+    Notifications m_notifications;
+    base::TaskThread m_thread = {}; ///< The last member, because its tasks use the others.
+};
+
+} // namespace dynakv::redis

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/redis/stepped_node.h"
+
+#include <QTest>
+
+using namespace dynakv;
+using test::SteppedClient;
+using test::SteppedNode;
+
+namespace {
+
+/// Returns \a replies in one line, without the lengths of their strings.
+QByteArray inOneLine(QByteArray replies)
+{
+    QByteArrayList lines = replies.replace('\r', "").split('\n');
+    lines.removeIf([](const QByteArray &line) { return line.startsWith('$'); });
+    return lines.join(' ').trimmed();
+}
+
+/// Returns all that \a client gets up to the replies to \a commands.
+QByteArray repliesTo(SteppedClient &client, const QByteArray &commands)
+{
+    const QByteArray end = "$3\r\nend\r\n";
+    client.reader.append(commands + "\nping end\n");
+    QByteArray replies = client.settleUntil(end).chopped(end.size());
+    if (const QByteArray pong = "*2\r\n$4\r\npong\r\n"; replies.endsWith(pong))
+        replies.chop(pong.size());
+    return inOneLine(replies);
+}
+
+/// Two nodes, of which one sends notes to the other.
+struct PublishingFixture final : core::Broadcaster
+{
+    PublishingFixture()
+    {
+        core::ClusterView view = *here.clusterView();
+        view.members = test::viewOfCluster(2, 0).members;
+        view.featureLevel = core::kKnownLevel;
+        here.setView(view);
+        here.context.channels.members = this;
+    }
+    void broadcast(core::Note note, TakeAnswers done) override
+    {
+        there.context.channels.hear({{note.body}}, done);
+    }
+
+    SteppedNode there = {};
+    SteppedNode here = {};
+    SteppedClient publisher{here};
+    SteppedClient local{here};
+    SteppedClient remote{there};
+};
+
+} // namespace
+
+class TestPublishing : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void subscribersOfAllNodesAreCounted();
+    void messageWaitsForEarlierWritesEvenInABulkLoad();
+    void scriptPublishesOnceAndOnlyIfItsChangeIsStored();
+    void transactionTellsTheReceivers();
+    void messagesComeBeforeTheReplyToUnsubscribe();
+    void largeMessageIsNotInterruptedByAReply();
+    void slowestSubscriberIsClosed();
+    void missedNoteClosesOnlyItsSubscribers();
+    void tokenLimitsEachWayToAChannel();
+    void clientsCannotForgeTheChannelsOfNodes();
+    void olderMemberStopsPublishing();
+    void notificationsFollowTheSettingAndTheRights();
+    void settingNeedsAWholeDatabase();
+};
+
+void TestPublishing::subscribersOfAllNodesAreCounted()
+{
+    PublishingFixture f;
+    repliesTo(f.local, "subscribe news");
+    repliesTo(f.remote, "hello 3\nsubscribe news other\npsubscribe n*");
+    QCOMPARE(repliesTo(f.publisher, "select 3\npublish news a\npublish news b\npublish none c"),
+             "+OK :3 :3 :1");
+    QCOMPARE(repliesTo(f.local, ""), "*3 message news a *3 message news b");
+    QCOMPARE(repliesTo(f.remote, ""), ">3 message news a >3 message news b >4 pmessage n* news a "
+                                      ">4 pmessage n* news b >4 pmessage n* none c");
+    QCOMPARE(repliesTo(f.publisher, "pubsub numsub news none"), "*4 news :2 none :0");
+    QCOMPARE(repliesTo(f.publisher, "pubsub channels\npubsub channels o*\npubsub numpat"),
+             "*2 news other *1 other :1");
+}
+
+void TestPublishing::messageWaitsForEarlierWritesEvenInABulkLoad()
+{
+    PublishingFixture f;
+    repliesTo(f.remote, "subscribe news");
+    f.here.hold();
+    for (int i = 0; i < 20; ++i)
+        f.publisher.reader.append("incr " + QByteArray::number(i) + '\n');
+    f.publisher.send("publish news late\n");
+    while (f.here.waiting() > 1)
+        f.here.finish(1);
+    f.publisher.settle();
+    QCOMPARE(repliesTo(f.local, "publish news early"), ":1");
+    f.here.finish();
+    repliesTo(f.publisher, "");
+    QCOMPARE(repliesTo(f.remote, ""), "*3 message news early *3 message news late");
+}
+
+void TestPublishing::scriptPublishesOnceAndOnlyIfItsChangeIsStored()
+{
+    PublishingFixture f;
+    repliesTo(f.remote, "subscribe news");
+    // The large message makes the home run the script a second time, with more space.
+    const QByteArray large(5000, 'x');
+    const QByteArray script = R"x(eval "redis.call('publish', 'news', ARGV[1]) )x"
+                              R"x(return redis.call('incr', KEYS[1])" 1 a )x";
+    QCOMPARE(repliesTo(f.publisher, script + large), ":1");
+    f.here.isFull = true;
+    QVERIFY(repliesTo(f.publisher, script + "refused").startsWith("-OOM"));
+    QCOMPARE(repliesTo(f.remote, ""), "*3 message news " + large);
+}
+
+void TestPublishing::transactionTellsTheReceivers()
+{
+    PublishingFixture f;
+    repliesTo(f.remote, "subscribe news");
+    QVERIFY(repliesTo(f.publisher, "multi\npublish news a\nincrby k 7\npublish none b\nexec")
+                .endsWith("*3 :1 :7 :0"));
+    QVERIFY(repliesTo(f.publisher, "multi\npublish news b\nexec").endsWith("*1 :1"));
+    repliesTo(f.publisher, "watch k\nincr k\nmulti\npublish news aborted\nexec");
+    f.here.context.allowsMultiKeyTransactions = true;
+    QVERIFY(repliesTo(f.publisher, "multi\nincrby x 5\nincrby y 6\npublish news c\nexec")
+                .endsWith("*3 :5 :6 :1"));
+    QCOMPARE(repliesTo(f.remote, ""), "*3 message news a *3 message news b *3 message news c");
+}
+
+void TestPublishing::messagesComeBeforeTheReplyToUnsubscribe()
+{
+    PublishingFixture f;
+    repliesTo(f.local, "subscribe news");
+    repliesTo(f.publisher, "publish news a");
+    f.local.session.take({"unsubscribe"});
+    QCOMPARE(repliesTo(f.publisher, "publish news b"), ":0");
+    QCOMPARE(repliesTo(f.local, "incr a"), "*3 message news a *3 unsubscribe news :0 :1");
+}
+
+void TestPublishing::largeMessageIsNotInterruptedByAReply()
+{
+    PublishingFixture f;
+    repliesTo(f.local, "hello 3\nsubscribe news");
+    const QByteArray large(300'000, 'x');
+    QByteArray command;
+    redis::appendCommand(command, {"publish", "news", large});
+    repliesTo(f.publisher, command);
+    const QByteArray start = f.local.settle();
+    QVERIFY(!start.isEmpty() && start.size() < large.size());
+    f.local.reader.append("incr a\n");
+    QCOMPARE(inOneLine(start + f.local.settleUntil(":1\r\n")), ">3 message news " + large + " :1");
+}
+
+void TestPublishing::slowestSubscriberIsClosed()
+{
+    PublishingFixture f;
+    f.here.context.channels.subscriptions.bytesMax = 10'000;
+    SteppedClient slow(f.here);
+    repliesTo(slow, "subscribe news");
+    repliesTo(f.local, "subscribe news");
+    const QByteArray message(1000, 'x');
+    for (int i = 0; i < 20; ++i) {
+        repliesTo(f.publisher, "publish news " + message);
+        QCOMPARE(repliesTo(f.local, ""), "*3 message news " + message);
+    }
+    QCOMPARE(slow.settle(), "");
+    QVERIFY(slow.session.hasEnded() && slow.session.isIdle());
+}
+
+void TestPublishing::missedNoteClosesOnlyItsSubscribers()
+{
+    PublishingFixture f;
+    SteppedClient byPattern(f.there);
+    SteppedClient other(f.there);
+    SteppedClient ofSentinel(f.there);
+    repliesTo(f.remote, "subscribe news");
+    repliesTo(byPattern, "psubscribe n*");
+    repliesTo(other, "subscribe other");
+    repliesTo(ofSentinel, "subscribe +switch-master");
+    const auto closedAfter = [&](const core::HeardNotes &notes) {
+        f.there.context.channels.hear(notes, [](const auto &) {});
+        repliesTo(f.publisher, "publish marker 1");
+        QByteArray closed;
+        for (SteppedClient *const client : {&f.remote, &byPattern, &other, &ofSentinel}) {
+            client->settle();
+            closed += client->session.hasEnded() ? 'x' : '.';
+        }
+        return closed;
+    };
+    QCOMPARE(closedAfter({.missedTopics = {"news"}}), "xx..");
+    QCOMPARE(closedAfter({.hasMissedOthers = true}), "xxx.");
+}
+
+void TestPublishing::tokenLimitsEachWayToAChannel()
+{
+    PublishingFixture f;
+    f.remote.granted = {.readPrefixes = {"redis/0/mine:", "redis/1/"}};
+    QVERIFY(repliesTo(f.remote, "select 1\nsubscribe mine:a theirs").startsWith("+OK -NOPERM"));
+    QCOMPARE(repliesTo(f.remote, "psubscribe *\nsubscribe +sdown"),
+             "*3 psubscribe * :1 *3 subscribe +sdown :2");
+    QCOMPARE(repliesTo(f.publisher, "publish theirs 1\npublish mine:a 2"), ":0 :1");
+    QCOMPARE(repliesTo(f.remote, ""), "*4 pmessage * mine:a 2");
+
+    repliesTo(f.local, "subscribe mine:a theirs");
+    f.publisher.granted = {.writePrefixes = {"redis/0/mine:"}};
+    QCOMPARE(repliesTo(f.publisher, "pubsub channels"), "*1 mine:a");
+    const auto script = [](const QByteArray &channel) {
+        return R"x(eval "return redis.call('publish', ARGV[1], 3)" 0 )x" + channel;
+    };
+    for (const QByteArray &refused :
+         QByteArrayList{"publish theirs 3", "multi\npublish theirs 3\nexec", "pubsub numsub theirs",
+                        script("theirs")})
+        QVERIFY2(repliesTo(f.publisher, refused).contains("NOPERM"), refused.constData());
+    repliesTo(f.publisher, script("mine:a"));
+    QCOMPARE(repliesTo(f.local, ""), "*3 message mine:a 3");
+}
+
+void TestPublishing::clientsCannotForgeTheChannelsOfNodes()
+{
+    PublishingFixture f;
+    for (const QByteArray channel :
+         {"+switch-master", "-sdown", "failover-end", "__keyevent@0__:del", "__keyspace@1__:a"}) {
+        QVERIFY(repliesTo(f.publisher, "publish " + channel + " a").contains("only the nodes"));
+        QVERIFY(repliesTo(f.publisher, R"x(eval "redis.call('publish', ARGV[1], 1)" 0 )x" + channel)
+                    .contains("only the nodes"));
+    }
+    QCOMPARE(repliesTo(f.publisher, "publish reboot a"), ":0");
+}
+
+void TestPublishing::olderMemberStopsPublishing()
+{
+    PublishingFixture f;
+    core::ClusterView view = *f.here.clusterView();
+    view.featureLevel = core::kFirstLevel;
+    f.here.setView(view);
+    for (const char *const command :
+         {"publish a b", "pubsub numpat", R"x(eval "redis.call('publish', 'a', 'b')" 1 k)x"})
+        QVERIFY2(repliesTo(f.publisher, command).contains("when all members are upgraded"),
+                 command);
+    QCOMPARE(f.here.last.arguments.size(), 4U); // An older home takes no more.
+}
+
+void TestPublishing::notificationsFollowTheSettingAndTheRights()
+{
+    PublishingFixture f;
+    f.here.table.startChanges(1, f.here.wallMs);
+    f.local.granted = {.readPrefixes = {"redis/2/mine:"}};
+    repliesTo(f.local, "psubscribe __key*");
+    repliesTo(f.publisher, "config set notify-keyspace-events Egx\nselect 2");
+    repliesTo(f.publisher, "mset theirs 1 mine:a 1\ndel theirs\ndel mine:a");
+    QCOMPARE(inOneLine(f.local.settleUntil("mine:a\r\n")),
+             "*4 pmessage __key* __keyevent@2__:del mine:a");
+    // A member reports the same deletion again.
+    const core::Record deleted = f.here.table.find("redis/2/mine:a").value_or(core::Record());
+    f.here.table.addChanges({{.kind = table::ChangeKind::Delete,
+                              .version = core::tagOf(deleted),
+                              .key = deleted.key,
+                              .isForeign = true}});
+    repliesTo(f.publisher, "set mine:b 1\ndel mine:b");
+    QCOMPARE(inOneLine(f.local.settleUntil("mine:b\r\n")),
+             "*4 pmessage __key* __keyevent@2__:del mine:b");
+
+    repliesTo(f.publisher, "config set notify-keyspace-events Kx");
+    repliesTo(f.publisher, "set mine:c 1\ndel mine:c\nset mine:d 1 px 5");
+    f.here.table.tellExpired(f.here.wallMs += 2000, 10);
+    QCOMPARE(inOneLine(f.local.settleUntil("expired\r\n")),
+             "*4 pmessage __key* __keyspace@2__:mine:d expired");
+
+    f.here.table.addChanges({{.kind = table::ChangeKind::Gap, .isForeign = true}});
+    f.local.settleUntil("never");
+    QVERIFY(f.local.session.hasEnded());
+}
+
+void TestPublishing::settingNeedsAWholeDatabase()
+{
+    PublishingFixture f;
+    f.publisher.granted = {.writePrefixes = {"redis/0/mine:"}};
+    QVERIFY(repliesTo(f.publisher, "config set notify-keyspace-events Ex").startsWith("-NOPERM"));
+    f.publisher.granted = {.writePrefixes = {"redis/5/"}};
+    QVERIFY(repliesTo(f.publisher, "config set notify-keyspace-events Q").startsWith("-ERR"));
+    QCOMPARE(repliesTo(f.publisher, "config set notify-keyspace-events EKA"), "+OK");
+    QCOMPARE(repliesTo(f.local, "flushall\nconfig get notify*"),
+             "+OK *2 notify-keyspace-events AKE");
+}
+
+QTEST_GUILESS_MAIN(TestPublishing)
+#include "tst_publishing.moc"

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Publish/subscribe and notifications on six real nodes, with the dynakvd of the PATH."""
+
+import contextlib
+import shutil
+import signal
+import sys
+import unittest
+from pathlib import Path
+
+from resp import Connection
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "bench"))
+from partitions import wait_until
+from peer_servers import HOST, RedisCluster
+
+
+class Channels(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(RedisCluster(Path(shutil.which("dynakvd")), 6))
+
+    def connect(self, node, *command):
+        connection = self.enterContext(contextlib.closing(Connection(HOST, self.cluster.ports[node], timeout=30)))
+        if command:
+            self.assertFalse(connection.call(*command).is_error())
+        return connection
+
+    def heard(self, subscriber, count):
+        return [subscriber.read().value[-1].value for _ in range(count)]
+
+    def test_messages_of_a_connection_arrive_once_and_in_order(self):
+        subscribers = [self.connect(node, "PSUBSCRIBE", "order.*") for node in range(6)]
+        script = "redis.call('incr', KEYS[1]) redis.call('publish', 'order.a', ARGV[1])"
+        commands = [["EVAL", script, 1, f"key{n}", n] if n % 3 else ["PUBLISH", "order.b", n] for n in range(600)]
+        replies = self.connect(0).pipeline([*commands, ["PUBLISH", "order.a", 600]])
+        self.assertEqual({reply.value for reply in replies[::3]}, {6})
+        for subscriber in subscribers:
+            self.assertEqual(self.heard(subscriber, 601), [b"%d" % n for n in range(601)])
+
+    def test_each_notification_arrives_once(self):
+        client = self.connect(0, "CONFIG", "SET", "notify-keyspace-events", "Egx")
+        subscribers = [self.connect(node, "PSUBSCRIBE", "__keyevent@3__:*") for node in (0, 5)]
+        client.call("SELECT", 3)
+        for keys in ([b"a%d" % n for n in range(300)], [b"b%d" % n for n in range(300)]):
+            client.pipeline([["SET", key, 1] for key in keys[::2]])
+            client.pipeline([*(["DEL", key] for key in keys[::2]), *(["SET", key, 1, "PX", 200] for key in keys[1::2])])
+            for subscriber in subscribers:
+                self.assertEqual(sorted(self.heard(subscriber, 300)), sorted(keys))
+
+    def test_flood_for_a_frozen_node_costs_no_write_and_closes_its_subscriber(self):
+        frozen, stalled = self.connect(5, "SUBSCRIBE", "flood"), self.connect(1, "SUBSCRIBE", "flood")
+        bystander, publisher = self.connect(5, "SUBSCRIBE", "quiet"), self.connect(0)
+        process = self.cluster.nodes[5].process
+        process.send_signal(signal.SIGSTOP)
+        try:
+            for n in range(12):
+                publisher.pipeline([["PUBLISH", "flood", "x" * 500_000]] * 16)
+                self.assertEqual(publisher.call("SET", "beside", n).value, b"OK")
+        finally:
+            process.send_signal(signal.SIGCONT)
+        for subscriber in (frozen, stalled):
+            self.assertRaises(ConnectionError, self.heard, subscriber, 12 * 16)
+        wait_until(lambda: publisher.call("PUBLISH", "quiet", "on").value == 1, "the node answers again")
+        self.assertEqual(self.heard(bystander, 1), [b"on"])
+
+
+if __name__ == "__main__":
+    unittest.main()
