@@ -90,6 +90,7 @@ PAGES_NOT_RUN = {
     "docs/testing.md": "runs the tests",
     "docs/benchmarks.md": "needs an idle machine and other stores",
     "docs/redis.md": "needs Redis clients, see tests/redis",
+    "docs/redis-connections.md": "needs Redis clients, see tests/redis",
     "docs/admin.md": "opens a window and waits for a user",
     "installer/README.md": "builds and installs packages, see installer/tests",
 }
