@@ -206,11 +206,9 @@ private Q_SLOTS:
         cluster.flood(2 * kPagesPerLimit, {0, 1});
         cluster.start(2);
         QVERIFY(converges(cluster, 60'000));
-        cluster.run(2000);
+        cluster.run(30'000);
+        QVERIFY(cluster.records(2).memoryBytes() <= kCacheLimitBytes * 7 / 10);
         QVERIFY(succeeds(cluster, cluster.put(0, "session/1", "1", kAll)));
-        // It evicts the rest itself, when it has a lease again.
-        QVERIFY(cluster.runUntil(
-            30'000, [&] { return cluster.records(2).memoryBytes() <= kCacheLimitBytes * 7 / 10; }));
     }
 
     /// Its delete would get a later version than the value that the others have stored since.
