@@ -76,7 +76,7 @@ public:
     void append(QByteArrayView bytes)
     {
         const qsizetype size = m_size + bytes.size();
-        if (size > m_capacity) {
+        if (m_bytes == nullptr || size > m_capacity) {
             m_capacity = std::max(size, std::min(2 * size + 32, m_sandbox.budget().blockBytesMax));
             void *const larger = m_sandbox.allocate(static_cast<std::size_t>(m_capacity));
             const char *const old = std::exchange(m_bytes, static_cast<char *>(larger));
