@@ -53,15 +53,25 @@ bool allowsScripts(Session &session, bool isReadOnly = false)
            session.allows(kScriptsPrefix, !isReadOnly);
 }
 
-/// Gives the stored script \a sha, or nothing. A client of REST may have changed the key.
+QByteArray keyOfScript(const QByteArray &sha)
+{
+    return kScriptsPrefix + (sha.size() == kShaBytes ? sha : QByteArray());
+}
+
+/// Returns the script \a sha if it is the value \a live. A client of REST may have changed the key.
+std::optional<QByteArray> sourceIn(const core::Record *live, const QByteArray &sha)
+{
+    if (live == nullptr || live->value.size() > kScriptBytesMax || shaOf(live->value) != sha)
+        return std::nullopt;
+    return QByteArray(live->value.constData(), live->value.size()); // The table may only lend it.
+}
+
+/// Gives the stored script \a sha, or nothing.
 void loadScript(const QByteArray &sha, Session &session,
                 Store::Then<std::optional<QByteArray>> then)
 {
-    const QByteArray key = kScriptsPrefix + (sha.size() == kShaBytes ? sha : QByteArray());
-    session.store.read(key, [sha, then](const Store::Found &found, const QByteArray &error) {
-        const bool isThere = found.record && found.record->value.size() <= kScriptBytesMax &&
-                             shaOf(found.record->value) == sha;
-        then(isThere ? std::optional(found.record->value) : std::nullopt, error);
+    session.store.read(keyOfScript(sha), [sha, then](const Store::Found &found, auto &error) {
+        then(sourceIn(found.live(), sha), error);
     });
 }
 
@@ -106,6 +116,15 @@ void storeScript(const QByteArray &source, bool isForever, Session &session,
 void runEval(const Args &args, Session &session)
 {
     session.runOnKey(*findCommand(args[0]), args);
+}
+
+void runEvalsha(Args &args, const std::optional<QByteArray> &source, Session &session)
+{
+    if (source) {
+        args[0] = isReadOnlyEval(args) ? "eval_ro" : "eval";
+        args[1] = *source;
+    }
+    runEval(args, session);
 }
 
 void loadNew(const QByteArray &source, Session &session)
@@ -185,14 +204,14 @@ void handlers::prepareEvalsha(Args &args, Session &session)
 {
     if (!allowsScripts(session, isReadOnlyEval(args)))
         return;
+    const QByteArray sha = args[1].toLower();
+    std::optional<QByteArray> stored;
+    if (session.store.readAlone(keyOfScript(sha), [&](auto live) { stored = sourceIn(live, sha); }))
+        return runEvalsha(args, stored, session);
     session.pause();
-    loadScript(args[1].toLower(), session, [args, &session](auto &source, auto &error) mutable {
-        if (source) {
-            args[0] = isReadOnlyEval(args) ? "eval_ro" : "eval";
-            args[1] = *source;
-        }
+    loadScript(sha, session, [args, &session](auto &source, auto &error) mutable {
         if (error.isEmpty())
-            runEval(args, session);
+            runEvalsha(args, source, session);
         else
             session.reject(error);
         session.resume();
