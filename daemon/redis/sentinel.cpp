@@ -31,7 +31,8 @@ bool lacksMajority(const core::ClusterView &view)
         present += member.state != MemberState::Left ? 1 : 0;
         reached += member.isSelf || isUp ? 1 : 0;
     }
-    return 2 * reached <= present;
+    // If all members have all keys, the count of the copies is the same, but is known earlier.
+    return 2 * (present <= view.placement.copies ? view.placement.copiesUp : reached) <= present;
 }
 
 bool serves(const core::ClusterView &view)

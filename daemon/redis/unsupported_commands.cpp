@@ -23,7 +23,8 @@ constexpr QByteArrayView kUnsupportedSubcommands =
     " client|caching client|getredir client|help client|info client|kill client|list"
     " client|no-evict client|no-touch client|pause client|reply client|tracking"
     " client|trackinginfo client|unblock client|unpause command|getkeys command|getkeysandflags"
-    " command|help config|help config|resetstat config|rewrite script|debug script|help"
+    " command|help config|help config|resetstat config|rewrite pubsub|help pubsub|shardchannels "
+    "pubsub|shardnumsub script|debug script|help"
     " sentinel|ckquorum sentinel|config sentinel|failover sentinel|flushconfig sentinel|info-cache"
     " sentinel|is-master-down-by-addr sentinel|monitor sentinel|myid sentinel|remove"
     " sentinel|reset sentinel|set ";

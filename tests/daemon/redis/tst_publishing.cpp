@@ -113,6 +113,8 @@ void TestPublishing::scriptPublishesOnceAndOnlyIfItsChangeIsStored()
     const QByteArray script = R"x(eval "redis.call('publish', 'news', ARGV[1]) )x"
                               R"x(return redis.call('incr', KEYS[1])" 1 a )x";
     QCOMPARE(repliesTo(f.publisher, script + large), ":1");
+    QVERIFY(repliesTo(f.publisher, R"x(eval_ro "redis.call('publish', 'news', 1)" 0)x")
+                .contains("read-only"));
     f.here.isFull = true;
     QVERIFY(repliesTo(f.publisher, script + "refused").startsWith("-OOM"));
     QCOMPARE(repliesTo(f.remote, ""), "*3 message news " + large);

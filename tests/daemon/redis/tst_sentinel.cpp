@@ -108,6 +108,11 @@ void TestSentinel::onlyReadyNodeWithMajorityIsPrimary_data()
     core::ClusterView view = viewOfCluster(5, 2);
     view.members[0].unreached = {2};
     QTest::newRow("a third is up but out of reach") << view << false;
+    view = viewOfCluster(3, 0);
+    view.members[0].problems = {{core::ProblemKind::NoMajority}};
+    QTest::newRow("two of three are silent, but no suspects yet") << view << false;
+    view.placement.copiesUp = 2;
+    QTest::newRow("one is missing for --write-replicas") << view << true;
     for (const Readiness readiness : {Readiness::Joining, Readiness::CatchingUp, Readiness::Leaving,
                                       Readiness::Stopping, Readiness::Left}) {
         view = viewOfCluster(3, 0);
