@@ -84,6 +84,7 @@ void Channels::hear(core::HeardNotes notes, const core::Broadcaster::TakeAnswers
                 [](const QByteArray &name, bool) { return !isChannelOfNodes(name); });
         }
         std::vector<QByteArray> answers;
+        answers.reserve(notes.bodies.size());
         for (const QByteArray &body : notes.bodies)
             answers.push_back(answer(body));
         reply(std::move(answers));

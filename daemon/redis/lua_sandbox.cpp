@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 #include <mutex>
 #include <utility>
 
@@ -16,6 +17,14 @@ namespace dynakv::redis {
 namespace {
 
 static_assert(LUA_VERSION_NUM == 501, "Scripts for Redis need Lua 5.1.");
+
+/// Returns how long this thread has run.
+qint64 processorTimeUs()
+{
+    timespec time{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return qint64{time.tv_sec} * 1'000'000 + time.tv_nsec / 1000;
+}
 
 constexpr qsizetype kImagesBytesMax = qsizetype{2} << 20;
 
@@ -99,7 +108,9 @@ struct LuaSandbox::Interpreter
         openLibraries(lua);
         // Without this function, Lua ends the process after an error outside pcall().
         lua_atpanic(lua, [](lua_State *same) -> int { of(same).stop("Lua has failed"); });
-        lua_sethook(lua, onStep, LUA_MASKCOUNT | LUA_MASKCALL, 1);
+        // A look at the clock costs more than ten instructions, and only a call can take long.
+        constexpr int kInstructionsPerStep = 100;
+        lua_sethook(lua, onStep, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsPerStep);
         emptyImage = memory.image().value();
     }
 
@@ -140,13 +151,15 @@ LuaSandbox::LuaSandbox(ScriptBudget &budget, void *owner)
     : m_budget(budget)
     , m_owner(owner)
     , m_interpreter(Interpreter::borrow())
-    , m_lastStepUs(base::monotonicUs())
+    , m_chargedUs(processorTimeUs())
+    , m_checkAtUs(base::monotonicUs() + budget.timeUsLeft)
 {
     m_interpreter->user = this;
 }
 
 LuaSandbox::~LuaSandbox()
 {
+    chargeTime();
     m_interpreter->memory.restore({});
     const std::scoped_lock lock(Interpreter::pool().mutex);
     Interpreter::pool().idle.push_back(std::move(m_interpreter));
@@ -198,11 +211,20 @@ void *LuaSandbox::allocate(std::size_t bytes)
     return block;
 }
 
+void LuaSandbox::chargeTime()
+{
+    const qint64 nowUs = processorTimeUs();
+    m_budget.timeUsLeft -= nowUs - std::exchange(m_chargedUs, nowUs);
+}
+
+/// The processor time needs a system call, so it is read only when the budget could be used up.
 void LuaSandbox::step()
 {
     const qint64 nowUs = base::monotonicUs();
-    const qint64 stepUs = nowUs - std::exchange(m_lastStepUs, nowUs);
-    m_budget.timeUsLeft -= std::min(stepUs, m_budget.stepUsMax);
+    if (nowUs < m_checkAtUs)
+        return;
+    chargeTime();
+    m_checkAtUs = nowUs + m_budget.timeUsLeft;
     if (m_budget.timeUsLeft <= 0)
         stop(kTooLong);
 }

@@ -55,10 +55,13 @@ private:
     struct Interpreter;
     void start(const QByteArray &code, Function *main);
 
+    void chargeTime();
+
     ScriptBudget &m_budget;
     void *m_owner;
     std::unique_ptr<Interpreter> m_interpreter;
-    qint64 m_lastStepUs;
+    qint64 m_chargedUs; ///< The processor time of the thread at the last chargeTime().
+    qint64 m_checkAtUs; ///< The budget cannot be used up before this monotonic time.
     const char *m_stopReason = nullptr;
     std::jmp_buf m_exit = {};
 };

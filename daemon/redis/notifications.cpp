@@ -108,8 +108,9 @@ Notifications::Batch Notifications::readBatch()
     const auto take = [&](quint64, const table::KeyChange &change) {
         batch.hasGap |= change.kind == table::ChangeKind::Gap;
         const bool isExpiry = change.kind == table::ChangeKind::Expire;
-        if ((isExpiry || change.kind == table::ChangeKind::Delete) &&
-            base::api::redisDatabaseOf(change.key) && isNew(change))
+        const bool isDeletion = change.kind == table::ChangeKind::Delete &&
+                                change.valueBytes != table::KeyChange::kOfExpiredValue;
+        if ((isExpiry || isDeletion) && base::api::redisDatabaseOf(change.key) && isNew(change))
             batch.events.push_back({change.key.toByteArray(), isExpiry});
         return true;
     };

@@ -88,6 +88,7 @@ void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
                          .hasWrite = std::ranges::any_of(tasks, &Task::isWrite),
                          .trace = trace});
     m_answers.back().trace->beginWaiting();
+    m_answers.back().isSerial = tasks.front().program.isTransaction && tasks.size() < kBulkCommands;
     countWaiting(m_answers.back());
     for (std::size_t part = 0; Task & task : tasks) {
         const qsizetype bytes = bytesOf(task);
@@ -137,7 +138,9 @@ void Pipeline::start()
          m_ready.pop_front()) {
         Lane &lane = m_lanes[m_ready.front()];
         const Waiting &first = lane.front();
-        if (!first.answer->isBulk && !isFirst(*first.answer)) {
+        const Answer &answer = *first.answer;
+        if ((!answer.isBulk && !isFirst(answer)) ||
+            (answer.isSerial && first.part + answer.missing != answer.parts.size())) {
             m_blocked.push_back(m_ready.front());
             continue;
         }
@@ -309,6 +312,8 @@ void Pipeline::fill(const Waiting &task, QByteArrayView reply)
     Answer &answer = *task.answer;
     m_commandBytes -= task.bytes;
     --answer.missing;
+    if (answer.isSerial)
+        unblock();
     if (!answer.error.isEmpty())
         return;
     // The other keys of a write may have been changed, whatever the error says.

@@ -72,7 +72,8 @@ public:
     /// Adds a reply that is known already.
     void answer(QByteArrayView reply);
     /// Adds a reply that waits for \a tasks. There must be at least one. The log gets that reply
-    /// with \a trace.
+    /// with \a trace. The transactions of several keys run in their order, unless they are a bulk
+    /// load.
     void add(std::span<Task> tasks, Join join, const CommandTrace &trace);
     /// Adds a PUBLISH, whose message leaves when the earlier commands have ended.
     void publish(const QByteArray &channel, const QByteArray &message, const CommandTrace &trace);
@@ -111,6 +112,7 @@ private:
         quint64 number = 0; ///< Counts the answers with tasks or messages. 0: it has neither.
         bool hasTasks = false;
         bool isBulk = false;
+        bool isSerial = false; ///< Its parts run one after the other.
         /// The messages that have to leave before the reply, each with the index of its part.
         std::vector<std::pair<Publication, std::size_t>> messages = {};
     };

@@ -46,7 +46,7 @@ constexpr RefusalKind kRefusalKinds[] = {
      "it is too large",
      {"a command has at most", "the command has more than", "EXISTS takes at most",
       "pattern is too long", "invalid bulk length", "invalid multibulk length",
-      "a channel has at most", "a connection has at most", "publishes at most"}},
+      "a channel has at most", "a token have at most", "publishes at most"}},
     {"connections", "there are more clients than --max-connections allows", {"max number of"}},
     {"missed_message", "it has missed a message and was closed", {"subscriber has missed"}},
     {"notifications", "DynaKV has only the notifications del and expired", {"other notifications"}},

@@ -9,21 +9,16 @@ namespace dynakv::redis {
 /// lock or a rate limiter. If that ends it, it runs again on another thread, with the long one.
 struct ScriptBudget
 {
-    static ScriptBudget forShortRun()
-    {
-        return {1000, 250, qsizetype{128} << 10, qsizetype{512} << 10};
-    }
+    static ScriptBudget forShortRun() { return {1000, qsizetype{128} << 10, qsizetype{512} << 10}; }
     /// \a valueBytesMax: the largest value of a key, which a script must be able to handle.
     static ScriptBudget forLongRun(qsizetype valueBytesMax)
     {
         constexpr qsizetype kMiB = 1 << 20;
         const qsizetype valueBytes = qMax(valueBytesMax, kMiB);
-        return {100'000, 50'000, 2 * valueBytes + kMiB / 8, 8 * (valueBytes + kMiB)};
+        return {100'000, 2 * valueBytes + kMiB / 8, 8 * (valueBytes + kMiB)};
     }
 
-    qint64 timeUsLeft = 0;
-    /// One step counts for at most so long, because the system may have paused the thread in it.
-    qint64 stepUsMax = 0;
+    qint64 timeUsLeft = 0;       ///< Processor time, so that a busy machine stops no script.
     qsizetype blockBytesMax = 0; ///< The limit for one string, table or reply.
     qsizetype bytesLeft = 0; ///< The limit for all allocations together, so it also limits copying.
 };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/channel_names.h"
 #include "daemon/redis/commands.h"
 #include "daemon/redis/key_context.h"
 #include "daemon/redis/lua_libraries.h"
@@ -91,7 +92,11 @@ int redisAclCheckCmd(lua_State *lua)
     if (command == nullptr)
         return raiseError(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
     const auto isOwn = [&run](const QByteArray &key) { return run.keyContext->isNamed(key); };
-    const bool isAllowed = !breaksReadOnly(run, *command) &&
+    const bool isRefusedPublish =
+        isWord(command->name, "publish") && command->fits(run.call) &&
+        !publishFault(run.call, run.keyContext->channelGrant, run.keyContext->valueBytesMax())
+             .isEmpty();
+    const bool isAllowed = !breaksReadOnly(run, *command) && !isRefusedPublish &&
                            (!command->fits(run.call) || command->allKeys(run.call, isOwn));
     lua_pushboolean(lua, isAllowed ? 1 : 0);
     return 1;

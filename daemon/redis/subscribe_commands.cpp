@@ -10,8 +10,6 @@ namespace dynakv::redis {
 namespace {
 
 constexpr std::size_t kNamesMax = base::limits::kBatchLinesMax;
-/// Each message is compared with each pattern of the node.
-constexpr std::size_t kPatternsMax = 1000;
 
 /// \a name is null if the client had no subscription to end.
 void confirmSubscription(const QByteArray &command, const QByteArray *name, Session &session)
@@ -72,12 +70,9 @@ void addSubscriptions(const Args &args, Session &session, bool isPattern)
     if (!areChannels(names, session) || (!isPattern && !mayHearAll(names, session)))
         return;
     Subscriber &subscriber = session.subscriber();
-    const auto isNew = [&](const QByteArray &name) {
-        return !subscriber.names(true).contains(name);
-    };
-    if (isPattern && std::ssize(subscriber.names(true)) + std::ranges::count_if(names, isNew) >
-                         qint64{kPatternsMax})
-        return session.reject("ERR a connection has at most 1000 patterns");
+    if (isPattern && !subscriber.hasSpaceFor(names))
+        return session.reject("ERR the patterns of a token have at most 32 KiB at one node, from "
+                              "their first wildcards");
     for (const QByteArray &name : names) {
         subscriber.add(name, isPattern);
         confirmSubscription(args[0], &name, session);

@@ -13,6 +13,12 @@ namespace {
 constexpr qsizetype kWireOverheadBytes = 96;
 constexpr qsizetype kEntryBytes = 16;
 
+qsizetype wildcardBytesOf(QByteArray pattern)
+{
+    (void)takeLiteralStart(pattern);
+    return pattern.size() + 1;
+}
+
 /// \a pattern is null for the subscribers of the channel itself.
 QByteArray encodeMessages(const QByteArray *pattern, const QByteArray &channel,
                           std::span<const QByteArray> messages, bool isResp3)
@@ -168,6 +174,18 @@ void Subscriber::follow(const security::Rights &rights, bool isResp3)
     const std::scoped_lock lock(m_all.m_mutex);
     m_rights = rights;
     m_isResp3 = isResp3;
+    if (m_patterns.empty())
+        m_token = rights.id;
+}
+
+bool Subscriber::hasSpaceFor(std::span<const QByteArray> patterns) const
+{
+    qsizetype bytes = 0;
+    for (const QByteArray &pattern : patterns)
+        bytes += m_patterns.contains(pattern) ? 0 : wildcardBytesOf(pattern);
+    const std::scoped_lock lock(m_all.m_mutex);
+    const auto used = m_all.m_wildcardBytes.find(m_token);
+    return bytes + (used == m_all.m_wildcardBytes.end() ? 0 : used->second) <= kWildcardBytesMax;
 }
 
 void Subscriber::add(const QByteArray &name, bool isPattern)
@@ -177,8 +195,10 @@ void Subscriber::add(const QByteArray &name, bool isPattern)
     m_nameBytes += name.size() + kNameOverheadBytes;
     const std::scoped_lock lock(m_all.m_mutex);
     m_all.listeners(isPattern)[name].insert(this);
-    if (isPattern)
+    if (isPattern) {
         m_all.m_patternNames.reset();
+        m_all.m_wildcardBytes[m_token] += wildcardBytesOf(name);
+    }
     if (mayHearNotifications(name, isPattern) && ++m_all.m_forNotifications == 1)
         m_all.onNotifications(true);
 }
@@ -193,8 +213,12 @@ void Subscriber::remove(const QByteArray &name, bool isPattern)
     found->second.erase(this);
     if (found->second.empty())
         m_all.listeners(isPattern).erase(found);
-    if (isPattern)
+    if (isPattern) {
         m_all.m_patternNames.reset();
+        m_all.m_wildcardBytes[m_token] -= wildcardBytesOf(name);
+        if (m_all.m_wildcardBytes[m_token] == 0)
+            m_all.m_wildcardBytes.erase(m_token);
+    }
     if (mayHearNotifications(name, isPattern) && --m_all.m_forNotifications == 0)
         m_all.onNotifications(false);
 }

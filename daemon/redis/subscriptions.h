@@ -60,6 +60,7 @@ private:
     /// The keys of m_patterns, for matching without the lock. Null after a change.
     std::shared_ptr<const std::vector<QByteArray>> m_patternNames = {};
     std::set<Subscriber *> m_subscribers = {};
+    std::map<quint64, qsizetype> m_wildcardBytes = {}; ///< By the id of the token.
     qint64 m_forNotifications = 0;
     qsizetype m_bytes = 0;
 };
@@ -74,6 +75,10 @@ public:
     /// The memory that a subscription takes besides its name.
     static constexpr qsizetype kNameOverheadBytes = 256;
 
+    /// Each message is compared with each pattern of the node. So the patterns of one token may
+    /// have only so many bytes together, counted from their first wildcards.
+    static constexpr qsizetype kWildcardBytesMax = qsizetype{32} << 10;
+
     /// Any thread calls \a wake, under a lock, when there is something new for takeTurn().
     Subscriber(Subscriptions &all, std::function<void()> wake);
     ~Subscriber();
@@ -81,6 +86,8 @@ public:
 
     /// Sets what later messages are checked against, and their form.
     void follow(const security::Rights &rights, bool isResp3);
+    /// Returns whether the token may have these \a patterns too.
+    [[nodiscard]] bool hasSpaceFor(std::span<const QByteArray> patterns) const;
     void add(const QByteArray &name, bool isPattern);
     void remove(const QByteArray &name, bool isPattern);
     [[nodiscard]] const std::set<QByteArray> &names(bool ofPatterns) const
@@ -112,6 +119,7 @@ private:
     std::set<QByteArray> m_channels = {};
     std::set<QByteArray> m_patterns = {};
     qsizetype m_nameBytes = 0;
+    quint64 m_token = 0;     ///< The token that the patterns count for: that of the first one.
     std::size_t m_due = 0;   ///< So many of the first waiting entries are due.
     qsizetype m_written = 0; ///< The part of the first entry that has left.
 

@@ -27,6 +27,9 @@ enum class ChangeKind : quint8 { Put, Delete, Expire, Gap };
 /// table may already have a newer value by then, whose change follows later in the ring.
 struct KeyChange
 {
+    /// The `valueBytes` of a Delete that only replaces an expired value of Redis clients.
+    static constexpr quint32 kOfExpiredValue = 1;
+
     ChangeKind kind = ChangeKind::Put;
     core::Version version = {}; ///< The new version; for Expire, the version of the expired value.
     quint32 valueBytes = 0;

@@ -4,6 +4,7 @@
 #include "daemon/core/data/key_hash.h"
 #include "daemon/table/listing_merge.h"
 #include "daemon/table/table_impl.h"
+#include "shared/base/api/redis_databases.h"
 #include "shared/base/limits.h"
 
 #include <algorithm>
@@ -141,6 +142,20 @@ qint64 Table::Impl::estimate(const ListQuery &query)
     return counted * static_cast<qint64>(query.partitions.count()) / qMax<qint64>(1, sampled);
 }
 
+namespace {
+
+KeyChange expiryChange(ChangeKind kind, const PackedRecord &record, qint64 atMs)
+{
+    return {kind,
+            record.tag(),
+            static_cast<quint32>(record.valueBytes()),
+            record.key(),
+            static_cast<quint32>((atMs + 999) / 1000),
+            record.aheadS()};
+}
+
+} // namespace
+
 Table::Table()
     : m_impl(std::make_unique<Impl>())
 {
@@ -148,16 +163,40 @@ Table::Table()
 
 Table::~Table() = default;
 
+/// Redis tells of each expiry, also if the key is written before tellExpired() comes to it. The
+/// clock of the writer counts too, because it may be a little ahead of this node's.
+bool Table::Impl::endsExpired(const PackedRecord &replaced, const core::RecordView &next,
+                              std::optional<KeyChange> &untold) const
+{
+    constexpr qint64 kAheadMsMax = 100;
+    const qint64 atMs = replaced.expiresAtMs();
+    if (atMs == 0 || !wallOffsetMs || replaced.kind() == core::RecordKind::Tombstone ||
+        !base::api::redisDatabaseOf(next.key))
+        return false;
+    if (expiries.wasTaken(ExpiryIndex::Watches, Expiry::of(atMs, &replaced)))
+        return true;
+    const bool isRenewal = next.kind == core::RecordKind::Value && tagOf(next) == replaced.tag();
+    const qint64 nowMs = steadyNs() / 1'000'000 + *wallOffsetMs;
+    if (isRenewal || atMs > std::clamp(next.version.clockMs(), nowMs, nowMs + kAheadMsMax))
+        return false;
+    untold = expiryChange(ChangeKind::Expire, replaced, atMs);
+    untold->key = next.key; // The replaced record ends before its change is appended.
+    return true;
+}
+
 Applied Table::apply(const core::RecordView &record)
 {
     const std::scoped_lock lock(m_impl->writer);
     const core::KeySlot slot = core::slotOf(record.key);
     // The number of records must not dip while one is replaced: 0 means that the table is empty.
     bool isNew = true;
+    std::optional<KeyChange> untoldExpiry;
+    bool hadExpired = false;
     const Change change = m_impl->partitions[slot.partition].apply(
         record, core::stampOf(record), slot.leaf, m_impl->treeKey,
-        [this, &isNew](const PackedRecord &replaced) {
+        [&](const PackedRecord &replaced) {
             isNew = false;
+            hadExpired = m_impl->endsExpired(replaced, record, untoldExpiry);
             m_impl->removeFromStats(replaced);
         });
     if (change.applied != Applied::Newer)
@@ -172,9 +211,12 @@ Applied Table::apply(const core::RecordView &record)
         const auto laterS = static_cast<quint32>(
             tagOf(record) == record.version ? 0
                                             : record.version.clockMs() / 1000 + 1 - record.aheadS);
+        if (untoldExpiry)
+            m_impl->changes.append(*untoldExpiry);
         m_impl->changes.append({isDelete ? ChangeKind::Delete : ChangeKind::Put, tagOf(record),
-                                static_cast<quint32>(record.value.size()), record.key, laterS,
-                                record.aheadS});
+                                isDelete && hadExpired ? KeyChange::kOfExpiredValue
+                                                       : static_cast<quint32>(record.value.size()),
+                                record.key, laterS, record.aheadS});
     }
     return Applied::Newer;
 }
@@ -458,9 +500,7 @@ void Table::Impl::tell(ChangeKind kind, const std::vector<Expiry> &due)
         if (record.kind() == core::RecordKind::Tombstone ||
             isUnreported[core::slotOf(record.key()).partition])
             continue;
-        const auto expiresS = static_cast<quint32>((each.atMs + 999) / 1000);
-        changes.append({kind, record.tag(), static_cast<quint32>(record.valueBytes()), record.key(),
-                        expiresS, record.aheadS()});
+        changes.append(expiryChange(kind, record, each.atMs));
     }
 }
 
@@ -471,6 +511,7 @@ void Table::tellExpired(qint64 wallMs, int max)
     const std::unique_lock lock(m_impl->writer, std::try_to_lock);
     if (!lock || m_impl->boot == 0)
         return;
+    m_impl->wallOffsetMs = wallMs - steadyNs() / 1'000'000;
     m_impl->tell(ChangeKind::Put, expiries.takeUnexpired(ExpiryIndex::Watches, wallMs, max));
     m_impl->tell(ChangeKind::Expire, expiries.takeExpired(ExpiryIndex::Watches, wallMs, max));
 }

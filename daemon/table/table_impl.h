@@ -68,6 +68,10 @@ struct Table::Impl
     auto withRecord(QByteArrayView key, const auto &read) const;
     qint64 estimate(const ListQuery &query);
     void tell(ChangeKind kind, const std::vector<Expiry> &due);
+    /// Returns whether \a next replaces a value of Redis clients that has expired. Sets \a untold
+    /// if the ring lacks that expiry.
+    bool endsExpired(const PackedRecord &replaced, const core::RecordView &next,
+                     std::optional<KeyChange> &untold) const;
 
     Impl();
     [[nodiscard]] qint64 memoryBytes();
@@ -82,6 +86,8 @@ struct Table::Impl
     WatchDemand watchDemand;
     std::array<std::atomic<bool>, core::kPartitionCount> isUnreported = {};
     std::atomic<quint64> boot = 0; ///< 0 until startChanges().
+    /// Unix time minus steadyNs(), as of the last tellExpired(). Guarded by `writer`.
+    std::optional<qint64> wallOffsetMs = {};
     std::atomic<qint64> records = 0;
     std::atomic<qint64> tombstones = 0;
     std::atomic<qint64> entries = 0;        ///< See TableStats.

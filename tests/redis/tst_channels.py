@@ -48,6 +48,19 @@ class Channels(unittest.TestCase):
             for subscriber in subscribers:
                 self.assertEqual(sorted(self.heard(subscriber, 300)), sorted(keys))
 
+    def test_each_expiry_of_a_contended_lock_is_told_and_nothing_else(self):
+        client = self.connect(0, "CONFIG", "SET", "notify-keyspace-events", "Egx")
+        subscriber = self.connect(5, "PSUBSCRIBE", "__keyevent@4__:*")
+        client.call("SELECT", 4)
+        for _ in range(10):
+            while not client.call("SET", "lock", 1, "NX", "PX", 150).value:
+                pass
+        while client.call("EXPIRE", "lock", 10, "NX").value or client.call("EXISTS", "lock").value:
+            pass
+        self.assertEqual([subscriber.read().value[2].value for _ in range(10)], [b"__keyevent@4__:expired"] * 10)
+        client.pipeline([["DEL", "lock"], ["SET", "marker", 1, "PX", 300]])
+        self.assertEqual(self.heard(subscriber, 1), [b"marker"])
+
     def test_flood_for_a_frozen_node_costs_no_write_and_closes_its_subscriber(self):
         frozen, stalled = self.connect(5, "SUBSCRIBE", "flood"), self.connect(1, "SUBSCRIBE", "flood")
         bystander, publisher = self.connect(5, "SUBSCRIBE", "quiet"), self.connect(0)

@@ -156,6 +156,11 @@ HandlerResult setCache(const Query &query, bool isOn)
     const QByteArray prefix = query.value("prefix").value_or(QByteArray());
     if (prefix.isEmpty() || prefix.size() > core::kRulePrefixBytesMax)
         return problemResponse(400, "bad_parameter", "Name a 'prefix' of 1 to 255 bytes.");
+    if (isOn && QByteArrayView("redis/").startsWith(prefix))
+        return problemResponse(
+            400, "bad_parameter",
+            "This prefix also has the scripts and the settings of Redis clients. "
+            "Name one database, such as redis/1/.");
     return operate({.kind = OperatorRequest::Kind::Cache, .cache = {prefix, isOn}},
                    [prefix, isOn](JsonWriter &json, const OperatorOutcome &) {
                        json.bytes("prefix", prefix).flag("cache", isOn);

@@ -16,6 +16,7 @@ private Q_SLOTS:
     void readsDoNotMakeWritesABulkLoad();
     void readWaitsForEarlierWriteOfAnotherKey();
     void restOfABulkLoadDoesNotWait();
+    void keysOfASplitTransactionChangeInTheirOrder();
 };
 
 /// Each write appends its number. So the numbers in all keys must be 0 to N at each moment.
@@ -84,6 +85,23 @@ void TestPipelineOrder::restOfABulkLoadDoesNotWait()
         node.finish();
     QCOMPARE(client.settle(), QByteArray(":1\r\n").repeated(64));
     QCOMPARE(node.waiting(), 6U);
+}
+
+void TestPipelineOrder::keysOfASplitTransactionChangeInTheirOrder()
+{
+    SteppedNode node;
+    node.context.allowsMultiKeyTransactions = true;
+    SteppedClient client(node);
+    node.hold();
+    client.send("multi\nhset data a 1\nincr count\nset ready 1\nexec\n");
+    QByteArray replies;
+    for (const char *const key : {"redis/0/data", "redis/0/count", "redis/0/ready"}) {
+        QCOMPARE(node.waiting(), 1U);
+        QCOMPARE(node.firstWaiting().key, key);
+        node.finish();
+        replies = client.settle();
+    }
+    QCOMPARE(replies, "*3\r\n:1\r\n:1\r\n+OK\r\n");
 }
 
 QTEST_GUILESS_MAIN(TestPipelineOrder)

@@ -66,6 +66,7 @@ private Q_SLOTS:
     void slowestSubscriberIsClosed();
     void missedNoteClosesOnlyItsSubscribers();
     void tokenLimitsEachWayToAChannel();
+    void patternsOfOneTokenAreLimited();
     void clientsCannotForgeTheChannelsOfNodes();
     void olderMemberStopsPublishing();
     void notificationsFollowTheSettingAndTheRights();
@@ -218,8 +219,31 @@ void TestPublishing::tokenLimitsEachWayToAChannel()
          QByteArrayList{"publish theirs 3", "multi\npublish theirs 3\nexec", "pubsub numsub theirs",
                         script("theirs")})
         QVERIFY2(repliesTo(f.publisher, refused).contains("NOPERM"), refused.constData());
+    QCOMPARE(
+        repliesTo(f.publisher,
+                  R"x(eval "return redis.acl_check_cmd('publish', 'theirs', 1) and 1 or 0" 0)x"),
+        ":0");
     repliesTo(f.publisher, script("mine:a"));
     QCOMPARE(repliesTo(f.local, ""), "*3 message mine:a 3");
+}
+
+void TestPublishing::patternsOfOneTokenAreLimited()
+{
+    PublishingFixture f;
+    const auto subscribes = [](SteppedClient &client, const QByteArray &wildcard) {
+        QByteArray command = "psubscribe";
+        for (int i = 0; i < 20; ++i)
+            command += ' ' + wildcard + QByteArray(990, 'z') + QByteArray::number(i) + '*';
+        return !repliesTo(client, command).startsWith("-ERR");
+    };
+    QVERIFY(subscribes(f.local, "*"));
+    QVERIFY(!subscribes(f.publisher, "?"));
+    QVERIFY(subscribes(f.publisher, ""));
+    SteppedClient other(f.here);
+    other.granted.id = 7;
+    QVERIFY(subscribes(other, "?"));
+    repliesTo(f.local, "punsubscribe");
+    QVERIFY(subscribes(f.publisher, "?"));
 }
 
 void TestPublishing::clientsCannotForgeTheChannelsOfNodes()
@@ -272,6 +296,14 @@ void TestPublishing::notificationsFollowTheSettingAndTheRights()
     f.here.table.tellExpired(f.here.wallMs += 2000, 10);
     QCOMPARE(inOneLine(f.local.settleUntil("expired\r\n")),
              "*4 pmessage __key* __keyspace@2__:mine:d expired");
+
+    // Touching an expired key is no deletion, and a key that is set again has still expired.
+    repliesTo(f.publisher, "config set notify-keyspace-events Egx\ndel mine:d\nset mine:e 1 px 5");
+    const qint64 laterMs = f.here.wallMs += 10;
+    f.here.table.apply(core::Record{
+        .key = "redis/2/mine:e", .version = {core::clockAt(laterMs), 7}, .value = "2"});
+    QCOMPARE(inOneLine(f.local.settleUntil("mine:e\r\n")),
+             "*4 pmessage __key* __keyevent@2__:expired mine:e");
 
     f.here.table.addChanges({{.kind = table::ChangeKind::Gap, .isForeign = true}});
     f.local.settleUntil("never");

@@ -23,11 +23,11 @@ QByteArray evalOf(const QByteArray &source)
     return commandOf({"eval", source, "1", "a"});
 }
 
-/// Runs \a source on the key `a` with the long budget, but a busy machine cannot end it.
+/// Runs \a source on the key `a` with the long budget, but a slow build cannot end it.
 QByteArray replyWithoutClock(const QByteArray &source)
 {
     redis::KeyContext keyContext("redis/0/a", nullptr, 1, 1000, core::Effort::Long);
-    keyContext.budget.stepUsMax = 0;
+    keyContext.budget.timeUsLeft = 3'600'000'000;
     QByteArray output;
     redis::Reply reply(output, false);
     const redis::Args keys{"a"};
@@ -336,7 +336,7 @@ void TestScripts::onlyLongScriptNeedsTheHighestEffort()
     QCOMPARE(client.settle(), ":1\r\n");
     // A token bucket keeps two numbers in one value. Its pattern must fit a short run.
     redis::KeyContext keyContext(redis::kNoKey, nullptr, 1, 1000);
-    keyContext.budget.stepUsMax = 0; // Otherwise a busy machine could end it.
+    keyContext.budget.timeUsLeft = 3'600'000'000; // Otherwise a slow build could end it.
     QByteArray output;
     redis::Reply reply(output, false);
     redis::runScript({"return (string.match('99.5:1700000000.123456', '([^:]+):([^:]+)'))"},

@@ -19,7 +19,8 @@ constexpr qint64 kMin = std::numeric_limits<qint64>::min();
 Change apply(const WriteRequest &write, const QByteArray &value, const QByteArray &type = {})
 {
     const Record live{.expiresAtMs = kOldExpiryMs, .contentType = type, .value = value};
-    return updates::functions().at(write.function)(write, value.isNull() ? nullptr : &live, kNowMs);
+    return updates::functions().at(write.function)(write, value.isNull() ? nullptr : &live, kNowMs,
+                                                   0);
 }
 
 WriteRequest adding(const updates::Addition &addition)

@@ -49,7 +49,7 @@ class CacheCommands(real_nodes.NodeTest):
         self.begin(size)
         self.dynakv("cache", "redis/1/", "--yes")
         for address in ADDRESSES[:size]:
-            wait_for(lambda: self.dynakv("cache", node=address), b"redis/1/\n")
+            wait_for(lambda node=address: self.dynakv("cache", node=node), b"redis/1/\n")
 
         def flood(node):
             client, stored, sent = self.connect(node, 1), 0, 0
@@ -90,6 +90,7 @@ class CacheCommands(real_nodes.NodeTest):
         self.assertIn("is empty", self.refusal("cache", "", "--yes"))
         self.assertIn("--unlimited", self.refusal("cache", "pages/", "--yes", access="app.access"))
         self.assertIn("have a history", self.refusal("cache", "config/", "--yes"))
+        self.assertIn("Name one database", self.refusal("cache", "redis/", "--yes"))
         self.assertEqual(self.dynakv("cache"), b"")
 
         self.dynakv("cache", "pages/", "--yes")
@@ -119,7 +120,8 @@ class CacheCommands(real_nodes.NodeTest):
             number += 1
         client.call("SET", "last", b"v" * int(LIMIT * 0.99 - self.metric("store_memory_bytes", 0)))
         wait_for(lambda: b"values of its partitions are refused" in subprocess.run(
-            ["dynakv", "status", "--node", ADDRESSES[0], "--access-file", "cluster.secret"], capture_output=True).stdout)
+            ["dynakv", "status", "--node", ADDRESSES[0], "--access-file", "cluster.secret"],
+            capture_output=True).stdout)
 
         for command in ("HDEL", "hash", "a"), ("SREM", "set", "a"), ("ZREM", "zset", "a"), ("SET", "text", "abc"):
             self.assertFalse(client.call(*command).is_error(), command)
