@@ -208,7 +208,7 @@ class ConfigFromGit(real_nodes.NodeTest):
             self.start_node(address, *real_nodes.ADDRESSES)
         self.dynakv("revert", "nginx/", "--to", good, "--yes", node=real_nodes.ADDRESSES[1])
         wait_for(page, "good")
-        self.assertEqual(os.listdir("out/sites"), ["a"])
+        wait_for(lambda: os.listdir("out/sites"), ["a"])  # The revert changes one key after the other.
 
     def test_exec_becomes_the_program(self):
         self.start_cluster(size=1)
