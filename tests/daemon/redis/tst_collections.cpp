@@ -179,6 +179,7 @@ private Q_SLOTS:
         node.hold();
         client.send("multi\nincr a\nget b\nexec\n");
         node.finish();
+        client.settle();
         node.finish(0, Status::NotReady);
         QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
     }
