@@ -8,6 +8,29 @@
 #include <utility>
 
 namespace dynakv::core {
+namespace {
+
+/// A member that returns has the old values of a cache, and may get the new ones before their
+/// evictions. So it takes none while the cache is full. Anti-entropy offers them again.
+std::size_t dropCacheValues(std::vector<Record> &records, const NodeContext &node)
+{
+    constexpr qint64 kPermilleMax = OwnMemory::kCacheFullPermille;
+    const qint64 limitBytes = node.config.memoryBytesMax;
+    if (limitBytes <= 0 || node.placement.layout().caches.empty())
+        return 0;
+    qint64 spaceBytes = limitBytes / 1000 * (kPermilleMax - node.ownMemory.usedPermille());
+    return std::erase_if(records, [&](const Record &record) {
+        if (!node.placement.layout().isCached(record.key))
+            return false;
+        const qint64 growth = record.value.size() - node.records.valueBytesOf(record.key);
+        if (growth > 0 && spaceBytes < 0)
+            return true;
+        spaceBytes -= growth;
+        return false;
+    });
+}
+
+} // namespace
 
 qsizetype waitingBytesOf(const std::vector<Record> &records)
 {
@@ -57,7 +80,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     const std::size_t offered = newer.size();
     if (isDiskBehind)
         newer.clear();
-    if (m_ownMemory.dropUnfit(newer) > 0)
+    if (dropCacheValues(newer, m_node) + m_ownMemory.dropUnfit(newer) > 0)
         m_links.noteUnstored(link, m_node.ids);
     ack.isStored &= newer.size() == offered;
     if (newer.empty())
@@ -191,7 +214,12 @@ void Acceptor::linkLost(LinkId link)
 void Acceptor::beginStoring(const Record &record)
 {
     InFlight &flight = m_inFlight[record.key];
-    const qint64 growth = std::max(flight.growthBytes, m_ownMemory.growthOf(record));
+    // A member that returns gets many values of a cache together with the evictions for them.
+    const bool isEviction = flight.count == 0 && record.kind == RecordKind::Tombstone &&
+                            m_node.placement.layout().isCached(record.key);
+    const qint64 growth = isEviction
+                              ? OwnMemory::bytesOf(record) - m_node.records.valueBytesOf(record.key)
+                              : std::max(flight.growthBytes, m_ownMemory.growthOf(record));
     m_ownMemory.expect(growth - std::exchange(flight.growthBytes, growth));
     ++flight.count;
     if (flight.state.version < record.version) {
