@@ -9,6 +9,7 @@ dynakv_library(dynakv_admin_models
         key_model.h key_model.cpp
         key_rows.h key_rows.cpp
         member_model.h member_model.cpp
+        place.h place.cpp
         plan_model.h plan_model.cpp
         sorted_keys.h sorted_keys.cpp
         value_preview.h value_preview.cpp

@@ -146,6 +146,13 @@ void Session::disconnectFromCluster()
     m_failedNode = {};
     m_probe.reset();
     setState(State::Idle);
+    setPlace({});
+}
+
+void Session::setPlace(const Place &place)
+{
+    if (std::exchange(m_place, place) != place)
+        Q_EMIT placeChanged(m_place);
 }
 
 void Session::pollNow()

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/models/key_rows.h"
+#include "admin-gui/models/place.h"
 #include "shared/client/credentials.h"
 #include "shared/client/rest_client.h"
 
@@ -47,6 +48,8 @@ public:
     void pollNow();
     /// Prefers this member for all requests from now on.
     void useNode(const base::Endpoint &node);
+    /// Chooses the place whose keys the window shows. Each connection begins with the REST keys.
+    void setPlace(const Place &place);
     void setPollIntervalMs(int ms) { m_pollIntervalMs = ms; }
 
     [[nodiscard]] State state() const { return m_state; }
@@ -68,6 +71,7 @@ public:
     [[nodiscard]] client::RestClient *client() const { return m_client.get(); }
     [[nodiscard]] base::Endpoint nodeInUse() const;
     [[nodiscard]] const base::api::ClusterStatus &status() const { return m_status; }
+    [[nodiscard]] const Place &place() const { return m_place; }
     [[nodiscard]] int latencyMs() const { return m_latencyMs; }
     /// Returns what the user may do. A cluster without a secret allows everything.
     [[nodiscard]] const security::Rights &rights() const { return *m_rights; }
@@ -93,6 +97,7 @@ Q_SIGNALS:
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QString &reason);
     void rightsChanged();
+    void placeChanged(const dynakv::admin::Place &place);
     void majorityWaived(bool isOn);
     /// See client::RestClient::keysRead(). Also emitted for a new connection.
     void keysRead(bool isStale);
@@ -119,6 +124,7 @@ private:
     std::shared_ptr<const client::Credentials> m_credentials;
     bool m_isReadOnly = false;
     State m_state = State::Idle;
+    Place m_place;
     base::api::ClusterStatus m_status;
     QTimer m_pollTimer;
     QTimer m_overdueTimer;
