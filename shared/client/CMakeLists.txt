@@ -15,6 +15,7 @@ dynakv_library(dynakv_client
         node_job.h node_job.cpp
         node_list.h node_list.cpp
         page_reader.h page_reader.cpp
+        redis_request.h redis_request.cpp
         request.h request.cpp
         response_reader.h response_reader.cpp
         rest_client.h rest_client.cpp rest_client_keys.cpp
