@@ -6,6 +6,8 @@ dynakv_library(dynakv_admin_models
         display_text.h display_text.cpp
         folder.h folder.cpp
         folder_model.h folder_model.cpp folder_cells.cpp
+        key_filter.h key_filter.cpp
+        key_kind.h key_kind.cpp
         key_model.h key_model.cpp
         key_rows.h key_rows.cpp
         member_model.h member_model.cpp

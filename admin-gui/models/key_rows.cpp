@@ -2,6 +2,7 @@
 #include "admin-gui/models/key_rows.h"
 
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 
 #include <QDateTime>
 
@@ -11,6 +12,18 @@ namespace dynakv::admin {
 
 using base::api::KeyEntry;
 using base::api::KeyPage;
+
+bool KeyRange::contains(const QByteArray &key) const
+{
+    return isFolder() ? key.startsWith(name) && Place::of(name).contains(key) : key == name;
+}
+
+bool KeyRange::surroundsDatabases() const
+{
+    return isFolder() && std::ranges::any_of(Place::all(), [this](const Place &place) {
+               return place.prefix().startsWith(name) && place != Place::of(name);
+           });
+}
 
 QString displayRanges(const std::vector<KeyRange> &ranges)
 {

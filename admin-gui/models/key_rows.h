@@ -15,7 +15,7 @@
 
 namespace dynakv::admin {
 
-/// A key, or all keys of a folder.
+/// A key, or all keys of a folder. A folder has only keys of its own place.
 struct KeyRange
 {
     QByteArray name = {};
@@ -24,6 +24,10 @@ struct KeyRange
     bool isEstimated = false;
 
     [[nodiscard]] bool isFolder() const { return version.isEmpty(); }
+    [[nodiscard]] bool contains(const QByteArray &key) const;
+    /// Returns whether keys of Redis databases begin with the name too, although they are not in
+    /// the range. A command must then ask contains() for each key, and cannot delete by prefix.
+    [[nodiscard]] bool surroundsDatabases() const;
 };
 
 /// Returns a text such as `“a”`, `3 keys` or `about 3,000 keys under log/`.
@@ -63,6 +67,7 @@ public:
         CountRole,              ///< The number of keys in a folder, as text.
         RangeRole,              ///< The KeyRange of a key or folder.
         IconRole,               ///< The name of the icon for the type of the value.
+        KindRole,               ///< The KeyKind of a key, if it is known.
     };
 
     /// Starts again with the first keys of \a prefix.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/models/key_kind.h"
 #include "shared/client/result.h"
 
 #include <QString>
@@ -12,6 +13,7 @@ struct ValuePreview
 {
     const char *icon = "type-unknown"; ///< The name of the icon for its type.
     QString text = {};                 ///< Its start, on one line.
+    std::optional<KeyKind> kind = {};
 };
 
 ValuePreview previewOf(const client::Value &value);

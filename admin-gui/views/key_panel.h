@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/models/folder_model.h"
+#include "admin-gui/models/key_filter.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/sorted_keys.h"
 #include "admin-gui/views/key_view.h"
@@ -40,6 +41,8 @@ public:
     void focusFilter();
     void clearFilter();
     [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
+    /// Returns the filter for the names of the rows.
+    [[nodiscard]] KeyFilter filter() const { return KeyFilter::under(m_typed); }
     /// Returns the delimiter of the folder that contains the key or folder \a name.
     [[nodiscard]] QByteArray delimiterAround(const QByteArray &name) const;
     /// Shows the current folder or search as a list that is sorted by \a column. A second call
@@ -74,6 +77,8 @@ Q_SIGNALS:
     /// The user wants to create a key that begins with \a prefix.
     void newKeyRequested(const QByteArray &prefix);
     void deleteRequested();
+    /// The user wants to delete all keys that match \a filter, also those without a row.
+    void deleteMatchesRequested(const dynakv::admin::KeyFilter &filter);
     void copyRequested();
     void menuRequested(const QPoint &globalPosition);
 

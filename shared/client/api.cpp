@@ -108,6 +108,7 @@ Request listRequest(const ListQuery &query)
     addParameter(request.target, "delimiter", query.delimiter);
     addParameter(request.target, "search", query.search);
     addParameter(request.target, "value_search", query.valueSearch);
+    addParameter(request.target, "kind", query.kind);
     addParameter(request.target, "partial", query.mayBePartial ? "true" : "");
     addParameter(request.target, "history", query.hasHistory ? "true" : "");
     addParameter(request.target, "reverse", query.isReverse ? "true" : "");

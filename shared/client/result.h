@@ -88,6 +88,8 @@ struct ListQuery
     bool mayBePartial = false;   ///< In an outage, the keys that can be reached are enough.
     bool isShown = false;        ///< See Request::isShown.
     bool isOfMajority = false;   ///< Each partition is read from a majority of its members.
+    QByteArray kind =
+        {}; ///< Only values of this kind, such as `hash`. It makes the listing a search.
 };
 
 struct ListedValue
