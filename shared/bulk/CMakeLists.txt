@@ -3,12 +3,15 @@ dynakv_library(dynakv_bulk
     SOURCES
         change.h change.cpp
         change_writer.h change_writer.cpp
+        checked_writer.h checked_writer.cpp
         cluster_source.h cluster_source.cpp
         file_source.h file_source.cpp
         folder_source.h folder_source.cpp
+        matches.h matches.cpp
         planner.h planner.cpp
         retry_pause.h retry_pause.cpp
         revert_plan.h revert_plan.cpp
+        selection_job.h selection_job.cpp
         yaml_fault.h yaml_fault.cpp
     LINK dynakv_client dynakv_transfer dynakv_text dynakv_base Qt6::Core)
 

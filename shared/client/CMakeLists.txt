@@ -21,5 +21,6 @@ dynakv_library(dynakv_client
         rest_client.h rest_client.cpp rest_client_keys.cpp
         round_trip.h round_trip.cpp
         safety_policy.h safety_policy.cpp
+        selection_reader.h selection_reader.cpp
         watch.h watch.cpp
     LINK dynakv_transfer dynakv_net dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

@@ -18,11 +18,6 @@ Exporter::Exporter(RestClient &client, Options options)
     , m_options(std::move(options))
     , m_mayBeStale(client.policy().isWaived)
     , m_file(base::realFileSystem(), m_options.path, !m_mayBeStale)
-    , m_query{.prefix = m_options.prefix,
-              .limit = base::limits::kPageKeysMax,
-              .hasHistory = m_options.isBackup,
-              .hasValues = true,
-              .isOfMajority = true}
 {
 }
 
@@ -34,8 +29,8 @@ Exporter::~Exporter()
 
 bool Exporter::isResumable() const
 {
-    return !m_options.isBackup && !m_mayBeStale && m_file.isFile() &&
-           (m_options.resumes || m_file.records() > 0);
+    return !m_options.isBackup && m_options.selection.ranges.empty() && !m_mayBeStale &&
+           m_file.isFile() && (m_options.resumes || m_file.records() > 0);
 }
 
 void Exporter::start()
@@ -58,7 +53,7 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     if (status.self().has("clock_wrong"))
         Q_EMIT warned("the node's clock may be wrong, so values with an expiry may be missing");
     m_client.setDeadlineMs(kTransferDeadlineMs); // Only now, to pass over a frozen node soon.
-    transfer::ExportHeader header{status.clusterId, status.nodeId, m_query.prefix,
+    transfer::ExportHeader header{status.clusterId, status.nodeId, m_options.prefix,
                                   QDateTime::currentMSecsSinceEpoch()};
     if (!m_options.isBackup)
         return open(header);
@@ -97,35 +92,41 @@ void Exporter::open(const transfer::ExportHeader &header)
         return;
     }
     m_hasBegun = true;
-    m_query.from = m_file.lastKey();
+    m_resumedKey = m_file.lastKey();
+    Selection selection = m_options.selection;
+    if (selection.ranges.empty())
+        selection.ranges.push_back({m_options.prefix});
+    m_pages.emplace(m_client, std::move(selection),
+                    ListQuery{.from = m_resumedKey,
+                              .limit = base::limits::kPageKeysMax,
+                              .hasHistory = m_options.isBackup,
+                              .hasValues = true,
+                              .isOfMajority = true});
     requestPage();
 }
 
 void Exporter::requestPage()
 {
-    m_pages.read(m_query, [this](const Response &response) {
-        const Result<ValuePage> answer = resultOf(response, readValuePage);
+    m_pages->read([this](const Result<SelectionReader::Page> &answer) {
         if (!answer.ok()) {
             Q_EMIT requestFailed(answer.failure);
             return;
         }
-        const ValuePage &page = *answer.value;
+        const SelectionReader::Page &page = *answer.value;
         m_coverage.add(page.coverage);
         m_total = std::max(m_total, page.totalEstimate);
-        m_query.after = page.next;
         const QPointer<Exporter> alive(this);
         if (const auto written = write(page); !written)
             Q_EMIT fileFailed(written.error());
-        else if (alive && !page.next.isEmpty())
+        else if (alive && !page.isLast)
             requestPage();
     });
 }
 
-base::Result<void> Exporter::write(const ValuePage &page)
+base::Result<void> Exporter::write(const SelectionReader::Page &page)
 {
     for (const auto &[entry, value] : page.keys) {
-        // After a resume, `from` is the last key of the file. Do not write it again.
-        if (entry.key == m_query.from || base::api::isRestoreMark(entry.key))
+        if (entry.key == m_resumedKey || base::api::isRestoreMark(entry.key))
             continue;
         if (auto added = m_file.add({entry.key, value.bytes, value.contentType, entry.version,
                                      entry.updatedAtMs, entry.expiresAtMs});
@@ -136,7 +137,7 @@ base::Result<void> Exporter::write(const ValuePage &page)
     if (auto flushed = m_file.flush(); !flushed)
         return flushed;
     Q_EMIT progressed(records(), std::max(m_total, records()));
-    if (!page.next.isEmpty())
+    if (!page.isLast)
         return {};
     const auto trailer = m_file.finish(m_coverage);
     if (!trailer)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/client/page_reader.h"
 #include "shared/client/rest_client.h"
+#include "shared/client/selection_reader.h"
 #include "shared/transfer/export_file.h"
 
 namespace dynakv::client {
@@ -28,6 +28,9 @@ public:
         /// The file gets the settings, the revoked tokens and the history too. An unfinished one
         /// is removed.
         bool isBackup = false;
+        /// If it has ranges, only their keys are written. They begin with `prefix`. An unfinished
+        /// file is removed.
+        Selection selection = {};
     };
 
     Exporter(RestClient &client, Options options);
@@ -58,14 +61,14 @@ private:
     void addHistoryRules(transfer::ExportHeader header);
     void open(const transfer::ExportHeader &header);
     void requestPage();
-    base::Result<void> write(const ValuePage &page);
+    base::Result<void> write(const SelectionReader::Page &page);
 
     RestClient &m_client;
     const Options m_options;
     const bool m_mayBeStale;
     transfer::ExportFile m_file;
-    PageReader m_pages{m_client};
-    ListQuery m_query = {};
+    std::optional<SelectionReader> m_pages;
+    QByteArray m_resumedKey = {}; ///< The last key of the file that this export continues.
     transfer::Coverage m_coverage = {};
     qint64 m_total = 0;
     qint64 m_entries = 0;

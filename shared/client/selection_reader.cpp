@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/selection_reader.h"
+
+#include "shared/client/result_reader.h"
+
+#include <algorithm>
+
+namespace dynakv::client {
+namespace {
+
+/// A page of a listing, and the cursor of the next one.
+using PageAndNext = std::pair<SelectionReader::Page, QByteArray>;
+
+base::Result<PageAndNext> readPageWithValues(const Response &response)
+{
+    auto listed = readValuePage(response);
+    if (!listed)
+        return listed.error();
+    const qint64 count = std::ssize(listed->keys);
+    return PageAndNext{{std::move(listed->keys), listed->coverage, count, listed->totalEstimate},
+                       listed->next};
+}
+
+base::Result<PageAndNext> readPageWithoutValues(const Response &response)
+{
+    auto listed = readPage(response);
+    if (!listed)
+        return listed.error();
+    SelectionReader::Page page{.searched =
+                                   std::max<qint64>(listed->searched, std::ssize(listed->keys)),
+                               .totalEstimate = listed->totalEstimate};
+    for (base::api::KeyEntry &entry : listed->keys)
+        page.keys.push_back({std::move(entry)});
+    return PageAndNext{std::move(page), listed->next};
+}
+
+} // namespace
+
+bool Selection::excludes(const QByteArray &key) const
+{
+    return std::ranges::any_of(excluded,
+                               [&](const QByteArray &each) { return key.startsWith(each); });
+}
+
+QByteArray commonPrefix(const QByteArray &a, const QByteArray &b)
+{
+    return a.first(std::ranges::mismatch(a, b).in1 - a.begin());
+}
+
+SelectionReader::SelectionReader(RestClient &client, Selection selection, ListQuery query)
+    : m_pages(client)
+    , m_selection(std::move(selection))
+    , m_query(std::move(query))
+{
+}
+
+void SelectionReader::read(const Callback<Page> &done)
+{
+    const Selection::Range &range = m_selection.ranges[m_range];
+    ListQuery query = m_query;
+    query.prefix = range.name;
+    if (!range.isPrefix())
+        query.limit = 1; // A key comes before all others that begin with it.
+    const auto take = [this, done](const Response &response) {
+        auto listed =
+            resultOf(response, m_query.hasValues ? readPageWithValues : readPageWithoutValues);
+        if (!listed.ok())
+            return done({.failure = listed.failure});
+        advance(listed.value->first, listed.value->second);
+        done({std::move(listed.value->first)});
+    };
+    m_pages.read(query, take, !range.isPrefix());
+}
+
+/// Removes the keys that are not selected from \a page, and chooses the next request.
+void SelectionReader::advance(Page &page, const QByteArray &next)
+{
+    const Selection::Range &range = m_selection.ranges[m_range];
+    m_query.after = range.isPrefix() || page.keys.empty() ? next : QByteArray();
+    if (m_query.after.isEmpty()) {
+        m_query.from.clear();
+        page.isLast = ++m_range == m_selection.ranges.size();
+    } else if (!page.keys.empty()) {
+        for (const QByteArray &prefix : m_selection.excluded) {
+            if (page.keys.back().entry.key.startsWith(prefix)) {
+                m_query.from = prefix.chopped(1) + char('/' + 1); // The first key behind it.
+                m_query.after.clear();
+            }
+        }
+    }
+    std::erase_if(page.keys, [&](const ListedValue &row) {
+        const QByteArray &key = row.entry.key;
+        return (range.isPrefix() ? m_selection.excludes(key) : key != range.name) ||
+               (m_selection.accepts && !m_selection.accepts(key));
+    });
+}
+
+} // namespace dynakv::client
