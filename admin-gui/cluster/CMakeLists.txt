@@ -1,7 +1,6 @@
 # The Cluster page: the picture of the nodes, the map of the partitions, and the panels beside them.
 dynakv_library(dynakv_admin_cluster
     SOURCES
-        backup_dialog.h backup_dialog.cpp
         busiest_panel.h busiest_panel.cpp
         chart.h chart.cpp
         cluster_banner.h cluster_banner.cpp

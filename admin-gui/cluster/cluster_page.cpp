@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/cluster_page.h"
 
-#include "admin-gui/cluster/backup_dialog.h"
 #include "admin-gui/cluster/busiest_panel.h"
 #include "admin-gui/cluster/cluster_banner.h"
 #include "admin-gui/cluster/data_panel.h"
@@ -9,6 +8,7 @@
 #include "admin-gui/cluster/node_panel.h"
 #include "admin-gui/cluster/node_picture.h"
 #include "admin-gui/cluster/totals_row.h"
+#include "admin-gui/dialogs/export_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/sample_cluster.h"
@@ -121,8 +121,9 @@ void ClusterPage::connectParts()
     });
     connect(m_backup, &QPushButton::clicked, this, [this] {
         const QString name = QDate::currentDate().toString(Qt::ISODate) + QLatin1String(".backup");
-        askForFile(this, tr("Back up the cluster"), name,
-                   [this](const QString &path) { new BackupDialog(m_session, path, this); });
+        askForFile(this, tr("Back up the cluster"), name, [this](const QString &path) {
+            new ExportDialog(m_session, {.path = path, .isBackup = true}, this);
+        });
     });
     connect(m_add, &QPushButton::clicked, this, &ClusterPage::addNode);
     connect(m_busiest, &BusiestPanel::keyRequested, this, &ClusterPage::keyRequested);

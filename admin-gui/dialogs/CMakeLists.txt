@@ -5,7 +5,9 @@ dynakv_library(dynakv_admin_dialogs
         preview_dialog.h preview_dialog.cpp
         command_palette.h command_palette.cpp
         history_dialogs.h history_dialogs.cpp
-        key_job.h key_job.cpp
+        export_dialog.h export_dialog.cpp
+        matches_dialog.h matches_dialog.cpp
+        progress_dialog.h progress_dialog.cpp
         new_key_dialog.h new_key_dialog.cpp
         question_dialog.h question_dialog.cpp
         connection_dialog.h connection_dialog.cpp

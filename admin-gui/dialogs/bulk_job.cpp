@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/dialogs/bulk_job.h"
 
+#include "admin-gui/dialogs/progress_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
@@ -12,8 +13,6 @@
 #include "shared/client/result_reader.h"
 
 #include <QFileInfo>
-#include <QProgressBar>
-#include <QProgressDialog>
 
 namespace dynakv::admin {
 
@@ -28,6 +27,7 @@ BulkJob::BulkJob(QWidget *page, Session &session, QString clusterName)
     , m_session(session)
     , m_target(&session)
     , m_targetName(std::move(clusterName))
+    , m_source(&session)
 {
     connect(&session, &Session::stateChanged, this, [this](Session::State state) {
         if (state == Session::State::Idle) // The job must not outlive the client.
@@ -85,6 +85,7 @@ void BulkJob::revert(const QByteArray &prefix, qint64 unixMs)
 
 void BulkJob::copy(const QByteArray &prefix, const Connection &target)
 {
+    m_copiedPrefix = prefix;
     m_preview.title = tr("Copy into %1").arg(target.title());
     const auto node = parseNodeAddress(target.address);
     const auto access = target.accessFile.isEmpty()
@@ -96,14 +97,14 @@ void BulkJob::copy(const QByteArray &prefix, const Connection &target)
     m_target = new Session(this);
     connect(m_target, &Session::connectFailed, this, &BulkJob::fail);
     connect(
-        m_target, &Session::clusterUpdated, this, [=, this] { compareClusters(prefix, target); },
+        m_target, &Session::clusterUpdated, this, [=, this] { recogniseTarget(target); },
         Qt::SingleShotConnection);
     m_target->connectTo(*node, access->credentials);
     m_target->setMajorityWaived(m_session.client()->policy().isWaived);
     m_target->setFallback(target.members, target.clusterId);
 }
 
-void BulkJob::compareClusters(const QByteArray &prefix, Connection target)
+void BulkJob::recogniseTarget(Connection target)
 {
     // The name and the read-only mode belong to the cluster that has answered.
     target =
@@ -111,41 +112,47 @@ void BulkJob::compareClusters(const QByteArray &prefix, Connection target)
     if (m_target->status().clusterId == m_session.status().clusterId)
         return fail(tr("%1 is the cluster that this window shows.").arg(target.address));
     m_target->setReadOnly(target.isReadOnly);
-    const QString source = std::exchange(m_targetName, target.title());
-    m_preview = {tr("Copy %1 from %2 into %3").arg(keysText(prefix), source, m_targetName),
-                 tr("Keys that only %1 has are deleted only if you tick them.").arg(m_targetName)};
-    estimateKeys(prefix, [=, this] {
-        compare(bulk::clusterSource(*m_session.client(), prefix, this), {prefix, true});
+    m_sourceName = std::exchange(m_targetName, target.title());
+    compareClusters();
+}
+
+void BulkJob::compareClusters()
+{
+    m_preview = {
+        .title =
+            tr("Copy %1 from %2 into %3").arg(keysText(m_copiedPrefix), m_sourceName, m_targetName),
+        .text = tr("Keys that only %1 has are deleted only if you tick them.").arg(m_targetName),
+        .canSwap = true};
+    estimateKeys(m_copiedPrefix, [this] {
+        compare(bulk::clusterSource(*m_source->client(), m_copiedPrefix, this),
+                {m_copiedPrefix, true});
     });
+}
+
+void BulkJob::swapDirection()
+{
+    std::swap(m_source, m_target);
+    std::swap(m_sourceName, m_targetName);
+    m_preview.title = tr("Copy into %1").arg(m_targetName);
+    openProgress(tr("Comparing…"));
+    compareClusters();
 }
 
 void BulkJob::openProgress(const QString &text)
 {
-    m_progress = new QProgressDialog(text, tr("Stop"), 0, 0, m_page);
-    m_progress->setWindowTitle(m_preview.title);
-    m_progress->setMinimumWidth(360);
-    m_progress->QDialog::open();
-    connect(m_progress, &QProgressDialog::canceled, this, &BulkJob::end);
+    m_progress = new ProgressDialog(m_preview.title, text, m_page);
+    connect(m_progress, &ProgressDialog::stopRequested, this, &BulkJob::end);
 }
 
-void BulkJob::showProgress(const QString &text, qint64 done, qint64 total)
+void BulkJob::closeProgress()
 {
-    if (!m_progress)
-        return;
-    total = std::max(done, total);
-    m_progress->setLabelText(text.arg(displayCount(done), displayKeyCount(total)));
-    // QProgressDialog::setValue() would handle events in the middle of a callback.
-    auto *const bar = m_progress->findChild<QProgressBar *>();
-    bar->setMaximum(static_cast<int>(total));
-    bar->setValue(static_cast<int>(done));
+    if (m_progress)
+        std::exchange(m_progress, nullptr)->finish();
 }
 
 void BulkJob::end()
 {
-    if (m_progress) {
-        m_progress->hide();
-        std::exchange(m_progress, nullptr)->deleteLater();
-    }
+    closeProgress();
     deleteLater();
 }
 
@@ -172,7 +179,8 @@ void BulkJob::countFile(const bulk::Source &source, qint64 count, const std::fun
 
 void BulkJob::estimateKeys(const QByteArray &prefix, const std::function<void()> &then)
 {
-    m_session.client()->keys({.prefix = prefix, .limit = 1}, this, [=, this](const auto &page) {
+    m_isTotalEstimated = true;
+    m_source->client()->keys({.prefix = prefix, .limit = 1}, this, [=, this](const auto &page) {
         if (!page.ok())
             return fail(displaySentence(page.failure.message));
         m_total = page.value->totalEstimate;
@@ -201,7 +209,8 @@ void BulkJob::compare(bulk::Source source, const bulk::Planner::Options &options
 
 void BulkJob::showCompared(qint64 keys)
 {
-    showProgress(tr("Compared %1 of %2"), keys, m_total);
+    if (m_progress)
+        m_progress->showProgress(tr("Compared %1 of %2"), keys, m_total, m_isTotalEstimated);
 }
 
 void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
@@ -219,12 +228,13 @@ void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
                                                                tr("%1 keys were"))),
                         Tone::Good);
     }
-    delete m_progress;
+    closeProgress();
     static constexpr auto kCreate = bulk::Change::Kind::Create;
     m_preview.isReadOnly = !m_target->mayWrite();
     auto *const dialog = new PreviewDialog(m_preview, *plan.value, m_page);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     connect(dialog, &QDialog::rejected, this, &BulkJob::end);
+    connect(dialog, &PreviewDialog::swapRequested, this, &BulkJob::swapDirection);
     connect(dialog, &QDialog::accepted, this, [this, dialog, missing = plan.value->count(kCreate)] {
         std::vector<bulk::Change> chosen = dialog->chosen();
         if (std::ranges::count(chosen, kCreate, &bulk::Change::kind) < missing)
@@ -256,16 +266,11 @@ void BulkJob::write(std::vector<bulk::Change> changes)
             });
     connect(writer, &ChangeWriter::progressed, this, [this, writer] { showWritten(*writer); });
     // A stop waits for the open requests, so that the user learns how many keys have changed.
-    disconnect(m_progress, &QProgressDialog::canceled, this, &BulkJob::end);
-    const auto stop = [this, writer] {
+    disconnect(m_progress, &ProgressDialog::stopRequested, this, &BulkJob::end);
+    connect(m_progress, &ProgressDialog::stopRequested, writer, [this, writer] {
         writer->stop("you stopped it");
         showWritten(*writer);
-        if (m_progress) { // Qt has hidden the dialog.
-            m_progress->setLabelText(tr("Stopping. Waiting for the last writes…"));
-            m_progress->QDialog::open();
-        }
-    };
-    connect(m_progress, &QProgressDialog::canceled, writer, stop, Qt::QueuedConnection);
+    });
     writer->addAll(std::move(changes));
 }
 
@@ -284,8 +289,10 @@ void BulkJob::noteEndOfRestore()
 
 void BulkJob::showWritten(bulk::ChangeWriter &writer)
 {
-    showProgress(tr("Changed %1 of %2"), writer.done(), m_total);
-    if (!writer.isIdle() || !m_progress)
+    if (!m_progress)
+        return;
+    m_progress->showProgress(tr("Changed %1 of %2"), writer.done(), m_total);
+    if (!writer.isIdle())
         return;
     if (writer.stopReason().isEmpty() && writer.counts().failed == 0)
         noteEndOfRestore();

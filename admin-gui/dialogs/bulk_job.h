@@ -8,10 +8,9 @@
 
 #include <QPointer>
 
-class QProgressDialog;
-
 namespace dynakv::admin {
 
+class ProgressDialog;
 class Session;
 
 /// One bulk change: compares a source with a cluster, shows the preview, and writes the changes
@@ -40,14 +39,16 @@ Q_SIGNALS:
 
 private:
     void openProgress(const QString &text);
-    void showProgress(const QString &text, qint64 done, qint64 total);
+    void closeProgress();
     void end();
     void fail(const QString &why);
     void countFile(const bulk::Source &source, qint64 count, const std::function<void()> &then);
     void estimateKeys(const QByteArray &prefix, const std::function<void()> &then);
     void compareFile(const QString &path, transfer::ImportFormat format,
                      const bulk::Planner::Options &options);
-    void compareClusters(const QByteArray &prefix, Connection target);
+    void recogniseTarget(Connection target);
+    void compareClusters();
+    void swapDirection();
     void compare(bulk::Source source, const bulk::Planner::Options &options);
     void showCompared(qint64 keys);
     void showPlan(const client::Result<bulk::Plan> &plan);
@@ -59,9 +60,13 @@ private:
     Session &m_session;
     Session *m_target; ///< The session of the window, or a child of this job.
     QString m_targetName;
+    Session *m_source; ///< The other one of the two in a copy.
+    QString m_sourceName;
+    QByteArray m_copiedPrefix;
     PreviewDialog::Content m_preview;
-    QPointer<QProgressDialog> m_progress;
+    QPointer<ProgressDialog> m_progress;
     bool m_isRestore = false;
+    bool m_isTotalEstimated = false;
     /// The prefix whose keys are all back at the end. Nothing if the user leaves a missing key out.
     std::optional<QByteArray> m_restoredPrefix;
     qint64 m_total = 0;   ///< The keys to compare, and later those to write.

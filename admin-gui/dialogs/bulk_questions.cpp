@@ -3,9 +3,12 @@
 
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
+#include "admin-gui/session/session.h"
 #include "admin-gui/widgets/cluster_colour.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
+#include "shared/base/limits.h"
 
 #include <QComboBox>
 #include <QDateTime>
@@ -39,7 +42,77 @@ std::optional<qint64> pastTimeIn(const QString &text, qint64 nowMs)
     return time.toMSecsSinceEpoch();
 }
 
+/// Returns why \a range cannot get the name of \a key, whatever the cluster has. Else empty.
+QString objectionToName(const KeyRange &range, const QByteArray &key)
+{
+    const Place place = Place::of(range.name);
+    if (key == place.prefix())
+        return tr("The new name is empty or has a single backslash.");
+    if (const Place other = Place::of(key); other != place)
+        return tr("Names that begin with %1 belong to %2. Choose another name.")
+            .arg(displayKey(other.prefix()), other.title());
+    if (const qsizetype excess = key.size() - base::limits::kKeyBytesMax; excess > 0)
+        return tr("The new name is too long by %1.").arg(displaySize(excess));
+    if (range.isFolder() && key.startsWith(range.name))
+        return tr("The new name must be outside of the folder.");
+    return {};
+}
+
 } // namespace
+
+void askForNewName(QWidget *parent, Session &session, const QString &verb, const KeyRange &range,
+                   const QByteArray &delimiter, std::function<void(const QByteArray &)> chosen)
+{
+    const Place place = Place::of(range.name);
+    QLineEdit *const field = newField("newName", tr("New name"), nullptr);
+    field->setText(displayName(range.name));
+    const auto newKey = [=] {
+        QByteArray name = keyFromDisplay(field->text()).value_or("");
+        if (range.isFolder() && range.name.endsWith(delimiter) && !name.isEmpty() &&
+            field->text().back().isLetterOrNumber() && !name.endsWith(delimiter))
+            name += delimiter;
+        return place.keyOf(name);
+    };
+    const auto check = [=, &session](const Question::Verdict &verdict) {
+        const QByteArray key = newKey();
+        const QString objection = objectionToName(range, key);
+        if (!objection.isEmpty() || range.isFolder())
+            return verdict(objection);
+        session.client()->keys({.prefix = key, .limit = 1}, field, [=](const auto &page) {
+            if (key != newKey())
+                return;
+            const bool exists =
+                page.ok() && !page.value->keys.empty() && page.value->keys[0].key == key;
+            verdict(exists ? tr("A key with the new name already exists.")
+                           : displaySentence(page.failure.message));
+        });
+    };
+    QString text = tr("The value and the expiry stay the same. No existing key is replaced.");
+    if (place.isDatabase())
+        text.prepend(tr("The new name is in %1 too. ").arg(place.title()));
+    confirm(parent,
+            {Tone::Accent,
+             verb + u' ' + displayRanges({range}),
+             text,
+             {{verb, Question::Kind::Main}},
+             field,
+             check},
+            [=] { chosen(newKey()); });
+}
+
+void askForExpiry(QWidget *parent, const std::vector<KeyRange> &ranges,
+                  std::function<void(qint64)> chosen)
+{
+    auto *const field = new ExpiryField(nullptr);
+    field->clear();
+    confirm(parent,
+            {Tone::Accent,
+             tr("Change the expiry of %1").arg(displayRanges(ranges)),
+             tr("Type a time from now up to ten years, such as 90s, 15m, 12h or 7d, or “never”."),
+             {{tr("Change"), Question::Kind::Main}},
+             field},
+            [=] { chosen(field->seconds()); });
+}
 
 void askWhatToRestore(QWidget *parent, const QByteArray &prefix,
                       std::function<void(const QByteArray &)> chosen)

@@ -1,14 +1,26 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/models/key_rows.h"
 #include "admin-gui/session/connections.h"
 
 #include <functional>
 
 class QWidget;
 
-/// The questions before the preview of a bulk change. Each calls \a chosen unless the user cancels.
+/// The questions before a bulk change. Each calls \a chosen unless the user cancels.
 namespace dynakv::admin {
+
+class Session;
+
+/// Asks for a free name in the place of \a range, and passes on its key. A folder stays a folder:
+/// its name ends with \a delimiter. \a verb names the command.
+void askForNewName(QWidget *parent, Session &session, const QString &verb, const KeyRange &range,
+                   const QByteArray &delimiter, std::function<void(const QByteArray &key)> chosen);
+
+/// Asks for the time to live of \a ranges. 0 means that they never expire.
+void askForExpiry(QWidget *parent, const std::vector<KeyRange> &ranges,
+                  std::function<void(qint64 seconds)> chosen);
 
 /// Asks which keys of a backup to restore. The user can edit \a prefix.
 void askWhatToRestore(QWidget *parent, const QByteArray &prefix,

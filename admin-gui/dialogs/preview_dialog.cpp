@@ -8,7 +8,9 @@
 
 #include <QCheckBox>
 #include <QHeaderView>
+#include <QKeyEvent>
 #include <QLabel>
+#include <QLineEdit>
 #include <QPushButton>
 #include <QSplitter>
 #include <QStyledItemDelegate>
@@ -63,6 +65,7 @@ PreviewDialog::PreviewDialog(const Content &content, bulk::Plan plan, QWidget *p
     , m_table(named(new RowTable(28, this), "previewTable"))
     , m_difference(newDifferenceView("previewDifference", this))
     , m_apply(named(new QPushButton(this), "previewApply"))
+    , m_help(named(newHelpLabel({}, this), "previewHelp", "muted"))
 {
     setObjectName(QStringLiteral("previewDialog"));
     setWindowTitle(content.title);
@@ -77,24 +80,46 @@ PreviewDialog::PreviewDialog(const Content &content, bulk::Plan plan, QWidget *p
     auto *cancel =
         named(new QPushButton(m_isReadOnly ? tr("Close") : tr("Cancel"), this), "previewCancel");
     cancel->setDefault(true); // An accidental Enter must do no harm.
-    const QString help = m_isReadOnly ? tr("This connection is read only, so you can only compare.")
-                                      : tr("Red is the current value, and green is the new one.");
+    auto *const heading =
+        fillBox(new QHBoxLayout, {}, space::kLarge,
+                {{named(newHelpLabel(content.title, this), "previewTitle", "title"), 1}});
+    if (content.canSwap)
+        heading->addWidget(newSwapButton(), 0, Qt::AlignTop);
+    QLineEdit *const filter = newField("previewFilter", tr("Filter keys"), this);
+    filter->setClearButtonEnabled(true);
+    filter->setFixedWidth(240);
+    filter->installEventFilter(this);
     fillBox(new QVBoxLayout(this), kDialogMargins, space::kSmall,
-            {named(newHelpLabel(content.title, this), "previewTitle", "title"),
+            {heading,
              newHelpLabel(content.text, this),
              gap(space::kTiny),
-             newKindBoxes(),
+             fillBox(new QHBoxLayout, {}, space::kLarge, {filter, {newKindBoxes(), 1}}),
              {splitter, 1},
              gap(space::kTiny),
-             fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {{newHelpLabel(help, this, "muted"), 1}, cancel, m_apply})});
+             fillBox(new QHBoxLayout, {}, space::kSmall, {{m_help, 1}, cancel, m_apply})});
+    setTabOrder(m_kinds.back().box, m_table);
+    setTabOrder(m_table, m_difference);
+    setTabOrder(m_difference, cancel);
+    setTabOrder(cancel, m_apply);
     connect(cancel, &QPushButton::clicked, this, &QDialog::reject);
     connect(m_apply, &QPushButton::clicked, this, &QDialog::accept);
+    connect(filter, &QLineEdit::textChanged, m_model, &PlanModel::setFilter);
     connect(m_model, &PlanModel::dataChanged, this, &PreviewDialog::showCounts);
-    m_model->chooseAll(PlanModel::Kind::Delete, content.choosesDeletes);
-    m_table->setCurrentIndex(m_model->index(0, 0));
+    connect(m_model, &PlanModel::modelReset, this, &PreviewDialog::showFirstRow);
+    m_model->chooseShown(PlanModel::Kind::Delete, content.choosesDeletes);
+    showFirstRow();
     m_table->setFocus();
     resize(QSize(940, 560).boundedTo(parent->window()->size()));
+}
+
+/// Lets Enter in the filter go to the rows. It would otherwise press Cancel.
+bool PreviewDialog::eventFilter(QObject *watched, QEvent *event)
+{
+    const int key = event->type() == QEvent::KeyPress ? static_cast<QKeyEvent *>(event)->key() : 0;
+    if (key != Qt::Key_Return && key != Qt::Key_Enter && key != Qt::Key_Down)
+        return QDialog::eventFilter(watched, event);
+    m_table->setFocus();
+    return true;
 }
 
 void PreviewDialog::setUpTable()
@@ -103,27 +128,39 @@ void PreviewDialog::setUpTable()
     m_table->setModel(m_model);
     m_table->setTextElideMode(Qt::ElideMiddle);
     m_table->setItemDelegateForColumn(PlanModel::ChangeColumn, new PlanDelegate(this));
-    m_table->horizontalHeader()->setDefaultAlignment(Qt::AlignLeft);
-    m_table->horizontalHeader()->setSectionResizeMode(PlanModel::KeyColumn, QHeaderView::Stretch);
+    QHeaderView *const header = m_table->horizontalHeader();
+    header->setDefaultAlignment(Qt::AlignLeft | Qt::AlignVCenter);
+    header->setSectionResizeMode(PlanModel::KeyColumn, QHeaderView::Stretch);
+    header->setSectionsClickable(true);
+    header->setSortIndicator(PlanModel::ChangeColumn, Qt::AscendingOrder);
+    m_table->setSortingEnabled(true);
     connect(m_table->selectionModel(), &QItemSelectionModel::currentRowChanged, this,
             &PreviewDialog::showRow);
+    // The titles of the columns cannot take the focus, so their menu sorts from the keyboard.
+    m_table->setContextMenuPolicy(Qt::ActionsContextMenu);
+    m_table->addAction(tr("Sort by &key"), this,
+                       [this] { m_table->sortByColumn(PlanModel::KeyColumn, Qt::AscendingOrder); });
+    m_table->addAction(tr("Sort by &change"), this, [this] {
+        m_table->sortByColumn(PlanModel::ChangeColumn, Qt::AscendingOrder);
+    });
 }
 
-/// Returns a check box for each kind of change, which chooses all its keys.
+/// Returns a check box for each kind of change, which chooses all its keys that are shown.
 QLayout *PreviewDialog::newKindBoxes()
 {
     using Kind = PlanModel::Kind;
     const bulk::Plan &plan = m_model->plan();
     auto *const row = fillBox(new QHBoxLayout, {}, space::kLarge, {});
-    for (const auto &[kind, name, text] : {std::tuple(Kind::Create, "previewNew", tr("%1 &new")),
-                                           {Kind::Update, "previewChanged", tr("%1 c&hanged")},
-                                           {Kind::Delete, "previewDeleted", tr("%1 to &delete")}}) {
-        auto *box = named(new QCheckBox(text.arg(displayCount(plan.count(kind))), this), name);
-        box->setEnabled(plan.count(kind) > 0);
+    for (const auto &[kind, name, text] :
+         {std::tuple(Kind::Update, "previewChanged", tr("%1 c&hanged")),
+          {Kind::Delete, "previewDeleted", tr("%1 to &delete")},
+          {Kind::Create, "previewNew", tr("%1 &new")}}) {
+        auto *box = named(new QCheckBox(this), name);
         connect(box, &QCheckBox::clicked, this, [this, each = kind] {
-            m_model->chooseAll(each, m_model->countChosen(each) < m_model->plan().count(each));
+            const PlanModel::Counts counts = m_model->count(each);
+            m_model->chooseShown(each, counts.shownAndChosen < counts.shown);
         });
-        m_kinds.emplace_back(kind, box);
+        m_kinds.push_back({kind, text, box});
         row->addWidget(box);
     }
     QString rest = tr("%1 unchanged").arg(displayCount(plan.same));
@@ -133,20 +170,51 @@ QLayout *PreviewDialog::newKindBoxes()
     return row;
 }
 
+QPushButton *PreviewDialog::newSwapButton()
+{
+    auto *const button = named(new QPushButton(tr("&Swap direction"), this), "previewSwap");
+    button->setAutoDefault(false);
+    connect(button, &QPushButton::clicked, this, [this] {
+        done(std::max(Accepted, Rejected) + 1);
+        Q_EMIT swapRequested();
+    });
+    return button;
+}
+
 void PreviewDialog::showCounts()
 {
     qint64 all = 0;
-    for (const auto &[kind, box] : m_kinds) {
-        const qint64 count = m_model->countChosen(kind);
-        box->setCheckState(count == 0                            ? Qt::Unchecked
-                           : count < m_model->plan().count(kind) ? Qt::PartiallyChecked
-                                                                 : Qt::Checked);
-        all += count;
+    qint64 hidden = 0;
+    bool losesValues = false;
+    for (const auto &[kind, text, box] : m_kinds) {
+        const PlanModel::Counts counts = m_model->count(kind);
+        box->setText(text.arg(displayCount(counts.shown)));
+        box->setEnabled(counts.shown > 0);
+        box->setCheckState(counts.shownAndChosen == 0             ? Qt::Unchecked
+                           : counts.shownAndChosen < counts.shown ? Qt::PartiallyChecked
+                                                                  : Qt::Checked);
+        all += counts.chosen;
+        hidden += counts.chosen - counts.shownAndChosen;
+        losesValues |= counts.chosen > 0 && kind != PlanModel::Kind::Create;
     }
-    const bool losesValues = all > m_model->countChosen(PlanModel::Kind::Create);
     setRole(m_apply, losesValues ? "destructive" : "primary")
         ->setText(displayCount(all, tr("&Apply 1 change"), tr("&Apply %1 changes")));
     m_apply->setEnabled(all > 0 && !m_isReadOnly);
+    setRole(m_help, hidden > 0 && !m_isReadOnly ? "bad" : "muted")
+        ->setText(
+            m_isReadOnly ? tr("This connection is read only, so you can only compare.")
+            : hidden > 0
+                ? displayCount(hidden, tr("The filter hides 1 ticked change. It is applied too."),
+                               tr("The filter hides %1 ticked changes. They are applied too."))
+                : tr("Red is the current value, and green is the new one."));
+}
+
+void PreviewDialog::showFirstRow()
+{
+    showCounts();
+    if (m_model->rowCount() == 0)
+        m_difference->setPlainText(tr("No key contains this text."));
+    m_table->setCurrentIndex(m_model->index(0, 0));
 }
 
 void PreviewDialog::showRow(const QModelIndex &row)

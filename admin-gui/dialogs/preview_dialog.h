@@ -6,6 +6,7 @@
 #include <QDialog>
 
 class QCheckBox;
+class QLabel;
 class QPushButton;
 
 namespace dynakv::admin {
@@ -24,16 +25,33 @@ public:
         QString text = {};
         bool choosesDeletes = false; ///< Otherwise the user has to tick the keys to delete.
         bool isReadOnly = false;     ///< The user can only look.
+        bool canSwap = false; ///< It compares two clusters, and the other one can be the target.
     };
 
     PreviewDialog(const Content &content, bulk::Plan plan, QWidget *parent);
 
     [[nodiscard]] std::vector<bulk::Change> chosen() const { return m_model->chosen(); }
 
+Q_SIGNALS:
+    /// The dialog has closed, and was neither accepted nor rejected.
+    void swapRequested();
+
+protected:
+    bool eventFilter(QObject *watched, QEvent *event) override;
+
 private:
+    struct KindBox
+    {
+        PlanModel::Kind kind;
+        QString text; ///< `%1` is the number of shown changes.
+        QCheckBox *box;
+    };
+
     QLayout *newKindBoxes();
+    QPushButton *newSwapButton();
     void setUpTable();
     void showCounts();
+    void showFirstRow();
     void showRow(const QModelIndex &row);
 
     bool m_isReadOnly;
@@ -41,7 +59,8 @@ private:
     RowTable *m_table;
     ValueEditor *m_difference;
     QPushButton *m_apply;
-    std::vector<std::pair<PlanModel::Kind, QCheckBox *>> m_kinds;
+    QLabel *m_help;
+    std::vector<KindBox> m_kinds;
 };
 
 } // namespace dynakv::admin

@@ -3,6 +3,8 @@
 
 #include "admin-gui/models/display_text.h"
 
+#include <algorithm>
+
 namespace dynakv::admin {
 
 PlanModel::PlanModel(bulk::Plan plan, QObject *parent)
@@ -10,38 +12,89 @@ PlanModel::PlanModel(bulk::Plan plan, QObject *parent)
     , m_plan(std::move(plan))
     , m_isChosen(m_plan.changes.size(), true)
 {
+    arrangeRows();
+}
+
+const bulk::Change *PlanModel::changeOf(std::size_t entry) const
+{
+    return entry < m_plan.changes.size() ? &m_plan.changes[entry] : nullptr;
+}
+
+const QByteArray &PlanModel::keyOf(std::size_t entry) const
+{
+    return changeOf(entry) ? m_plan.changes[entry].key
+                           : m_plan.leftAlone[entry - m_plan.changes.size()].first;
+}
+
+int PlanModel::rankOf(std::size_t entry) const
+{
+    const bulk::Change *const change = changeOf(entry);
+    return !change ? 3 : change->kind == Kind::Create ? 2 : change->kind == Kind::Delete ? 1 : 0;
 }
 
 const bulk::Change *PlanModel::changeAt(int row) const
 {
-    return row < std::ssize(m_plan.changes) ? &m_plan.changes[std::size_t(row)] : nullptr;
-}
-
-const std::pair<QByteArray, QByteArray> &PlanModel::leftAloneAt(int row) const
-{
-    return m_plan.leftAlone[std::size_t(row) - m_plan.changes.size()];
+    return row < 0 ? nullptr : changeOf(m_rows[std::size_t(row)]);
 }
 
 QString PlanModel::reasonAt(int row) const
 {
-    return changeAt(row) ? QString() : displaySentence(leftAloneAt(row).second);
+    if (changeAt(row))
+        return {};
+    return displaySentence(
+        m_plan.leftAlone[m_rows[std::size_t(row)] - m_plan.changes.size()].second);
 }
 
-void PlanModel::chooseAll(Kind kind, bool isChosen)
+void PlanModel::setFilter(const QString &text)
 {
-    for (std::size_t i = 0; i < m_isChosen.size(); ++i)
-        if (m_plan.changes[i].kind == kind)
-            m_isChosen[i] = isChosen;
+    m_filter = text;
+    arrangeRows();
+}
+
+void PlanModel::sort(int column, Qt::SortOrder order)
+{
+    m_sortColumn = column;
+    m_sortOrder = order;
+    arrangeRows();
+}
+
+void PlanModel::arrangeRows()
+{
+    beginResetModel();
+    m_rows.clear();
+    for (std::size_t entry = 0; entry < m_plan.changes.size() + m_plan.leftAlone.size(); ++entry)
+        if (m_filter.isEmpty() || displayKey(keyOf(entry)).contains(m_filter, Qt::CaseInsensitive))
+            m_rows.push_back(entry);
+    // The changes are in byte order, and stay so within each kind.
+    std::ranges::stable_sort(m_rows, [this](std::size_t a, std::size_t b) {
+        if (m_sortOrder == Qt::DescendingOrder)
+            std::swap(a, b);
+        return m_sortColumn == KeyColumn ? keyOf(a) < keyOf(b) : rankOf(a) < rankOf(b);
+    });
+    endResetModel();
+}
+
+void PlanModel::chooseShown(Kind kind, bool isChosen)
+{
+    for (const std::size_t entry : m_rows)
+        if (changeOf(entry) && changeOf(entry)->kind == kind)
+            m_isChosen[entry] = isChosen;
     if (rowCount() > 0)
         Q_EMIT dataChanged(index(0, KeyColumn), index(rowCount() - 1, KeyColumn));
 }
 
-qint64 PlanModel::countChosen(Kind kind) const
+PlanModel::Counts PlanModel::count(Kind kind) const
 {
-    qint64 count = 0;
+    Counts counts;
     for (std::size_t i = 0; i < m_isChosen.size(); ++i)
-        count += m_isChosen[i] && m_plan.changes[i].kind == kind ? 1 : 0;
-    return count;
+        counts.chosen += m_isChosen[i] && m_plan.changes[i].kind == kind ? 1 : 0;
+    for (const std::size_t entry : m_rows) {
+        if (changeOf(entry) && changeOf(entry)->kind == kind) {
+            ++counts.shown;
+            counts.shownAndChosen += m_isChosen[entry] ? 1 : 0;
+        }
+    }
+    return counts;
 }
 
 std::vector<bulk::Change> PlanModel::chosen() const
@@ -55,7 +108,7 @@ std::vector<bulk::Change> PlanModel::chosen() const
 
 int PlanModel::rowCount(const QModelIndex &parent) const
 {
-    return parent.isValid() ? 0 : static_cast<int>(m_plan.changes.size() + m_plan.leftAlone.size());
+    return parent.isValid() ? 0 : static_cast<int>(m_rows.size());
 }
 
 int PlanModel::columnCount(const QModelIndex &parent) const
@@ -82,13 +135,14 @@ QVariant PlanModel::data(const QModelIndex &index, int role) const
                                               : tr("To delete");
     if (index.column() != KeyColumn)
         return {};
-    const QByteArray &key = change ? change->key : leftAloneAt(index.row()).first;
+    const std::size_t entry = m_rows[std::size_t(index.row())];
+    const QByteArray &key = keyOf(entry);
     if (role == Qt::DisplayRole)
         return displayKey(key);
     if (role == Qt::ToolTipRole)
         return toolTipOf(displayKey(key));
     if (role == Qt::CheckStateRole && change)
-        return m_isChosen[std::size_t(index.row())] ? Qt::Checked : Qt::Unchecked;
+        return m_isChosen[entry] ? Qt::Checked : Qt::Unchecked;
     return {};
 }
 
@@ -96,7 +150,7 @@ bool PlanModel::setData(const QModelIndex &index, const QVariant &value, int rol
 {
     if (role != Qt::CheckStateRole || !flags(index).testFlag(Qt::ItemIsUserCheckable))
         return false;
-    m_isChosen[std::size_t(index.row())] = value.toInt() == Qt::Checked;
+    m_isChosen[m_rows[std::size_t(index.row())]] = value.toInt() == Qt::Checked;
     Q_EMIT dataChanged(index, index);
     return true;
 }

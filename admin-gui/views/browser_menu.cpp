@@ -93,6 +93,15 @@ void BrowserPage::buildMenu()
     });
     connect(m_keys, &KeyPanel::copyRequested, copy, &QAction::trigger);
     connect(m_keys, &KeyPanel::deleteRequested, remove, &QAction::trigger);
+    connect(m_keys, &KeyPanel::deleteMatchesRequested, this, [this](const KeyFilter &filter) {
+        const QByteArray prefix = filter.query().prefix;
+        if (m_session.rights().mayWrite(prefix))
+            m_actions->removeMatches(filter, m_keys->delimiterAround(prefix + '*'), m_clusterName);
+        else
+            Q_EMIT statusMessage(m_session.mayWrite()
+                                     ? tr("The token may not delete all keys of this pattern")
+                                     : tr("This connection is read only"));
+    });
     connect(m_keys, &KeyPanel::menuRequested, this,
             [this](const QPoint &at) { m_menu->popup(at); });
 }

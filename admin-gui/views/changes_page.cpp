@@ -208,7 +208,8 @@ void ChangesPage::addRow(Change change)
 
 void ChangesPage::showRows()
 {
-    m_pause->setText(m_pause->isChecked() ? tr("&Resume") : tr("&Pause"));
+    const QString resume = m_waiting.isEmpty() ? tr("&Resume") : tr("&Resume (new changes)");
+    m_pause->setText(m_pause->isChecked() ? resume : tr("&Pause"));
     while (!m_pause->isChecked() && !m_waiting.isEmpty())
         addRow(m_waiting.takeFirst());
     if (!m_list->currentItem())

@@ -1,52 +1,24 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/key_actions.h"
 
+#include "admin-gui/dialogs/bulk_questions.h"
+#include "admin-gui/dialogs/export_dialog.h"
+#include "admin-gui/dialogs/matches_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
-#include "admin-gui/widgets/expiry_field.h"
-#include "admin-gui/widgets/parts.h"
+#include "shared/bulk/selection_job.h"
 #include "shared/client/api.h"
-#include "shared/client/node_job.h"
 #include "shared/text/strict_json.h"
-#include "shared/transfer/export_file.h"
 
 #include <QClipboard>
 #include <QGuiApplication>
-#include <QLineEdit>
-
-#include <utility>
 
 namespace dynakv::admin {
 
 namespace {
 
-using Item = client::ListedValue;
-using Next = KeyJob::Next;
-
-/// Attempts of a write whose outcome is unknown. A cluster notices a silent node in that time.
-constexpr int kAttemptsMax = 4;
-constexpr const char *kChanged = "Another client has changed it";
-constexpr const char *kTaken = "A key with the new name already exists";
-
-/// Returns a callback that ends a step. \a conflict is the error if a condition does not hold.
-auto endStep(const Next &next, const QByteArray &conflict = kChanged)
-{
-    return [=](const auto &answer) {
-        const client::Failure &failure = answer.failure;
-        if (failure.outcomeUnknown)
-            next("It is not known whether this was done. The last attempt failed: " +
-                 failure.message);
-        else
-            next(failure.problem.status == 412 ? conflict : failure.message);
-    };
-}
-
-/// Returns a function that puts a number of keys into \a text.
-auto withKeyCount(const QString &text)
-{
-    return [text](qint64 count) { return text.arg(displayKeyCount(count)); };
-}
+using bulk::SelectionJob;
 
 /// Quotes \a bytes for a shell. Unreadable bytes need the form `$'\xHH'` of bash and zsh.
 QString shellWord(const QByteArray &bytes)
@@ -57,18 +29,64 @@ QString shellWord(const QByteArray &bytes)
                : QLatin1String("'%1'").arg(text.replace(u'\'', QLatin1String("'\\''")));
 }
 
-/// Returns the longest text that all names in \a ranges begin with.
-QByteArray commonPrefixOf(const std::vector<KeyRange> &ranges)
+/// Returns the keys that a job has left alone, and why it has stopped.
+QString faultsInReport(const SelectionJob::Report &report)
 {
-    QByteArray prefix = ranges.empty() ? QByteArray() : ranges.front().name;
-    for (const KeyRange &range : ranges) {
-        while (!range.name.startsWith(prefix))
-            prefix.chop(1);
-    }
-    return prefix;
+    const auto line = [](const QByteArray &key, const QByteArray &why) {
+        return key.isEmpty() ? displaySentence(why)
+                             : tr("“%1”: %2").arg(displayName(key), displaySentence(why));
+    };
+    QStringList lines;
+    for (const auto &[key, why] : report.examples)
+        lines += line(key, why);
+    if (const qint64 others = report.leftAlone - std::ssize(report.examples); others > 0)
+        lines += displayCount(others, tr("1 more key was left alone."),
+                              tr("%1 more keys were left alone."));
+    if (!report.error.why.isEmpty())
+        lines += line(report.error.key, report.error.why);
+    if (report.error.isInDoubt)
+        lines += tr("Some other keys may have been changed too. To go on, run the command again.");
+    else if (report.wasStopped)
+        lines += tr("You stopped it. The remaining keys were not changed.");
+    return lines.join(u'\n');
 }
 
 } // namespace
+
+struct KeyActions::Scope
+{
+    /// Selects the keys of \a ranges that are in their own place.
+    explicit Scope(Ranges ranges)
+        : isEstimated(std::ranges::any_of(ranges, &KeyRange::isEstimated))
+    {
+        std::ranges::sort(ranges, {}, [](const KeyRange &range) {
+            return std::pair(range.name, !range.isFolder());
+        });
+        for (const KeyRange &range : ranges) {
+            const auto &earlier = selection.ranges;
+            if (!earlier.empty() && earlier.back().isPrefix() &&
+                range.name.startsWith(earlier.back().name))
+                continue;
+            selection.ranges.push_back({range.name, range.version});
+            count += range.count;
+        }
+        for (const Place &other : Place::all()) {
+            const auto isIn = [&](const KeyRange &range) { return other.contains(range.name); };
+            if (other.isDatabase() && std::ranges::none_of(ranges, isIn))
+                selection.excluded += other.prefix();
+        }
+    }
+    /// Selects the matches of \a filter. \a matches is their number, or 0 if it is not known.
+    Scope(const KeyFilter &filter, qint64 matches)
+        : Scope(Ranges{{filter.query().prefix, {}, matches, matches == 0}})
+    {
+        selection.accepts = [filter](const QByteArray &key) { return filter.matches(key); };
+    }
+
+    client::Selection selection;
+    qint64 count = 0;
+    bool isEstimated;
+};
 
 KeyActions::KeyActions(Session &session, QWidget *parent)
     : QObject(parent)
@@ -93,7 +111,7 @@ void KeyActions::copyText(const Ranges &ranges, Text form, const QString &access
             (range.isFolder() ? client::listRequest({.prefix = range.name, .limit = 0}).target
                               : client::keyTarget(range.name));
         const QLatin1String verb(range.isFolder() ? "list" : "get");
-        lines += form == Text::Name ? displayKey(range.name)
+        lines += form == Text::Name ? displayName(range.name)
                  : form == Text::Curl
                      ? QLatin1String("curl%1 %2").arg(access, shellWord(url))
                      : QLatin1String("dynakv %1 --node %2%3 -- %4")
@@ -118,234 +136,91 @@ void KeyActions::copyValue(const QByteArray &key)
     });
 }
 
-void KeyActions::change(const QString &title, Summary summary, KeyJob::Source source,
-                        KeyJob::Step step, const QByteArray &newKey)
+SelectionJob *KeyActions::newJob(const Verb &verb, const Scope &scope)
 {
-    m_job =
-        new KeyJob(m_page, title, std::move(source), std::move(step),
-                   [=, this](qint64 count, bool isComplete) {
-                       if (isComplete)
-                           Q_EMIT statusMessage(count > 0 ? summary(count)
-                                                          : tr("%1: no key was found").arg(title));
-                       Q_EMIT keysChanged(isComplete && count > 0 ? newKey : QByteArray());
-                   });
-}
-
-client::Value KeyActions::withExpiry(const Item &item) const
-{
-    client::Value value = item.value;
-    if (const auto at = item.entry.expiresAtMs)
-        value.ttlSeconds = std::max<qint64>(1, (*at - m_session.status().timeMs) / 1000);
-    return value;
-}
-
-void KeyActions::findKey(const QByteArray &key, QObject *context,
-                         std::function<void(bool exists, const QByteArray &error)> done)
-{
-    m_session.client()->keys({.prefix = key, .limit = 1}, context, [=](const auto &page) {
-        done(page.ok() && !page.value->keys.empty() && page.value->keys[0].key == key,
-             page.failure.message);
+    auto *const progress = new ProgressDialog(verb.title, tr("Reading the keys…"), m_page);
+    auto *const job = new SelectionJob(
+        *m_session.client(), scope.selection, [this] { return m_session.nowMs(); }, progress);
+    connect(job, &SelectionJob::progressed, progress, [=](qint64 estimate) {
+        progress->showProgress(verb.past + tr(" %1 of %2"), job->report().done,
+                               scope.count > 0 ? scope.count : estimate, scope.isEstimated);
     });
-}
-
-/// Creates \a key. It is no error if the key has that value and expiry already, so that a job can
-/// be repeated.
-void KeyActions::createCopy(const QByteArray &key, const client::Value &value, const Next &next,
-                            int attempt)
-{
-    const auto compare = [=](const client::Result<client::Value> &found) {
-        constexpr qint64 kSlackSeconds = 30; // The expiry of a copy counts from its write.
-        if (!found.ok())
-            return next(found.failure.message);
-        const qint64 longer = found.value->ttlSeconds - value.ttlSeconds;
-        const bool isSame = found.value->bytes == value.bytes &&
-                            found.value->contentType == value.contentType &&
-                            (found.value->ttlSeconds == 0) == (value.ttlSeconds == 0) &&
-                            qAbs(longer) <= kSlackSeconds;
-        next(isSame ? "" : kTaken);
-    };
-    m_session.client()->create(key, value, this, [=, this](client::Result<client::Receipt> copy) {
-        if (copy.hasStatus(412))
-            return m_session.client()->getSettled(key, this, compare);
-        if (copy.failure.outcomeUnknown && attempt < kAttemptsMax)
-            return createCopy(key, value, next, attempt + 1);
-        copy.failure.outcomeUnknown |= !copy.ok() && attempt > 1;
-        endStep(next)(copy);
+    connect(job, &SelectionJob::finished, progress, &ProgressDialog::finish);
+    connect(progress, &ProgressDialog::stopRequested, job, &SelectionJob::stop);
+    connect(&m_session, &Session::stateChanged, progress, [progress](Session::State state) {
+        if (state == Session::State::Idle) // The job must not outlive the client.
+            progress->finish();
     });
+    return job;
 }
 
-/// Deletes the key of \a entry unless it has another version. \a hasCopy: for a rename. Otherwise
-/// it is no error if the key is gone.
-void KeyActions::removeKey(const base::api::KeyEntry &entry, bool hasCopy, const Next &next,
-                           int attempt)
+SelectionJob *KeyActions::newChange(const Verb &verb, const Scope &scope, const QByteArray &newKey)
 {
-    const auto done = [=, this](client::Result<client::Receipt> answer) {
-        client::Failure &failure = answer.failure;
-        if (!answer.hasStatus(412) && failure.outcomeUnknown && attempt < kAttemptsMax)
-            return removeKey(entry, hasCopy, next, attempt + 1);
-        failure.outcomeUnknown |= !answer.ok() && attempt > 1;
-        if (!answer.hasStatus(412))
-            endStep(next)(answer);
-        else if (failure.problem.extra[QLatin1String("version")].isString())
-            next(hasCopy ? "It was changed after it was copied. Both keys exist" : kChanged);
-        else if (hasCopy && !failure.outcomeUnknown && !entry.expiresAtMs)
-            next("Another client has deleted it, but its copy exists");
+    SelectionJob *const job = newJob(verb, scope);
+    connect(job, &SelectionJob::finished, this, [=, this] {
+        const SelectionJob::Report &report = job->report();
+        const QString done = displayKeyCount(report.done);
+        if (!report.isComplete())
+            showText(m_page, tr("%1: stopped after %2").arg(verb.title, done),
+                     faultsInReport(report));
+        else if (report.leftAlone > 0)
+            showText(m_page,
+                     tr("%1 only %2 of %3")
+                         .arg(verb.past, displayCount(report.done),
+                              displayKeyCount(report.done + report.leftAlone)),
+                     faultsInReport(report), Tone::Warning);
         else
-            next({});
-    };
-    m_session.client()->remove(entry.key, this, done, entry.version);
+            Q_EMIT statusMessage(report.done > 0 ? verb.past + u' ' + done
+                                                 : tr("%1: no key was found").arg(verb.title));
+        Q_EMIT keysChanged(report.done > 0 ? newKey : QByteArray());
+    });
+    return job;
+}
+
+SelectionJob *KeyActions::newCount(const Verb &verb, const Scope &scope,
+                                   const std::function<void(qint64)> &then)
+{
+    SelectionJob *const job = newJob(verb, scope);
+    connect(job, &SelectionJob::finished, this, [=, this] {
+        const SelectionJob::Report &report = job->report();
+        if (report.isComplete())
+            then(report.done);
+        else if (!report.wasStopped)
+            showText(m_page, tr("Nothing was deleted"), faultsInReport(report));
+    });
+    return job;
 }
 
 void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray &delimiter)
 {
-    static constexpr const char *kInside = "The new name must be outside of the folder";
-    QLineEdit *field = newField("newName", tr("New name"), nullptr);
-    field->setText(displayKey(range.name));
-    const auto newName = [=] {
-        QByteArray name = keyFromDisplay(field->text()).value_or("");
-        if (range.isFolder() && range.name.endsWith(delimiter) && !name.isEmpty() &&
-            field->text().back().isLetterOrNumber() && !name.endsWith(delimiter))
-            name += delimiter; // A folder stays a folder.
-        return name;
-    };
-    const auto check = [=, this](const Question::Verdict &verdict) {
-        if (newName().isEmpty())
-            return verdict(tr("The new name is empty or has a single backslash."));
-        if (range.isFolder())
-            return verdict(displaySentence(newName().startsWith(range.name) ? kInside : ""));
-        findKey(newName(), field, [=, name = newName()](bool exists, const QByteArray &error) {
-            if (name == newName())
-                verdict(displaySentence(exists ? kTaken : error));
-        });
-    };
-    const QString verb = isMove ? tr("Rename") : tr("Duplicate");
-    const Question question{
-        Tone::Accent,
-        verb + u' ' + displayRanges({range}),
-        tr("The value and the expiry stay the same. No existing key is replaced."),
-        {{verb, Question::Kind::Main}},
-        field,
-        check};
-    confirm(m_page, question, [=, this] {
-        const auto step = [=, this, name = newName()](const Item &item, const Next &next) {
-            const QByteArray target = name + item.entry.key.mid(range.name.size());
-            if (range.isFolder() && target.startsWith(range.name))
-                return next(kInside);
-            if (target == item.entry.key)
-                return next(kTaken);
-            const auto copy = [=, this](const client::Value &value) {
-                base::api::KeyEntry source = item.entry;
-                source.version = value.version;
-                createCopy(target, value, [=, this](const QByteArray &error) {
-                    if (error.isEmpty() && isMove)
-                        removeKey(source, true, next);
-                    else
-                        next(error);
-                });
-            };
-            if (!item.entry.expiresAtMs)
-                return copy(item.value);
-            // The key may have been renewed or have expired since it was listed.
-            m_session.client()->getSettled(item.entry.key, this, [=](const auto &now) {
-                if (now.ok())
-                    copy(*now.value);
-                else
-                    next(now.hasStatus(404) ? QByteArray() : now.failure.message);
-            });
-        };
-        const QString summary = isMove ? tr("Renamed %1") : tr("Duplicated %1");
-        change(verb, withKeyCount(summary), KeyJob::valuesOf(m_session, {range}), step,
-               range.isFolder() ? QByteArray() : newName());
-        m_job->expect({range});
+    const Verb verb =
+        isMove ? Verb{tr("Rename"), tr("Renamed")} : Verb{tr("Duplicate"), tr("Duplicated")};
+    askForNewName(m_page, m_session, verb.title, range, delimiter, [=, this](const auto &key) {
+        newChange(verb, Scope(Ranges{range}), range.isFolder() ? QByteArray() : key)
+            ->copy(key, isMove);
     });
 }
 
 void KeyActions::changeExpiry(const Ranges &ranges)
 {
-    auto *field = new ExpiryField(nullptr);
-    field->clear();
-    const Question question{
-        Tone::Accent,
-        tr("Change the expiry of %1").arg(displayRanges(ranges)),
-        tr("Type a time from now up to ten years, such as 90s, 15m, 12h or 7d, or “never”."),
-        {{tr("Change"), Question::Kind::Main}},
-        field};
-    confirm(m_page, question, [=, this] {
-        const auto step = [this, seconds = field->seconds()](Item item, const Next &next) {
-            // PATCH keeps the version, but cannot remove an expiry, and needs a majority.
-            if (seconds > 0 && !m_session.client()->policy().isWaived)
-                return runToEnd(*m_session.client(), client::renewRequest(item.entry.key, seconds),
-                                this, endStep(next));
-            item.value.ttlSeconds = seconds;
-            m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
-                                        endStep(next));
-        };
-        change(tr("Change expiry"), withKeyCount(tr("Changed the expiry of %1")),
-               KeyJob::valuesOf(m_session, ranges), step);
-        m_job->expect(ranges);
+    askForExpiry(m_page, ranges, [=, this](qint64 seconds) {
+        newChange({tr("Change expiry"), tr("Changed the expiry of")}, Scope(ranges))
+            ->setExpiry(seconds);
     });
-}
-
-/// Counts a folder whose size is estimated, and then calls remove() again. Uses a search, because
-/// it reads ten times as many keys in a request as a listing, and says how many.
-void KeyActions::countAndRemove(Ranges ranges, std::size_t at)
-{
-    const auto count = std::make_shared<qint64>(0);
-    client::ListQuery query{.prefix = ranges[at].name, .search = "\x01"};
-    const auto source = [=, this, isDone = false](KeyJob::Items &, const Next &next) mutable {
-        if (isDone)
-            return false;
-        m_session.client()->keys(query, this, [&, next](const auto &page) {
-            *count += page.ok() ? page.value->searched : 0;
-            query.after = page.ok() ? page.value->next : QByteArray();
-            isDone = query.after.isEmpty();
-            next(page.failure.message);
-        });
-        return true;
-    };
-    new KeyJob(m_page, tr("Count the keys"), source, {},
-               [=, this](qint64, bool isComplete) mutable {
-                   ranges[at] = {ranges[at].name, {}, *count};
-                   if (isComplete)
-                       remove(ranges);
-               });
 }
 
 void KeyActions::remove(const Ranges &ranges)
 {
+    const Verb verb{tr("Delete"), tr("Deleted")};
     if (const auto large = std::ranges::find_if(ranges, &KeyRange::isEstimated);
-        large != ranges.end())
-        return countAndRemove(ranges, std::size_t(large - ranges.begin()));
-    const auto source = [rest = ranges](KeyJob::Items &items, const Next &next) mutable {
-        if (rest.empty())
-            return false;
-        for (const KeyRange &range : std::exchange(rest, {}))
-            items.push_back({{range.name, range.version}});
-        next({});
-        return true;
-    };
-    // One step deletes a whole folder, and the node says how many keys that were.
-    const auto deleted = std::make_shared<qint64>(0);
-    const auto step = [=, this](const Item &item, const Next &next) {
-        if (!item.entry.version.isEmpty()) {
-            ++*deleted;
-            return removeKey(item.entry, false, next);
-        }
-        client::Request request =
-            client::deletePrefixRequest(item.entry.key, m_session.client()->policy().isWaived);
-        request.isAbandoned = [job = m_job] { return !job || !job->isVisible(); };
-        const auto done = [=](const client::Response &response) {
-            *deleted += resultOf(response, client::readDeletedCount).value.value_or(0);
-            endStep(next)(response);
+        large != ranges.end()) {
+        const auto askAgain = [=, this, at = std::size_t(large - ranges.begin())](qint64 count) {
+            Ranges counted = ranges;
+            counted[at] = {ranges[at].name, {}, count};
+            remove(counted);
         };
-        runToEnd(*m_session.client(), request, this, done,
-                 [deleted, before = *deleted](const client::Job &job) {
-                     *deleted = before + job.records;
-                 });
-    };
-    const auto summary = [deleted](qint64) {
-        return tr("Deleted %1").arg(displayKeyCount(*deleted));
-    };
+        return newCount({verb.title, tr("Counted")}, Scope(Ranges{*large}), askAgain)->count();
+    }
     const Question question{
         Tone::Bad,
         tr("Delete %1?").arg(displayRanges(ranges)),
@@ -354,46 +229,38 @@ void KeyActions::remove(const Ranges &ranges)
                  "This cannot be undone.")
             : tr("The keys will be deleted from the whole cluster. This cannot be undone."),
         {{tr("Delete"), Question::Kind::Destructive}}};
-    confirm(m_page, question, [=, this] {
-        change(tr("Delete"), summary, source, step);
-        if (std::ranges::none_of(ranges, &KeyRange::isFolder)) // A folder is only one step.
-            m_job->expect(ranges);
-    });
+    confirm(m_page, question, [=, this] { newChange(verb, Scope(ranges))->remove(); });
+}
+
+void KeyActions::removeMatches(const KeyFilter &filter, const QByteArray &delimiter,
+                               const QString &cluster)
+{
+    const Verb verb{tr("Delete all matches"), tr("Deleted")};
+    const auto matches = std::make_shared<bulk::Matches>(filter.place().prefix(), delimiter);
+    const auto showPreview = [=, this](qint64) {
+        if (matches->count() == 0)
+            return Q_EMIT statusMessage(tr("%1: no key was found").arg(verb.title));
+        auto *const dialog = new MatchesDialog(cluster, filter, matches, m_page);
+        dialog->setAttribute(Qt::WA_DeleteOnClose);
+        connect(dialog, &QDialog::accepted, this, [=, this] {
+            newChange(verb, Scope(filter, matches->countChosen()))
+                ->removeMatches(filter.query(), matches);
+        });
+        dialog->open();
+    };
+    newCount({verb.title, tr("Searched")}, Scope(filter, 0), showPreview)
+        ->find(filter.query(), matches);
 }
 
 void KeyActions::exportTo(const Ranges &ranges, const QString &path)
 {
-    const auto file = std::make_shared<transfer::ExportFile>(
-        base::realFileSystem(), path, !m_session.client()->policy().isWaived);
-    const auto coverage = std::make_shared<transfer::Coverage>();
-    const auto isWritten = [this](const auto &result) {
-        if (!result)
-            showText(m_page, tr("The file was not written"),
-                     displaySentence(result.error().message));
-        return result.ok();
-    };
-    const base::api::ClusterStatus &status = m_session.status();
-    if (!isWritten(
-            file->create({status.clusterId, status.nodeId, commonPrefixOf(ranges), status.timeMs})))
-        return;
-    const auto step = [file](const Item &item, const Next &next) {
-        const auto added =
-            file->add({item.entry.key, item.value.bytes, item.value.contentType, item.entry.version,
-                       item.entry.updatedAtMs, item.entry.expiresAtMs});
-        const auto written = added ? file->flush() : added;
-        next(written ? QByteArray() : written.error().message);
-    };
-    auto *const job = new KeyJob(
-        m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges, coverage), step,
-        [=, this](qint64 count, bool isComplete) {
-            if (!isComplete || !isWritten(file->finish(*coverage)))
-                return file->discard();
-            Q_EMIT statusMessage(tr("Exported %1 to %2").arg(displayKeyCount(count), path));
-            if (const QByteArray lack = toText(*coverage); !lack.isEmpty())
-                showText(m_page, tr("The file may lack recent writes"), displaySentence(lack));
-        },
-        tr("Nothing was exported"));
-    job->expect(ranges);
+    const Scope scope(ranges);
+    const client::Selection &selection = scope.selection;
+    const QByteArray prefix =
+        client::commonPrefix(selection.ranges.front().name, selection.ranges.back().name);
+    const auto *const dialog = new ExportDialog(
+        m_session, {.path = path, .prefix = prefix, .selection = selection}, m_page, scope.count);
+    connect(dialog, &ExportDialog::exported, this, &KeyActions::statusMessage);
 }
 
 } // namespace dynakv::admin

@@ -1,18 +1,28 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/dialogs/key_job.h"
+#include "admin-gui/models/key_filter.h"
+#include "admin-gui/models/key_rows.h"
 
-#include <QPointer>
+#include <QObject>
+
+class QWidget;
+
+namespace dynakv::bulk {
+class SelectionJob;
+} // namespace dynakv::bulk
 
 namespace dynakv::admin {
 
-/// The commands for selected keys and folders. None of them replaces a key.
+class Session;
+
+/// The commands for selected keys and folders. It asks the questions and shows the results, and
+/// bulk::SelectionJob does the work. No command replaces a key, or touches a key of another Place.
 class KeyActions final : public QObject
 {
     Q_OBJECT
 public:
-    using Ranges = std::vector<KeyRange>; ///< At least one range, in order.
+    using Ranges = std::vector<KeyRange>; ///< At least one range. All are in one place.
     enum class Text : quint8 { Name, Curl, Dynakv };
 
     KeyActions(Session &session, QWidget *parent);
@@ -23,6 +33,10 @@ public:
     void duplicate(const KeyRange &range, bool isMove, const QByteArray &delimiter);
     void changeExpiry(const Ranges &ranges);
     void remove(const Ranges &ranges);
+    /// Counts the keys that match \a filter, shows the preview, and deletes them. \a cluster is
+    /// what the user calls the cluster.
+    void removeMatches(const KeyFilter &filter, const QByteArray &delimiter,
+                       const QString &cluster);
     void exportTo(const Ranges &ranges, const QString &path);
 
 Q_SIGNALS:
@@ -31,23 +45,27 @@ Q_SIGNALS:
     void keysChanged(const QByteArray &newKey);
 
 private:
-    /// Returns the message after so many steps have succeeded.
-    using Summary = std::function<QString(qint64 steps)>;
+    /// The words of a command, such as `Rename` and `Renamed`.
+    struct Verb
+    {
+        QString title = {};
+        QString past = {};
+    };
 
-    void change(const QString &title, Summary summary, KeyJob::Source source, KeyJob::Step step,
-                const QByteArray &newKey = {});
-    void findKey(const QByteArray &key, QObject *context,
-                 std::function<void(bool exists, const QByteArray &error)> done);
-    void createCopy(const QByteArray &key, const client::Value &value, const KeyJob::Next &next,
-                    int attempt = 1);
-    void removeKey(const base::api::KeyEntry &entry, bool hasCopy, const KeyJob::Next &next,
-                   int attempt = 1);
-    void countAndRemove(Ranges ranges, std::size_t at);
-    [[nodiscard]] client::Value withExpiry(const client::ListedValue &item) const;
+    /// The keys of a command.
+    struct Scope;
+
+    /// Returns a job that shows its progress.
+    bulk::SelectionJob *newJob(const Verb &verb, const Scope &scope);
+    /// Works like newJob(), for a job that changes keys. It shows its result.
+    bulk::SelectionJob *newChange(const Verb &verb, const Scope &scope,
+                                  const QByteArray &newKey = {});
+    /// Works like newJob(), for a job that only reads. Calls \a then if it has read all keys.
+    bulk::SelectionJob *newCount(const Verb &verb, const Scope &scope,
+                                 const std::function<void(qint64 count)> &then);
 
     Session &m_session;
     QWidget *m_page;
-    QPointer<KeyJob> m_job; ///< The latest one that changes keys.
 };
 
 } // namespace dynakv::admin

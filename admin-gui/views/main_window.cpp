@@ -2,7 +2,7 @@
 #include "admin-gui/views/main_window.h"
 
 #include "admin-gui/cluster/cluster_page.h"
-#include "admin-gui/dialogs/key_job.h"
+#include "admin-gui/dialogs/progress_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/views/browser_page.h"
@@ -328,10 +328,10 @@ void MainWindow::updateTitle()
 
 void MainWindow::closeEvent(QCloseEvent *event)
 {
-    // A job stops after its current key, and then tells how far it came.
-    for (KeyJob *const job : findChildren<KeyJob *>()) {
+    // A job stops after its current keys, and then tells how far it came.
+    for (ProgressDialog *const job : findChildren<ProgressDialog *>()) {
         if (job->isVisible()) {
-            job->hide();
+            job->reject();
             return event->ignore();
         }
     }

@@ -9,7 +9,6 @@
 #include <QFile>
 #include <QJsonArray>
 #include <QLineEdit>
-#include <QProgressDialog>
 #include <QSignalSpy>
 #include <QStatusBar>
 #include <QTest>
@@ -24,7 +23,6 @@ class AdminOperationsTest final : public DaemonsWindowTest
     Q_OBJECT
 private Q_SLOTS:
     void exportIsImportedUnlessDamaged();
-    void stoppedExportLeavesNoFile();
     void importTakesTtlAndLastOfTwoValues();
     void savingKeepsTheKindOfACollection();
     void backupIsOneFileAndSaysWhatItLacks();
@@ -79,22 +77,6 @@ void AdminOperationsTest::exportIsImportedUnlessDamaged()
     importFile();
     confirm("Nothing was changed");
     QCOMPARE(rest().value("a"), "3");
-}
-
-void AdminOperationsTest::stoppedExportLeavesNoFile()
-{
-    write("a", "1");
-    connectWindow();
-    QVERIFY(m_driver->waitForKeys(1));
-    QTest::keyClick(&m_driver->keys(), Qt::Key_A, Qt::ControlModifier);
-    const QString path = m_cluster->directory() + QLatin1String("/export");
-    const QFile partial(path + QLatin1String(".partial"));
-    command("Export");
-    chooseFile(path);
-    QVERIFY(partial.exists());
-    m_driver->window().findChild<QProgressDialog *>()->close();
-    confirm("Nothing was exported");
-    QVERIFY(!partial.exists() && !QFile::exists(path));
 }
 
 void AdminOperationsTest::importTakesTtlAndLastOfTwoValues()

@@ -157,7 +157,7 @@ void AdminJobsTest::severalKeysAreCopiedAndDeleted()
     QTest::keyClick(QApplication::activePopupWidget(), Qt::Key_D);
     write("c's", "\"unseen\"");
     confirm("Delete 2 keys?");
-    confirm("done: 1");
+    confirm("Deleted only 1 of 2 keys");
     QVERIFY(m_cluster->waitForValue("a", {}));
     QCOMPARE(rest().value("b"), "\"text\"");
     QCOMPARE(rest().value("c's"), "\"unseen\"");
@@ -314,7 +314,7 @@ void AdminJobsTest::changesAreListedWithDifference()
              "  [\n    1,\n-   2\n+   3\n  ]");
     command("Pause");
     write("p/b", "1");
-    QTest::qWait(400); // Time for the row to appear if the pause does not work.
+    COMPARE_SOON(m_driver->find<QAbstractButton>("changePause").text(), u"&Resume (new changes)");
     QCOMPARE(list.topLevelItemCount(), 1);
     m_driver->press("changePause");
     m_driver->shortcut(Qt::Key_3); // Makes the window active again.
@@ -382,7 +382,7 @@ void AdminJobsTest::interruptedRenameCanBeRepeated()
     command("Rename");
     enter("newName", QStringLiteral("new"));
     QVERIFY(m_cluster->waitForValue("old/a", {}));
-    confirm("done: 1");
+    confirm("Renamed only 1 of 2 keys");
     QCOMPARE(rest().value("old/b"), "1");
 }
 

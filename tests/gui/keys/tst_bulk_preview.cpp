@@ -61,8 +61,8 @@ void BulkPreviewTest::stagingIsComparedWithProductionAndCopied()
     m_driver->press("folderCopy");
     confirm("another cluster");
     QCOMPARE(previewRows().join(','),
-             "+config/changed Changed,+config/kept Changed,+config/new New,"
-             "config/only To delete,+config/raced Changed");
+             "+config/changed Changed,+config/kept Changed,+config/raced Changed,"
+             "config/only To delete,+config/new New");
     QVERIFY(label("previewTitle").endsWith("into Production"));
     QCOMPARE(label("previewRest"), "1 unchanged");
     QCOMPARE(m_driver->find<ValueEditor>("previewDifference").utf8(), "- 1\n+ 2");
@@ -117,14 +117,14 @@ void BulkPreviewTest::folderIsRestoredFromBackup()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QCOMPARE(m_driver->find<QLineEdit>("bulkPrefix").text(), u"config/");
     confirm("Restore a backup");
-    QCOMPARE(previewRows().join(','), "+config/a Changed,+config/b New,config/c To delete");
+    QCOMPARE(previewRows().join(','), "+config/a Changed,config/c To delete,+config/b New");
     m_driver->find<QAbstractButton>("previewNew").click(); // A key is still missing afterwards.
     m_driver->press("previewApply");
     VERIFY_SOON(m_driver->window().statusBar()->currentMessage().startsWith(u"Changed 1 key"));
     command("Restore a backup");
     chooseFile(path);
     confirm("Restore a backup");
-    QCOMPARE(previewRows().join(','), "+config/b New,config/c To delete");
+    QCOMPARE(previewRows().join(','), "config/c To delete,+config/b New");
     const auto isRestored = [this](const QByteArray &prefix) {
         return rest().get("/v1/restored?prefix=" + prefix).object()[u"restored"].toBool();
     };
@@ -160,7 +160,7 @@ void BulkPreviewTest::folderIsRevertedToBeforeAChange()
     COMPARE_SOON(list.topLevelItemCount(), 5);
     list.setCurrentItem(list.topLevelItem(2));
     m_driver->press("historyRevert");
-    QCOMPARE(previewRows().join(','), "+config/a Changed,+config/b New,+config/c To delete");
+    QCOMPARE(previewRows().join(','), "+config/a Changed,+config/c To delete,+config/b New");
     m_driver->press("previewApply");
     for (const auto &[key, value] :
          {std::pair("config/a", "1"), {"config/b", "1"}, {"config/c", ""}})

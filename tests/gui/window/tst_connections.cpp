@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/dialogs/key_job.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "tests/gui/support/window_test.h"
@@ -35,7 +34,6 @@ private Q_SLOTS:
     void connectionSettingsApplyToAllNodes();
     void savedConnectionWorksWithoutItsNode();
     void listSaysThatItCannotBeRefreshed();
-    void windowStaysUntilJobHasStopped();
 
 private:
     /// Names the connection "Production" and makes it red and read only, in the dialog.
@@ -128,21 +126,6 @@ void ConnectionsTest::listSaysThatItCannotBeRefreshed()
     QTRY_COMPARE_WITH_TIMEOUT(footer.text(), QStringLiteral("Cannot refresh. 1 key"), 30'000);
     m_cluster->revive(0);
     QTRY_COMPARE_WITH_TIMEOUT(footer.text(), QStringLiteral("1 key"), 30'000);
-}
-
-void ConnectionsTest::windowStaysUntilJobHasStopped()
-{
-    KeyJob::Next next;
-    const auto source = [&next](KeyJob::Items &, const KeyJob::Next &given) {
-        next = given;
-        return true;
-    };
-    new KeyJob(&m_driver->window(), QStringLiteral("Rename"), source, {}, [](qint64, bool) {});
-    QVERIFY(!m_driver->window().close());
-    next({});
-    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Rename: stopped"));
-    QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(m_driver->window().close());
 }
 
 QTEST_MAIN(ConnectionsTest)
