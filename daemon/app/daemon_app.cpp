@@ -373,6 +373,7 @@ std::optional<StartFailure> DaemonApp::startApi()
     for (const redis::Command &command : redis::commands())
         config.api.process.redisCommands.append(command.name.toByteArray());
     config.api.process.missingRedisSubcommands = redis::unsupportedSubcommands();
+    addRedisCommands(config);
     if (m_options.redisPort != 0) {
         addRedisPort(config);
         if (const auto started = m_redis->channels.start(); !started)
@@ -384,7 +385,7 @@ std::optional<StartFailure> DaemonApp::startApi()
     return std::nullopt;
 }
 
-void DaemonApp::addRedisPort(rest::RestServerConfig &config)
+void DaemonApp::addRedisCommands(rest::RestServerConfig &config)
 {
     m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
     m_redis->valueBytesMax = m_options.valueBytesMax;
@@ -392,7 +393,14 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
     m_redis->allowsMultiKeyTransactions = m_options.allowsMultiKeyTransactions;
+    m_redis->runsScripts = m_options.redisPort != 0;
     m_redis->memory = config.server.memory;
+    m_redis->channels.members = m_node.get();
+    config.api.redis = m_redis.get();
+}
+
+void DaemonApp::addRedisPort(rest::RestServerConfig &config)
+{
     const base::Endpoint &named = m_options.redisAdvertise;
     m_redis->sentinel = {m_options.redisService,
                          {named.isEmpty() ? m_options.advertise.host : named.host,
@@ -400,7 +408,6 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
                          !named.isEmpty()};
     m_redis->channels.subscriptions.bytesMax =
         std::max(m_bufferBytesMax / 4, 3 * m_options.valueBytesMax);
-    m_redis->channels.members = m_node.get();
     m_node->listen(std::bind_front(&redis::Channels::hear, &m_redis->channels));
     config.server.secondPort = redis::makePort(m_options.redisPort, *m_redis);
     config.api.process.redisStats = [this] {
@@ -431,7 +438,7 @@ void DaemonApp::logStart() const
            base::api::countText(stats.keys(), "key").constData(), file.constData(),
            core::toText(m_options.durability).constData(),
            m_memoryBytesMax == 0 ? "none" : sizeText(m_memoryBytesMax).constData());
-    if (m_redis)
+    if (m_options.redisPort != 0)
         qCInfo(lcApp, "Redis clients: %s://%s", m_secrets.empty() ? "redis" : "rediss",
                base::Endpoint{m_listen.host, m_options.redisPort}.toString().constData());
     for (const QByteArray &remark : m_options.remarks)

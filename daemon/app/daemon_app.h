@@ -57,6 +57,7 @@ private:
     void chooseMemoryLimit();
     std::optional<StartFailure> updateNotes();
     std::optional<StartFailure> startApi();
+    void addRedisCommands(rest::RestServerConfig &config);
     void addRedisPort(rest::RestServerConfig &config);
     void logFileProblems() const;
     void logStart() const;

@@ -38,6 +38,7 @@ dynakv_library(dynakv_redis
         publication.h
         random_entries.h random_entries.cpp
         refusals.h refusals.cpp
+        request.h request_run.h request_run.cpp
         resp.h resp.cpp
         script.h script.cpp
         script_budget.h

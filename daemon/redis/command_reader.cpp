@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/command_reader.h"
 
+#include "shared/text/redis_words.h"
+
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 namespace dynakv::redis {
@@ -10,59 +11,9 @@ namespace {
 
 constexpr qsizetype kKeptInputBytes = 16 * 1024;
 
-bool isBlank(char c)
-{
-    return c == ' ' || (c >= '\t' && c <= '\r');
-}
-
 bool isControl(char c)
 {
-    return (static_cast<unsigned char>(c) < ' ' || c == '\x7F') && !isBlank(c);
-}
-
-/// Reads the rest of a word in quotes from \a at on. Returns false if the quotes do not end it.
-bool takeQuoted(QByteArrayView line, qsizetype &at, QByteArray &word)
-{
-    const auto isHex = [line](qsizetype i) {
-        return i < line.size() && std::isxdigit(static_cast<unsigned char>(line[i])) != 0;
-    };
-    const char quote = line[at++];
-    while (at < line.size()) {
-        const char c = line[at++];
-        if (c == quote)
-            return at == line.size() || isBlank(line[at]);
-        if (c != '\\' || at == line.size() || (quote == '\'' && line[at] != quote)) {
-            word += c;
-        } else if (line[at] == 'x' && isHex(at + 1) && isHex(at + 2)) {
-            word += QByteArray::fromHex(line.sliced(at + 1, 2).toByteArray());
-            at += 3;
-        } else {
-            const char letter = line[at++];
-            const qsizetype known = QByteArrayView("nrtba").indexOf(letter);
-            word += known < 0 ? letter : "\n\r\t\b\a"[known];
-        }
-    }
-    return false;
-}
-
-/// Returns the words of an inline command, or nothing if its quotes are unbalanced.
-std::optional<Args> wordsOf(QByteArrayView line)
-{
-    Args words;
-    for (qsizetype at = 0; at < line.size();) {
-        if (isBlank(line[at])) {
-            ++at;
-            continue;
-        }
-        QByteArray &word = words.emplace_back();
-        while (at < line.size() && !isBlank(line[at])) {
-            if (line[at] != '"' && line[at] != '\'')
-                word += line[at++];
-            else if (!takeQuoted(line, at, word))
-                return std::nullopt;
-        }
-    }
-    return words;
+    return (static_cast<unsigned char>(c) < ' ' || c == '\x7F') && !text::isRedisBlank(c);
 }
 
 } // namespace
@@ -99,7 +50,7 @@ std::optional<Args> CommandReader::read(qsizetype bytesMax)
             // begins with a control byte, so the fault comes before those commands.
             if (std::ranges::any_of(*line, isControl))
                 return fail("control byte in inline request");
-            auto words = wordsOf(*line);
+            auto words = text::splitRedisWords(*line);
             return words ? std::move(words) : fail("unbalanced quotes in request");
         }
         const auto count = toInteger(line->sliced(1));

@@ -32,6 +32,8 @@ struct Command
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
         Returns = 128, ///< A write whose reply can be as large as the value. It has its own update.
         Recent = 256,  ///< The first release lacks it, so it is refused while a member runs that.
+        /// Uses the state of the connection, or is about the port. A Request cannot have it.
+        Connected = 512,
     };
 
     QByteArrayView name = {}; ///< The name in lower case.

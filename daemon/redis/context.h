@@ -32,6 +32,7 @@ struct Context
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
     qint64 purgeDelayMs = 300'000; ///< The record of a deleted key stays for at least this time.
     bool allowsMultiKeyTransactions = false; ///< Such a transaction is atomic only for each key.
+    bool runsScripts = true; ///< False without the port: the operator has not asked for Lua.
     QByteArray programVersion = {};
     qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();

@@ -20,6 +20,8 @@ dynakv_library(dynakv_rest
         keys/keys_handler.cpp
         keys/list_page.h keys/list_page.cpp
         keys/prefix_deletions.h keys/prefix_deletions.cpp
+        keys/redis_handler.cpp
+        keys/redis_json.h keys/redis_json.cpp
         keys/restored_handler.cpp
         keys/usage_handler.cpp
         metrics/http_metrics.h metrics/http_metrics.cpp
@@ -34,7 +36,7 @@ dynakv_library(dynakv_rest
         operations/node_handler.cpp
         watch/watch_event.h watch/watch_event.cpp
         watch/watch_hub.h watch/watch_hub.cpp
-    LINK dynakv_http dynakv_storage dynakv_table dynakv_updates)
+    LINK dynakv_http dynakv_redis dynakv_storage dynakv_table dynakv_updates)
 set(resources "${CMAKE_CURRENT_SOURCE_DIR}/../../resources")
 qt_add_resources(dynakv_rest "dynakv_api" PREFIX "/" BASE "${resources}"
     FILES "${resources}/api/openapi.json")

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
+#include "daemon/redis/request.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/metrics/http_metrics.h"
 #include "daemon/rest/metrics/token_use.h"
@@ -15,6 +16,10 @@
 #include <optional>
 #include <variant>
 #include <vector>
+
+namespace dynakv::redis {
+struct Context;
+}
 
 namespace dynakv::table {
 class Table;
@@ -40,6 +45,7 @@ struct ApiSettings
     /// RestServer derives it from the connection limit.
     qint64 watchesMax = std::numeric_limits<qint64>::max();
     ProcessHooks process = {};
+    redis::Context *redis = nullptr; ///< Outlives the server. Null: Redis commands get 503.
 };
 
 /// The objects and settings that handlers use. All of them outlive the handlers, and any thread may
@@ -97,8 +103,8 @@ struct PendingWatch
     qint64 sinceMs = 0;                   ///< No change before this Unix time is repeated.
 };
 
-using AnyHandlerResult =
-    core::ForEachRequest<Pending, HttpResponse, PendingWatch, Pending<FileWork>>;
+using AnyHandlerResult = core::ForEachRequest<Pending, HttpResponse, PendingWatch,
+                                              Pending<FileWork>, Pending<redis::Request>>;
 /// The result of a handler: the response itself, or what is needed to answer.
 struct HandlerResult : AnyHandlerResult
 {

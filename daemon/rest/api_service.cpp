@@ -117,6 +117,10 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     } else if constexpr (std::same_as<Request, core::WriteGroup>) {
         client.releaseBody();
         memory->count(bytesOf(pending.request.writes));
+    } else if constexpr (std::same_as<Request, redis::Request>) {
+        client.releaseBody();
+        for (const redis::Args &args : pending.request.commands)
+            memory->count(memory->bytes() + redis::bytesOf(args));
     }
     m_context.metrics->waitingRequests.add();
     if (!trace.audit.isEmpty())
@@ -141,8 +145,27 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     };
     if constexpr (std::same_as<Request, FileWork>)
         runOnThread(m_fileThread, pending.request, std::move(done));
+    else if constexpr (std::same_as<Request, redis::Request>)
+        runRedis(std::move(pending.request), client, std::move(done));
     else
         m_context.coordinator.submit(std::move(pending.request), std::move(done));
+}
+
+void ApiService::runRedis(redis::Request request, http::Connection &client,
+                          redis::RequestRun::Done done)
+{
+    if (m_context.settings.redis == nullptr)
+        return done({"TRYAGAIN this server runs no Redis commands"});
+    const auto run = m_redisRuns.emplace(
+        m_redisRuns.end(), std::move(request),
+        redis::RequestRun::Client{client.caller(), client.peerAddress(),
+                                  [alive = QPointer<http::Connection>(&client)] { return !alive; }},
+        *m_context.settings.redis, m_worker,
+        [path = m_returnPath](auto task) { path->post(std::move(task)); });
+    run->start([this, run, done = std::move(done)](redis::RequestOutcome outcome) {
+        m_redisRuns.erase(run);
+        done(std::move(outcome));
+    });
 }
 
 void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpResponse response)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/http/server.h"
+#include "daemon/redis/request_run.h"
 #include "daemon/rest/api_context.h"
 #include "daemon/rest/metrics/request_log.h"
 #include "daemon/rest/watch/watch_hub.h"
@@ -9,6 +10,7 @@
 
 #include <QByteArrayList>
 
+#include <list>
 #include <memory>
 
 namespace dynakv::rest {
@@ -32,6 +34,7 @@ private:
     void carryOut(HandlerResult &&result, http::Connection *client, const RequestTrace &trace);
     template <typename Request>
     void submit(Pending<Request> pending, http::Connection &client, RequestTrace trace);
+    void runRedis(redis::Request request, http::Connection &client, redis::RequestRun::Done done);
     /// \a client is null if it has left.
     void answer(http::Connection *client, const RequestTrace &trace, HttpResponse response);
 
@@ -41,6 +44,7 @@ private:
     QByteArrayList m_openOperations; ///< Audit lines that wait for their result.
     std::shared_ptr<base::ReturnPath> m_returnPath;
     WatchHub m_watches;
+    std::list<redis::RequestRun> m_redisRuns;
     base::TaskThread m_fileThread; ///< This thread runs FileWork.
 };
 

@@ -26,6 +26,7 @@ Handler deleteKeys; ///< Deletes the first thousand keys of a prefix in the requ
                     ///< job.
 Handler getUsage;   ///< The size of the folders of a prefix, page by page.
 Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
+Handler postRedis;  ///< Redis commands, as one transaction.
 Handler getWatch;   ///< The changes of this node as server-sent events.
 
 // The end of a restore, which the caches of the clients wait for.

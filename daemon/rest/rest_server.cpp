@@ -76,7 +76,11 @@ http::ServerConfig serverConfigOf(const RestServerConfig &config,
     server.bodyOf = {{"/v1/batch",
                       {base::limits::kBatchBytesMax,
                        "A batch has at most " + QByteArray::number(base::limits::kBatchBytesMax) +
-                           " bytes; send several."}}};
+                           " bytes; send several."}},
+                     {"/v1/redis",
+                      {base::limits::kBatchBytesMax,
+                       "Redis commands have at most " +
+                           QByteArray::number(base::limits::kBatchBytesMax) + " bytes together."}}};
     return server;
 }
 

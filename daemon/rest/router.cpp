@@ -55,6 +55,7 @@ constexpr std::array kRoutes{
           postBatch,
           Permission::AnyToken,
           {"r", "w", "durability", "timeout", "meta", "node"}},
+    Route{Method::Post, "/v1/redis", postRedis, Permission::AnyToken, {"read_only", "node"}},
     Route{Method::Get,
           "/v1/watch",
           getWatch,

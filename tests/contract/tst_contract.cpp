@@ -92,6 +92,7 @@ private Q_SLOTS:
     void conditionsPass();
     void listingsPass();
     void batchesPass();
+    void redisCommandsPass();
     void prefixDeletionsPass();
     void operationsPass();
     void directRequestsMatchDocument();
@@ -443,6 +444,20 @@ void TestContract::batchesPass()
     expect(400, "POST", "/v1/batch?w=none", kLines, "{\"op\":\"get\",\"key\":\"b\"}\n");
     expect(413, "POST", "/v1/batch", kLines, QByteArray(10'001, '\n'));
     expect(415, "POST", "/v1/batch", kJson, "{}");
+}
+
+void TestContract::redisCommandsPass()
+{
+    const QByteArray get = R"({"commands":[["GET","r"]]})";
+    expect(200, "POST", "/v1/redis", kJson,
+           R"({"database":1,"commands":[["SET","r",{"base64":"/w=="}],["GET","r"],["INCR","r"]]})");
+    expect(200, "POST", "/v1/redis?read_only=true", kJson, get);
+    expect(400, "POST", "/v1/redis", kJson, R"({"commands":[["SELECT",1]]})");
+    expect(412, "POST", "/v1/redis", kJson + QByteArray("If-Match: *\r\n"), get);
+    expect(413, "POST", "/v1/redis", kJson,
+           R"({"commands":[["DEL")" + QByteArray(",1").repeated(100'001) + "]]}");
+    expect(415, "POST", "/v1/redis", kBytes, get);
+    expectDirectly(411, "POST", "/v1/redis", kJson);
 }
 
 void TestContract::prefixDeletionsPass()

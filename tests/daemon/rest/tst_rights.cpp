@@ -39,6 +39,7 @@ const std::map<QByteArray, Row> kTable{
     {"DELETE /v1/keys", {"w", "/v1/keys?prefix=a/", {"/v1/keys?all=true", "/v1/keys?prefix=a"}}},
     {"GET /v1/watch", {"rw", "/v1/watch?prefix=a/", {"/v1/watch", "/v1/watch?prefix=b"}}},
     {"POST /v1/batch", {"rwm", "/v1/batch"}}, // Each line is checked.
+    {"POST /v1/redis", {"rwm", "/v1/redis"}}, // Each command is checked.
     {"GET /membership", {"rwm", "/membership"}},
     {"GET /v1/cluster", {"rwm", "/v1/cluster"}},
     {"GET /livez", {"rwm-", "/livez"}},
