@@ -2,6 +2,7 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/session/connections.h"
 #include "admin-gui/views/key_actions.h"
+#include "admin-gui/views/key_panel.h"
 #include "admin-gui/widgets/tokens.h"
 #include "tests/gui/support/window_test.h"
 #include "tests/support/file_bytes.h"
@@ -78,8 +79,8 @@ private:
     QString status() { return m_driver->window().statusBar()->currentMessage(); }
     /// Calls \a run once, when the bar of the open job first moves.
     void onFirstProgress(const std::function<void()> &run, Qt::ConnectionType type);
-    /// Opens the preview for \a pattern, and returns its rows as `FOLDER COUNT`.
-    QByteArray previewMatches(const Place &place, const char *pattern);
+    /// Waits for the preview of matches, and returns its rows as `FOLDER COUNT`.
+    QByteArray matchRows();
 
     Theme m_theme{*qApp};
 };
@@ -120,10 +121,8 @@ void KeyCommandsTest::onFirstProgress(const std::function<void()> &run, Qt::Conn
             static_cast<Qt::ConnectionType>(type | Qt::SingleShotConnection));
 }
 
-QByteArray KeyCommandsTest::previewMatches(const Place &place, const char *pattern)
+QByteArray KeyCommandsTest::matchRows()
 {
-    actions().removeMatches(*KeyFilter::parse(place, QLatin1String(pattern)), ":",
-                            QStringLiteral("Production"));
     const auto list = [this] {
         return m_driver->window().findChild<QTreeWidget *>(QStringLiteral("matchFolders"));
     };
@@ -232,9 +231,10 @@ void KeyCommandsTest::allMatchesAreDeletedBesideABusyWriter()
         write(key, "1");
     BusyCounter writer(rest(), "redis/0/session:active");
     connectWindow();
-    QCOMPARE(previewMatches(Place::ofDatabase(0), "session:a*"),
-             "session: 1201,session:admin: 3,session:api: 2");
-    QVERIFY(label("matchTitle").endsWith("keys from Production?"));
+    Q_EMIT m_driver->window().findChild<KeyPanel *>()->deleteMatchesRequested(
+        *KeyFilter::parse(Place::ofDatabase(0), QStringLiteral("session:a*")));
+    QCOMPARE(matchRows(), "session: 1201,session:admin: 3,session:api: 2");
+    QVERIFY(label("matchTitle").endsWith("from " + m_cluster->node(0).address().toString() + '?'));
     QCOMPARE(label("matchSearch"), "Redis database 0, with the pattern session:a*");
     QCOMPARE(m_driver->find<QTreeWidget>("matchKeys").topLevelItem(0)->text(0), u"session:a10000");
     auto &folders = m_driver->find<QTreeWidget>("matchFolders");
@@ -258,11 +258,14 @@ void KeyCommandsTest::manyFoldersOfMatchesAreCountedTogether()
     for (const char *key : {"mail", "mailbox", "team:1:mail", "redis/0/user:1:mail"})
         write(key, "1");
     connectWindow();
-    QCOMPARE(previewMatches({}, "*mail"), "In no folder 1,team: 1,user: 150");
+    const KeyFilter filter = *KeyFilter::parse({}, QStringLiteral("*mail"));
+    actions().removeMatches(filter, ":", {});
+    QCOMPARE(matchRows(), "In no folder 1,team: 1,user: 150");
     m_driver->press("matchCancel");
     waitForJob();
     QCOMPARE(keysUnder("").size(), 154);
-    previewMatches({}, "*mail");
+    actions().removeMatches(filter, ":", {});
+    QCOMPARE(matchRows().count(','), 2);
     m_driver->press("matchDelete");
     COMPARE_SOON(status(), u"Deleted 152 keys");
     QCOMPARE(keysUnder("").join(','), "mailbox,redis/0/user:1:mail");
