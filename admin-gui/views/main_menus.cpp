@@ -2,6 +2,7 @@
 #include "admin-gui/views/main_window.h"
 
 #include "admin-gui/cluster/cluster_page.h"
+#include "admin-gui/console/console_drawer.h"
 #include "admin-gui/dialogs/command_palette.h"
 #include "admin-gui/dialogs/connection_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
@@ -22,6 +23,7 @@
 #include <QMenuBar>
 #include <QPushButton>
 #include <QStackedWidget>
+#include <QStatusBar>
 #include <QToolButton>
 
 /// The menus of the main window. They contain every action, so that the keyboard is enough.
@@ -140,6 +142,12 @@ void MainWindow::buildMenus()
               [this] { showPage(HeaderBar::ClusterPage); });
     addAction(view, "history", tr("C&hanges"), QKeySequence(tr("Ctrl+3")), cluster,
               [this] { showPage(HeaderBar::ChangesPage); });
+    auto *console = new QToolButton(this);
+    console->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
+    console->setDefaultAction(addAction(view, "console", tr("Redis conso&le"),
+                                        QKeySequence(tr("Ctrl+J")), cluster,
+                                        [this] { m_console->toggle(); }));
+    statusBar()->addPermanentWidget(console);
     addAction(view, nullptr, tr("Pause or resume chan&ges"), {}, cluster, [this] {
         showPage(HeaderBar::ChangesPage);
         m_changes->findChild<QPushButton *>()->click();

@@ -2,6 +2,7 @@
 #include "admin-gui/views/main_window.h"
 
 #include "admin-gui/cluster/cluster_page.h"
+#include "admin-gui/console/console_drawer.h"
 #include "admin-gui/dialogs/progress_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/values/value_editor.h"
@@ -20,6 +21,7 @@
 #include <QLabel>
 #include <QScreen>
 #include <QSettings>
+#include <QSplitter>
 #include <QStackedWidget>
 #include <QStatusBar>
 #include <QToolButton>
@@ -43,6 +45,7 @@ MainWindow::MainWindow(QWidget *parent)
     , m_browser(new BrowserPage(m_session, this))
     , m_clusterPage(new ClusterPage(m_session, m_sample, this))
     , m_changes(new ChangesPage(m_session, this))
+    , m_console(new ConsoleDrawer(m_session, this))
     , m_statusNode(named(newHelpLabel({}, this), "statusNode", "muted"))
     , m_undo(named(new QToolButton(this), "undoButton"))
 {
@@ -51,8 +54,14 @@ MainWindow::MainWindow(QWidget *parent)
     m_pages->addWidget(m_browser);
     m_pages->addWidget(m_clusterPage);
     m_pages->addWidget(m_changes);
+    auto *split = new QSplitter(Qt::Vertical, this);
+    split->setChildrenCollapsible(false);
+    split->setHandleWidth(1);
+    split->addWidget(m_pages);
+    split->addWidget(m_console);
+    split->setStretchFactor(0, 1);
     // The banner is below the pages, so that no row moves when it comes or goes.
-    fillBox(new QVBoxLayout(m_clusterArea), {}, 0, {m_header, {m_pages, 1}, m_banner});
+    fillBox(new QVBoxLayout(m_clusterArea), {}, 0, {m_header, {split, 1}, m_banner});
     m_stack->addWidget(m_connectPage);
     m_stack->addWidget(m_clusterArea);
     setCentralWidget(m_stack);
@@ -240,6 +249,7 @@ void MainWindow::applyConnection(const Connection &connection)
     m_connectPage->refreshList();
     m_header->setConnection(m_connection);
     m_browser->setClusterName(m_connection.title());
+    m_console->setClusterName(m_connection.title());
     m_session.setReadOnly(m_connection.isReadOnly);
     updateActions();
     updateTitle();

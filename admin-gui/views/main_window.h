@@ -22,6 +22,7 @@ class BrowserPage;
 class ChangesPage;
 class ClusterPage;
 class ConnectPage;
+class ConsoleDrawer;
 class HeaderBar;
 
 /// The main window. Shows the connect page, or the pages of the cluster with menus and status bar.
@@ -83,6 +84,7 @@ private:
     BrowserPage *m_browser;
     ClusterPage *m_clusterPage;
     ChangesPage *m_changes;
+    ConsoleDrawer *m_console;
     Connection m_connection;
     QLabel *m_statusNode;
     QToolButton *m_undo;

@@ -60,6 +60,7 @@ void AccessibilityTest::everyControlHasNameAndTabStop_data()
         [](WindowDriver &driver, FakeCluster &) { driver.type(QStringLiteral("2")); });
     row("cluster page", [](WindowDriver &driver, FakeCluster &) { driver.press("page1"); });
     row("changes page", [](WindowDriver &driver, FakeCluster &) { driver.press("page2"); });
+    row("console", [](WindowDriver &driver, FakeCluster &) { driver.shortcut(Qt::Key_J); });
     row("command palette", [](WindowDriver &driver, FakeCluster &) { driver.shortcut(Qt::Key_K); });
     row("new key dialog",
         [](WindowDriver &driver, FakeCluster &) { driver.press("newKeyButton"); });

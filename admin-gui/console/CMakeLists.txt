@@ -1,0 +1,10 @@
+# The drawer for Redis commands. Begin with console.h.
+dynakv_library(dynakv_admin_redis_console
+    SOURCES
+        command_field.h command_field.cpp
+        completion.h completion.cpp
+        console.h console.cpp
+        console_drawer.h console_drawer.cpp
+        line_history.h
+        reply_text.h reply_text.cpp
+    LINK dynakv_admin_dialogs dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/console/console.h"
+
+#include "admin-gui/console/reply_text.h"
+#include "admin-gui/session/session.h"
+#include "shared/base/api/redis_databases.h"
+#include "shared/client/api.h"
+#include "shared/text/redis_words.h"
+
+#include <QPointer>
+
+#include <algorithm>
+
+namespace dynakv::admin {
+namespace {
+
+constexpr int kCompletedKeysMax = 50;
+
+bool hasRedisCommand(const client::RedisRequest &request, const char *name)
+{
+    return std::ranges::any_of(request.commands, [name](const QByteArrayList &words) {
+        return words.first().toUpper() == name;
+    });
+}
+
+} // namespace
+
+Console::Console(Session &session, QObject *parent)
+    : QObject(parent)
+    , m_session(session)
+{
+    connect(&m_session, &Session::placeChanged, this, &Console::followPlace);
+    connect(&m_session, &Session::stateChanged, this, [this] {
+        if (!m_session.isOpen())
+            reset();
+    });
+}
+
+int Console::database() const
+{
+    return m_session.place().database().value_or(0);
+}
+
+QString Console::prompt() const
+{
+    return (m_transaction ? QStringLiteral("db%1(TX)>") : QStringLiteral("db%1>")).arg(database());
+}
+
+bool Console::enter(const QString &line)
+{
+    if (m_isBusy || !m_session.isOpen())
+        return false;
+    const QByteArray bytes = line.toUtf8().trimmed();
+    if (bytes.isEmpty())
+        return true;
+    Q_EMIT printed(prompt() + u' ' + line.trimmed().left(kShownReplyBytes), Tone::Accent);
+    const auto words = text::splitRedisWords(bytes);
+    // The words of a second pasted line would become keys of a DEL in the first one.
+    if (bytes.contains('\n') || bytes.contains('\r'))
+        printError(
+            tr("Enter one line at a time. Write a line break in a value as \"\\n\".").toUtf8());
+    else if (!words)
+        printError(tr("A closing quote is missing, or no space follows it.").toUtf8());
+    else
+        run({words->begin(), words->end()});
+    Q_EMIT changed();
+    return true;
+}
+
+void Console::run(const QByteArrayList &words)
+{
+    const QByteArray name = words.first().toUpper();
+    const QByteArray alone = words.size() == 1 ? name : QByteArray();
+    if (alone == "CLEAR") {
+        Q_EMIT cleared();
+    } else if (alone == "MULTI" && m_transaction) {
+        printError("ERR MULTI calls can not be nested");
+    } else if (alone == "MULTI") {
+        m_transaction = client::RedisRequest{database()};
+        Q_EMIT printed(QStringLiteral("OK"), Tone::Text);
+    } else if ((alone == "EXEC" || alone == "DISCARD") && !m_transaction) {
+        printError("ERR " + name + " without MULTI");
+    } else if (alone == "DISCARD") {
+        m_transaction.reset();
+        Q_EMIT printed(QStringLiteral("OK"), Tone::Text);
+    } else if (alone == "EXEC" && m_transaction) {
+        const client::RedisRequest request = *m_transaction;
+        m_transaction.reset();
+        sendIfConfirmed(request, true);
+    } else if (m_transaction) {
+        m_transaction->commands.push_back(words);
+        Q_EMIT printed(QStringLiteral("QUEUED"), Tone::Text);
+    } else if (name == "SELECT") {
+        select(words);
+    } else {
+        sendIfConfirmed({database(), {words}}, false);
+    }
+}
+
+void Console::select(const QByteArrayList &words)
+{
+    bool isNumber = false;
+    const int number = words.value(1).toInt(&isNumber);
+    if (words.size() != 2 || !isNumber || number < 0 || number >= base::api::kRedisDatabases)
+        return printError(tr("SELECT takes a number from 0 to 15.").toUtf8());
+    m_session.setPlace(Place::ofDatabase(number));
+    Q_EMIT printed(QStringLiteral("OK"), Tone::Text);
+}
+
+void Console::sendIfConfirmed(const client::RedisRequest &request, bool isTransaction)
+{
+    const bool isForAll = hasRedisCommand(request, "FLUSHALL");
+    if (!m_session.mayWrite() || (!isForAll && !hasRedisCommand(request, "FLUSHDB")))
+        return send(request, isTransaction);
+    Q_EMIT flushRequested(isForAll ? std::nullopt : std::optional(request.database),
+                          [this, request, isTransaction, cluster = QPointer(m_requests.get())] {
+                              if (cluster)
+                                  send(request, isTransaction);
+                          });
+}
+
+void Console::send(client::RedisRequest request, bool isTransaction)
+{
+    using client::RedisReply;
+    if (request.commands.empty()) {
+        Q_EMIT printed(displayReply({RedisReply::Type::Array}), Tone::Text);
+        return;
+    }
+    request.isReadOnly = !m_session.mayWrite();
+    m_isBusy = true;
+    Q_EMIT changed();
+    const auto print = [this, isTransaction, isInfo = hasRedisCommand(request, "INFO")](
+                           const client::Result<client::RedisReplies> &result) {
+        m_isBusy = false;
+        if (result.value) {
+            const RedisReply reply = isTransaction
+                                         ? RedisReply{RedisReply::Type::Array, {}, 0, *result.value}
+                                         : result.value->front();
+            Q_EMIT printed(displayReply(reply, isInfo), reply.isError() ? Tone::Bad : Tone::Text);
+        } else if (result.failure.problem.code == "read_only") {
+            printError(tr("This connection is read only.").toUtf8());
+        } else {
+            printError(result.failure.message);
+            if (result.failure.outcomeUnknown)
+                Q_EMIT printed(tr("The command may have run all the same."), Tone::Warning);
+        }
+        Q_EMIT changed();
+    };
+    client::runRedis(*m_session.client(), request, m_requests.get(), print);
+}
+
+void Console::printError(const QByteArray &error)
+{
+    Q_EMIT printed(displayReply({client::RedisReply::Type::Error, error}), Tone::Bad);
+}
+
+void Console::followPlace()
+{
+    if (m_transaction && m_transaction->database != database()) {
+        m_transaction.reset();
+        Q_EMIT printed(tr("The transaction was discarded, because the database has changed."),
+                       Tone::Warning);
+    }
+    Q_EMIT changed();
+}
+
+void Console::reset()
+{
+    m_requests = std::make_unique<QObject>();
+    m_transaction.reset();
+    m_commands.clear();
+    m_isBusy = false;
+    Q_EMIT cleared();
+    Q_EMIT changed();
+}
+
+void Console::loadCommands()
+{
+    if (!m_commands.isEmpty() || !m_session.isOpen())
+        return;
+    m_session.client()->send(client::redisCommandsRequest(), client::readRedisCommands,
+                             m_requests.get(), [this](const auto &result) {
+                                 if (result.value)
+                                     m_commands =
+                                         result.value->names.join(' ').toUpper().split(' ');
+                                 Q_EMIT changed();
+                             });
+}
+
+QString Console::commandsFor(const QString &line) const
+{
+    const auto word = OpenWord::of(line);
+    return word && word->isCommand() && !word->begun.isEmpty()
+               ? word->completedBy(m_commands).choices
+               : QString();
+}
+
+void Console::complete(const QString &line, const std::function<void(const Completion &)> &done)
+{
+    const auto word = OpenWord::of(line);
+    if (!word || !m_session.isOpen())
+        return;
+    if (word->isCommand()) {
+        loadCommands();
+        return done(word->completedBy(m_commands));
+    }
+    const Place place = Place::ofDatabase(database());
+    m_session.client()->keys(
+        {.prefix = place.keyOf(word->begun), .limit = kCompletedKeysMax, .isShown = true},
+        m_requests.get(), [place, open = *word, done](const auto &page) {
+            if (!page.value)
+                return;
+            QByteArrayList names;
+            for (const base::api::KeyEntry &entry : page.value->keys)
+                names.append(place.nameOf(entry.key));
+            done(open.completedBy(names, page.value->next.isEmpty()));
+        });
+}
+
+} // namespace dynakv::admin

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/console/completion.h"
+#include "admin-gui/console/reply_text.h"
+#include "admin-gui/widgets/text_label.h"
+#include "tests/gui/support/window_test.h"
+
+#include <QApplication>
+#include <QLineEdit>
+#include <QPlainTextEdit>
+
+using namespace dynakv::admin;
+using namespace dynakv::test;
+
+/// The console of the real window against real daemons.
+class ConsoleTest final : public DaemonsWindowTest
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void repliesLookAsInRedisCli();
+    void commandsUseTheSelectedDatabase();
+    void flushNeedsConfirmation();
+    void readOnlyConnectionChangesNothing();
+    void keyboardRecallsAndCompletes();
+    void olderNodeIsNamed();
+
+private:
+    QLineEdit &field() { return m_driver->find<QLineEdit>("consoleField"); }
+    QPlainTextEdit &output() { return m_driver->find<QPlainTextEdit>("consoleOutput"); }
+    QByteArray hint() { return m_driver->find<TextLabel>("consoleHint").fullText().toUtf8(); }
+    void openConsole();
+    void submit(const QByteArray &line);
+    /// Waits for the reply to the last line, and returns it.
+    QByteArray reply();
+    QByteArray replyTo(const QByteArray &line)
+    {
+        submit(line);
+        return reply();
+    }
+};
+
+void ConsoleTest::openConsole()
+{
+    m_driver->shortcut(Qt::Key_J);
+    VERIFY_SOON(field().hasFocus());
+}
+
+void ConsoleTest::submit(const QByteArray &line)
+{
+    output().clear();
+    field().setText(QString::fromUtf8(line));
+    QTest::keyClick(&field(), Qt::Key_Return);
+}
+
+QByteArray ConsoleTest::reply()
+{
+    if (!QTest::qWaitFor([this] { return output().blockCount() > 1; }, 30'000))
+        return "no reply";
+    return output().toPlainText().section(u'\n', 1).toUtf8();
+}
+
+void ConsoleTest::repliesLookAsInRedisCli()
+{
+    connectWindow();
+    openConsole();
+    QCOMPARE(replyTo("set 'a b' \"<b>\\xff\\n\\\"\""), "OK");
+    QCOMPARE(m_cluster->rest(0).get("/key/redis/0/a%20b?raw&r=quorum").body, "<b>\xff\n\"");
+    QCOMPARE(replyTo("MGET \"a b\" none"), "1) \"<b>\\xff\\n\\\"\"\n2) (nil)");
+    QCOMPARE(replyTo("RPUSH l 1 2 3 4 5 6 7 8 9 10"), "(integer) 10");
+    QVERIFY(replyTo("LRANGE l 0 -1").endsWith("\n 9) \"9\"\n10) \"10\""));
+    QCOMPARE(replyTo("KEYS none"), "(empty array)");
+    QVERIFY(replyTo("INFO server").startsWith("# Server\nredis_version:"));
+    QVERIFY(replyTo("GET l").startsWith("(error) WRONGTYPE"));
+    QVERIFY(replyTo("NONSENSE").startsWith("(error) ERR unknown command"));
+    QVERIFY(replyTo("GET \"l").startsWith("(error) A closing quote"));
+    QVERIFY(replyTo("DEL x\nGET l").contains("(error) Enter one line"));
+
+    QCOMPARE(replyTo("multi"), "OK");
+    QCOMPARE(replyTo("LLEN l"), "QUEUED");
+    QCOMPARE(replyTo("LPOP l 2"), "QUEUED");
+    QCOMPARE(replyTo("exec"), "1) (integer) 10\n2) 1) \"1\"\n   2) \"2\"");
+
+    const QByteArray large(3 * kShownReplyBytes, 'x');
+    QCOMPARE(replyTo("APPEND large " + large), "(integer) " + QByteArray::number(large.size()));
+    const QByteArray cut = replyTo("GET large");
+    QVERIFY(cut.size() < kShownReplyBytes + 100 && cut.endsWith("too long for the console."));
+}
+
+void ConsoleTest::commandsUseTheSelectedDatabase()
+{
+    connectWindow();
+    openConsole();
+    Session &session = m_driver->window().session();
+    session.setPlace(Place::ofDatabase(3));
+    QCOMPARE(label("consolePrompt"), "db3>");
+    QCOMPARE(replyTo("INCR n"), "(integer) 1");
+    QVERIFY(m_cluster->waitForValue("redis/3/n", "1"));
+    QCOMPARE(replyTo("SELECT 4"), "OK");
+    QCOMPARE(session.place(), Place::ofDatabase(4));
+    QCOMPARE(replyTo("GET n"), "(nil)");
+    QVERIFY(replyTo("SELECT 16").startsWith("(error)"));
+
+    QCOMPARE(replyTo("MULTI"), "OK");
+    QCOMPARE(replyTo("DEL n"), "QUEUED");
+    QCOMPARE(label("consolePrompt"), "db4(TX)>");
+    session.setPlace(Place::ofDatabase(3));
+    QCOMPARE(replyTo("EXEC"), "(error) ERR EXEC without MULTI");
+    QCOMPARE(replyTo("GET n"), "\"1\"");
+}
+
+void ConsoleTest::flushNeedsConfirmation()
+{
+    write("redis/0/a", "1");
+    write("redis/1/a", "1");
+    connectWindow();
+    openConsole();
+    submit("\"flush\\x64b\" async");
+    confirm("Redis database 0", 1);
+    QVERIFY(reply().startsWith("Cancelled"));
+    QCOMPARE(replyTo("MULTI"), "OK");
+    QCOMPARE(replyTo("FLUSHALL"), "QUEUED");
+    submit("EXEC");
+    confirm("all Redis databases", 1);
+    QCOMPARE(replyTo("EXISTS a"), "(integer) 1");
+
+    submit("FLUSHDB");
+    confirm("Redis database 0");
+    QCOMPARE(reply(), "OK");
+    QCOMPARE(replyTo("EXISTS a"), "(integer) 0");
+    QCOMPARE(rest().value("redis/1/a"), "1");
+}
+
+void ConsoleTest::readOnlyConnectionChangesNothing()
+{
+    write("redis/0/a", "1");
+    connectWindow();
+    openConsole();
+    m_driver->window().session().setReadOnly(true);
+    for (const char *const line : {"INCR a", "GETDEL a", "FLUSHALL", "PUBLISH news x"})
+        QCOMPARE(replyTo(line), "(error) This connection is read only.");
+    QCOMPARE(replyTo("GET a"), "\"1\"");
+}
+
+void ConsoleTest::keyboardRecallsAndCompletes()
+{
+    for (const char *const key :
+         {"redis/0/user:10", "redis/0/user:11", "redis/0/my%20key", "usual"})
+        write(key, "1");
+    connectWindow();
+    openConsole();
+    QTest::keyClicks(&field(), QStringLiteral("hge"));
+    COMPARE_SOON(hint(), "HGET   HGETALL");
+    QTest::keyClicks(&field(), QStringLiteral("\ta\tus\t"));
+    COMPARE_SOON(field().text(), QStringLiteral("HGETALL user:1"));
+    QCOMPARE(hint(), "user:10   user:11");
+    field().setText(QStringLiteral("GET m"));
+    QTest::keyClick(&field(), Qt::Key_Tab);
+    COMPARE_SOON(field().text(), QStringLiteral("GET \"my key\" "));
+    // A page that is not the last one does not tell how the other keys go on.
+    QCOMPARE((OpenWord{"GET ", "u"}.completedBy({"user:1", "user:2"}, false).line),
+             QStringLiteral("GET u"));
+
+    QCOMPARE(replyTo("ECHO 1"), "\"1\"");
+    QCOMPARE(replyTo("ECHO 2"), "\"2\"");
+    QTest::keyClicks(&field(), QStringLiteral("new"));
+    for (const auto &[key, line] : {std::pair(Qt::Key_Up, "ECHO 2"),
+                                    {Qt::Key_Up, "ECHO 1"},
+                                    {Qt::Key_Up, "ECHO 1"},
+                                    {Qt::Key_Down, "ECHO 2"},
+                                    {Qt::Key_Down, "new"}}) {
+        QTest::keyClick(&field(), key);
+        QCOMPARE(field().text(), QLatin1String(line));
+    }
+    QTest::keyClick(&field(), Qt::Key_Escape);
+    QVERIFY(!field().isVisible());
+}
+
+void ConsoleTest::olderNodeIsNamed()
+{
+    FakeCluster older(1);
+    QVERIFY(m_driver->connectTo(older.endpoint(0)));
+    openConsole();
+    const QByteArray error = replyTo("PING");
+    QVERIFY2(error.contains("too old"), error.constData());
+}
+
+QTEST_MAIN(ConsoleTest)
+#include "tst_console_drawer.moc"
