@@ -114,12 +114,12 @@ class RedisOverRest(real_nodes.NodeTest):
         self.assertEqual(self.ask("GET", "/v1/keys")[1]["total_estimate"], 1)
 
     def test_large_values_have_limits(self):
-        self.start_with_token("--max-memory", "64M")  # So the budget is the smallest one on each machine.
+        self.start_with_token()
         value = "\1" * 2**20  # JSON needs six bytes for each of these.
         self.assertEqual(self.replies(["SET", "a", value], ["GET", "a"]), [OK, value])
         self.assertIn("--max-value-bytes", self.replies(["APPEND", "a", "x"])[0]["error"])
         self.assertIn("too large", self.replies(["MGET", *["a"] * 20])[0]["error"])
-        # The reply fits into 16 MiB, but its JSON does not fit into the token's share of the memory.
+        # The reply fits into 16 MiB, but its JSON and the send buffer exceed half of the largest budget.
         self.assertEqual(self.send(["MGET", *["a"] * 15]), (503, "no_answer"))
         self.assertEqual(self.replies(["MGET", "a", "a"]), [[value, value]])
 
