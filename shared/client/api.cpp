@@ -131,6 +131,22 @@ Request renewRequest(const QByteArray &key, qint64 ttlSeconds)
     return request;
 }
 
+Request persistRequest(const QByteArray &key)
+{
+    Request request{.method = Method::Patch, .target = keyTarget(key)};
+    addParameter(request.target, "ttl", "never");
+    return request;
+}
+
+Request mergeRequest(const QByteArray &key, const QByteArray &patch)
+{
+    return {.method = Method::Patch,
+            .target = keyTarget(key),
+            .body = patch,
+            .contentType = "application/merge-patch+json",
+            .responseBytesMax = base::limits::kValueBytesMax + kSmallResponseMax};
+}
+
 Request deletePrefixRequest(const QByteArray &prefix, bool isMajorityWaived)
 {
     Request request{.method = Method::Delete, .target = "/v1/keys", .isWaivable = true};

@@ -37,6 +37,10 @@ Request listRequest(const ListQuery &query);
 Request watchRequest(const QByteArray &prefix);
 /// Lets \a key expire after \a ttlSeconds, and keeps its value and its version.
 Request renewRequest(const QByteArray &key, qint64 ttlSeconds);
+/// Removes the expiry of \a key in the same way. An older node refuses that with `bad_ttl`.
+Request persistRequest(const QByteArray &key);
+/// Applies a JSON merge \a patch (RFC 7396) to the object under \a key.
+Request mergeRequest(const QByteArray &key, const QByteArray &patch);
 
 /// Deletes the keys that begin with \a prefix, or all keys if it is empty. The node can start a job
 /// for that, so send the request with runToEnd(). With \a isMajorityWaived, a node that reaches

@@ -270,6 +270,8 @@ HandlerResult patchKey(const HttpRequest &request, const Query &query, const Api
     if (!request.body.isEmpty() || bareType(request.contentType) == kMergePatchType) {
         if (auto refused = readMergeBody(request, query, context.settings.valueBytesMax, write))
             return *std::move(refused);
+    } else if (query.value("ttl") == QByteArray("never")) {
+        updates::makeRenewal(write);
     } else {
         const auto ttlMs = ttlMsFrom(query.value("ttl").value_or(QByteArray()));
         if (!ttlMs)
