@@ -79,10 +79,6 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
     buildTable();
     auto *discard = named(new QPushButton(tr("&Discard all my changes"), this), "compareDiscard",
                           "destructive");
-    auto *overwrite =
-        named(new QPushButton(tr("&Overwrite"), this), "compareOverwrite", "destructive");
-    overwrite->setToolTip(tr("Save your whole text, even if the key changes again."));
-    overwrite->setVisible(values.isConflict);
     auto *edit = named(new QPushButton(tr("Keep &editing"), this), "compareEdit");
     auto *previous = named(new QPushButton(tr("&Previous"), this), "comparePrevious");
     auto *next = named(new QPushButton(tr("&Next"), this), "compareNext");
@@ -94,8 +90,7 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
              fillBox(new QHBoxLayout, {}, space::kSmall,
                      {m_theirs, m_mine, spring(), m_position, previous, next}),
              {m_table, 1},
-             fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {overwrite, spring(), discard, edit, m_save})});
+             fillBox(new QHBoxLayout, {}, space::kSmall, {spring(), discard, edit, m_save})});
     resize(QSize(900, 560).boundedTo(screen()->availableSize() * 0.9));
 
     connect(previous, &QPushButton::clicked, this, [this] { moveByDifferences(-1); });
@@ -106,10 +101,6 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
     connect(edit, &QPushButton::clicked, this, &CompareDialog::reject);
     connect(discard, &QPushButton::clicked, this, [this] {
         Q_EMIT discardRequested();
-        accept();
-    });
-    connect(overwrite, &QPushButton::clicked, this, [this] {
-        Q_EMIT overwriteRequested();
         accept();
     });
     edit->setDefault(true);

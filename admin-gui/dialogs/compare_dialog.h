@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/values/comparison_model.h"
+#include "admin-gui/models/comparison_model.h"
 
 #include <QDialog>
 
@@ -24,7 +24,6 @@ public:
         QByteArray theirs = {};
         QByteArray mine = {};
         bool isText = false;
-        bool isConflict = false; ///< Another client has written `theirs`.
     };
 
     CompareDialog(const QString &title, const QString &text, const Values &values, QWidget *parent);
@@ -32,8 +31,6 @@ public:
 Q_SIGNALS:
     /// \a json is the merged value, which is valid.
     void saveRequested(const QByteArray &json);
-    /// The user wants the edited value to be stored, whatever is stored by then.
-    void overwriteRequested();
     void discardRequested();
 
 protected:

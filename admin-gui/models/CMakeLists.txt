@@ -3,6 +3,7 @@ dynakv_library(dynakv_admin_models
     SOURCES
         cluster_history.h cluster_history.cpp
         cluster_state.h cluster_state.cpp cluster_verdict.cpp
+        comparison_model.h comparison_model.cpp
         display_text.h display_text.cpp
         folder.h folder.cpp
         folder_model.h folder_model.cpp folder_cells.cpp
@@ -14,5 +15,6 @@ dynakv_library(dynakv_admin_models
         place.h place.cpp
         plan_model.h plan_model.cpp
         sorted_keys.h sorted_keys.cpp
+        value_edit.h value_edit.cpp value_update.cpp
         value_preview.h value_preview.cpp
     LINK dynakv_base dynakv_bulk dynakv_client dynakv_text Qt6::Core)

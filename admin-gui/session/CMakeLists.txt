@@ -2,6 +2,8 @@
 dynakv_library(dynakv_admin_session
     SOURCES
         key_document.h key_document.cpp
+        key_writer.h key_writer.cpp
+        last_change.h last_change.cpp
         connections.h connections.cpp
         deleted_keys.h deleted_keys.cpp
         session.h session.cpp

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/client/result.h"
+#include "admin-gui/session/key_writer.h"
 #include "shared/client/watch.h"
 
 #include <QDeadlineTimer>
@@ -15,28 +15,36 @@ namespace dynakv::admin {
 
 class Session;
 
-/// The open key with its stored value. Loads, saves and deletes it, and detects conflicts with
-/// other clients. The editor keeps the edited text itself, until a save succeeds.
+/// The open key with its stored value. Loads, saves and deletes it, and follows the changes
+/// of other clients. The editor keeps the edited text itself, until a save succeeds.
 class KeyDocument final : public QObject
 {
     Q_OBJECT
 public:
     enum class State : quint8 { Empty, Loading, Ready, Saving, Removing, Failed };
     enum class Conflict : quint8 {
-        Changed,   ///< A later version is stored.
+        Changed,   ///< Another client has changed what the user has changed.
         Deleted,   ///< Another client deleted the key.
         Expired,   ///< The key reached the end of its time to live.
         Unchecked, ///< Too few nodes answer to know whether there is a conflict. Nothing was saved.
     };
 
-    /// A save or a deletion, with the value that the key had before.
+    /// What a save stores.
+    enum class Scope : quint8 {
+        Changes, ///< The differences from value(). The changes of other clients stay.
+        Whole,
+    };
+
+    /// A change by the user, with what the key had before. See LastChange.
     struct Change
     {
+        enum class Kind : quint8 { Save, Deletion, Expiry };
+
         QByteArray key = {};
+        Kind kind = Kind::Save;
         client::Value before = {};
-        QDeadlineTimer expiry{QDeadlineTimer::Forever};
-        QByteArray version = {};   ///< The version after the change; empty if the key was deleted.
-        bool hasNewExpiry = false; ///< The save has replaced `expiry`, so undo() restores it.
+        client::Value after = {};                       ///< Only for a save.
+        QDeadlineTimer expiry{QDeadlineTimer::Forever}; ///< The expiry before the change.
     };
 
     /// Borrows the session, which must outlive the document.
@@ -45,31 +53,32 @@ public:
     void open(const QByteArray &key);
     void close();
     void reload() { open(m_key); }
-    /// Saves \a value unless another client changed the key. Then it emits conflictFound().
-    /// If too few nodes answer for a while, emits conflictFound() with Unchecked. With \a isForced,
-    /// saves without that check then.
-    void save(const client::Value &value, bool isForced = false);
-    /// Saves \a value even if another client changed the key. A stored key keeps its expiry. A
-    /// deleted key is created with the time it had left, an expired one with its full time to live.
-    void overwrite(const client::Value &value);
-    /// Lets the next save give the key a time to live of \a seconds, or none if that is 0. With
-    /// nothing, the save keeps the expiry.
-    void setNewTtl(std::optional<qint64> seconds) { m_newTtlSeconds = seconds; }
-    [[nodiscard]] std::optional<qint64> newTtl() const { return m_newTtlSeconds; }
+    /// Saves \a value. Emits conflictFound() if another client has changed the same place, and with
+    /// Unchecked if too few nodes answer for a while. With \a isForced, saves without a majority.
+    void save(const client::Value &value, bool isForced = false, Scope scope = Scope::Changes);
+    /// Works like a forced save, but the user's side wins each conflict. A stored key keeps its
+    /// expiry. A deleted key gets the time it had left, an expired one its full time to live.
+    void overwrite(const client::Value &value, Scope scope = Scope::Changes);
+    /// Lets the key expire after \a seconds, or never if that is 0. The value is not written.
+    void changeExpiry(qint64 seconds);
     /// Deletes the value that the user has seen, or with \a isForced any value.
     void remove(bool isForced = false);
     /// Compares the value with the stored one soon. Emits outdated() if they differ.
     void check();
+    /// Works like check(), and also reads the expiry, which changes without an event.
+    void refresh();
     /// Requests the value that is stored now, without changing the document. Asks a majority if
     /// there is one, because the node in use may lack the last write.
-    void fetchStored(client::Callback<client::Value> found);
+    void fetchStored(const client::Callback<client::Value> &found);
     /// Notes that the user has seen \a stored, so that the next save may replace it. \a expiry is
     /// the time when \a stored expires.
     void markAsSeen(const client::Value &stored, const QDeadlineTimer &expiry);
+    /// Works like markAsSeen(), after the user has chosen between \a stored and \a mine. The next
+    /// save does not ask about these places again, even if they keep changing.
+    void markAsResolved(const client::Value &stored, const QDeadlineTimer &expiry,
+                        const client::Value &mine);
     /// Returns when a value with this time to live expires. 0 means never.
     static QDeadlineTimer expiryOf(qint64 ttlSeconds);
-    /// Restores the value from before \a change. Does nothing if the key was changed again.
-    void undo(const Change &change);
     /// Sets for how long save() tries again while the cluster cannot judge it.
     void setPatienceMs(int ms) { m_patienceMs = ms; }
 
@@ -97,17 +106,18 @@ Q_SIGNALS:
     /// Another client has written \a stored, or has deleted the key if there is none.
     void outdated(const std::optional<dynakv::client::Value> &stored);
     void loadFailed(const QString &why, bool isGone);
-    void saved(const QByteArray &key);
+    /// With \a isMerged, the stored value also has changes of another client.
+    void saved(const QByteArray &key, bool isMerged);
+    void expiryChanged(const QByteArray &key);
+    void expiryFailed(const QString &why, bool outcomeUnknown);
     /// An attempt to save has failed, and another one follows.
     void saveDelayed(const QString &why);
     /// With \a outcomeUnknown, the new value may have been stored nevertheless.
     void saveFailed(const QString &why, bool outcomeUnknown);
     void conflictFound(dynakv::admin::KeyDocument::Conflict conflict);
     void removed(const QByteArray &key);
-    /// undo() can reverse \a change. If its key is empty, the last change cannot be reversed.
+    /// The user can take back \a change. If its key is empty, the last change cannot be reversed.
     void changed(const dynakv::admin::KeyDocument::Change &change);
-    /// \a why is empty after success. \a mayRetry: nothing changed, so undo() may succeed later.
-    void undone(const QByteArray &key, const QString &why, bool mayRetry);
     void removeFailed(const QString &why, bool outcomeUnknown);
     /// The key was not deleted, because the user has not seen its newest value.
     void removeRefused();
@@ -117,41 +127,26 @@ private:
     void handleEvent(const client::Event &event);
     void checkNow();
     void startExpiry(qint64 ttlSeconds);
-    [[nodiscard]] client::Value withNewTtl(client::Value value) const;
     [[nodiscard]] bool hasExpired() const;
-    void replace(const client::Value &value, const QByteArray &version);
-    [[nodiscard]] bool mayRetry() const;
-    void replaceSoon(const client::Value &value, const QByteArray &version,
-                     const client::Failure &failure);
-    void checkSave(const client::Value &value, const QByteArray &version,
-                   const client::Failure &failure);
-    void put(const client::Value &value);
+    void write(ValueEdit edit, bool isForced);
+    void finishWrite(const ValueEdit &edit, const EditOutcome &outcome);
+    void finishSave(const ValueEdit &edit, const EditOutcome &outcome);
     void finishRemove(State before, const std::optional<client::Value> &value,
                       const client::Result<client::Receipt> &answer);
-    void finishSave(const client::Value &value, const QByteArray &version);
-    void checkUndo(const Change &change, const client::Failure &failure);
-    void reportUndone(const Change &change, bool isDone, bool isChanged,
-                      const client::Failure &failure);
-    [[nodiscard]] Conflict conflictWith(const QByteArray &stored) const;
-    void reportConflict(Conflict conflict);
-    void reportSaveFailure(const QByteArray &why, bool outcomeUnknown);
 
     Session &m_session;
-    std::unique_ptr<client::Watch> m_watch;
+    std::unique_ptr<client::Watch> m_watch; ///< Also the context of requests for the open key.
     QTimer m_checkTimer;
     bool m_isChecking = false;
+    bool m_checksExpiry = false;
     QByteArray m_announced; ///< Version in the last event of the key, until it is checked.
     State m_state = State::Empty;
     QByteArray m_key;
     client::Value m_value;
-    std::optional<client::Value> m_before; ///< The value that the running save replaces.
+    QByteArrayList m_decided; ///< See ValueEdit::decided.
     qint64 m_ttlSeconds = 0;
-    std::optional<qint64> m_newTtlSeconds;
     QDeadlineTimer m_expiry{QDeadlineTimer::Forever}; ///< Expiry of the stored value.
-    int m_patienceMs = 15'000; ///< A cluster needs a few seconds to notice that a node is down.
-    QDeadlineTimer m_patience = {};
-    bool m_isForced = false;
-    bool m_isUnsure = false;  ///< An attempt of the running save may have succeeded.
+    int m_patienceMs = kWritePatienceMs;
     quint64 m_generation = 0; ///< Changes when a key opens or closes. Older answers are ignored.
 };
 

@@ -1,14 +1,13 @@
 # Whatever shows a value or edits it: recognizing formats, converting them to text, and the widgets.
 dynakv_library(dynakv_admin_values
     SOURCES
-        comparison_model.h comparison_model.cpp
         difference_view.h difference_view.cpp
         json_folds.h json_folds.cpp
         syntax.h syntax.cpp
         syntax_colours.h syntax_colours.cpp
         value_binary.h value_cbor.cpp value_message_pack.cpp
         value_display.h value_display.cpp
-        value_editor.h value_editor.cpp value_editor_gutter.cpp value_editor_keys.cpp
+        value_editor.h value_editor.cpp value_editor_gutter.cpp value_editor_keys.cpp value_editor_spot.cpp
         value_find_bar.h value_find_bar.cpp
         value_image.h value_image.cpp
         value_kind.h value_kind.cpp

@@ -8,7 +8,6 @@
 #include "admin-gui/widgets/parts.h"
 
 #include <QKeyEvent>
-#include <QScrollBar>
 #include <QStackedWidget>
 
 #include <memory>
@@ -86,16 +85,17 @@ void ValueDisplay::showValue(const QByteArray &key, const client::Value &value, 
 
 void ValueDisplay::showUpdate(const client::Value &value)
 {
-    const QByteArray before = m_editor->utf8();
-    const int scrolled = m_editor->verticalScrollBar()->value();
-    const int position = m_editor->textCursor().position();
+    const auto returnToSpot = [this, inEditor = m_editor->spot(), inViewer = m_viewer->spot()] {
+        m_editor->returnTo(inEditor);
+        m_viewer->returnTo(inViewer);
+    };
+    const std::function<void()> pending = m_returnToSpot ? m_returnToSpot : returnToSpot;
     showValue(m_key, value, m_view.isEditable() && value.bytes.size() <= kAutoEditBytesMax,
               m_choice);
-    QTextCursor cursor = m_editor->textCursor();
-    cursor.setPosition(qMin(position, m_editor->document()->characterCount() - 1));
-    m_editor->setTextCursor(cursor);
-    m_editor->verticalScrollBar()->setValue(scrolled);
-    m_editor->markChangesSince(before);
+    if (m_isShown)
+        pending();
+    else
+        m_returnToSpot = pending;
 }
 
 void ValueDisplay::showPrepared(Prepared prepared)
@@ -104,6 +104,9 @@ void ValueDisplay::showPrepared(Prepared prepared)
     const QByteArray text = std::exchange(m_view.text, {});
     m_shownBytes = text.size();
     m_views->setCurrentWidget(fillView(prepared, text));
+    m_isShown = true;
+    if (const auto returnToSpot = std::exchange(m_returnToSpot, {}))
+        returnToSpot();
     Q_EMIT shown();
 }
 
@@ -131,6 +134,8 @@ QWidget *ValueDisplay::fillView(Prepared &prepared, const QByteArray &text)
 void ValueDisplay::clear()
 {
     ++m_generation;
+    m_isShown = false;
+    m_returnToSpot = {};
     m_thread.clear();
     m_findBar->setTarget(nullptr);
     m_shownBytes = 0;

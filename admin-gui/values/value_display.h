@@ -32,6 +32,8 @@ public:
     void clear();
     /// Shows a newer version of the value at the same place, and marks the lines that changed.
     void showUpdate(const client::Value &value);
+    /// Returns whether shown() was emitted for the last value.
+    [[nodiscard]] bool isShown() const { return m_isShown; }
     /// Returns how the value is shown. Its text is empty, because the widget has the text.
     [[nodiscard]] const ValueView &view() const { return m_view; }
     /// Returns the format that was chosen for the last value. clear() does not reset it.
@@ -70,6 +72,8 @@ private:
     ValueChoice m_choice;
     QString m_detail;
     qsizetype m_shownBytes = 0;
+    bool m_isShown = false;
+    std::function<void()> m_returnToSpot; ///< Set while a newer version is prepared.
     quint64 m_generation = 0; ///< Changes with each value. Older results of the thread are ignored.
     base::Mailbox m_prepared;
     base::TaskThread m_thread; ///< Must be destroyed before the mailbox, because it posts to it.

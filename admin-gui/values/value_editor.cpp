@@ -4,7 +4,6 @@
 #include "admin-gui/values/json_folds.h"
 #include "admin-gui/values/syntax_colours.h"
 #include "shared/text/json_text.h"
-#include "shared/text/line_diff.h"
 #include "admin-gui/values/value_view.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/text/strict_json.h"
@@ -24,7 +23,6 @@ namespace {
 
 /// Longer lines get no colours, because many colours in one line make its layout slow.
 constexpr qsizetype kColouredLineMax = 8192;
-constexpr qsizetype kMarkedLinesMax = 500;
 constexpr qsizetype kSearchStepBytes = qsizetype{64} << 10;
 
 class Highlighter final : public QSyntaxHighlighter
@@ -108,15 +106,6 @@ void ValueEditor::setSyntax(Syntax syntax)
 {
     if (std::exchange(m_syntax, syntax) != syntax)
         m_highlighter->rehighlight();
-}
-
-void ValueEditor::markChangesSince(const QByteArray &before)
-{
-    QMap<int, Tone> lines;
-    for (const text::Difference &each : text::differencesOf(before.split('\n'), utf8().split('\n')))
-        for (int i = 0; i < each.rightCount && lines.size() < kMarkedLinesMax; ++i)
-            lines[static_cast<int>(each.right) + i] = Tone::Warning;
-    tintLines(lines);
 }
 
 void ValueEditor::tintLines(const QMap<int, Tone> &lines)

@@ -18,6 +18,17 @@ class ValueEditor final : public QPlainTextEdit, public ValueFindTarget
 {
     Q_OBJECT
 public:
+    /// Where the user is in a text.
+    struct Spot
+    {
+        QByteArray text = {};
+        QPoint anchor = {}; ///< The column and the line, from 0.
+        QPoint cursor = {};
+        QPoint scrolled = {}; ///< Pixels to the right, and the first visible line.
+        int wrappedRows = 0;  ///< The rows of that line which are above the view.
+        QList<int> foldedLines = {};
+    };
+
     explicit ValueEditor(QWidget *parent = nullptr);
 
     /// Returns the text as UTF-8, exactly as typed.
@@ -30,8 +41,10 @@ public:
     [[nodiscard]] bool isJson() const { return m_syntax == Syntax::Json; }
     /// Returns the first syntax error. Not all languages are checked.
     [[nodiscard]] std::optional<text::JsonFault> fault() const;
-    /// Tints the lines that differ from \a before, until the text changes.
-    void markChangesSince(const QByteArray &before);
+    [[nodiscard]] Spot spot() const;
+    /// Goes to the same lines as in an earlier version of the text, even if they have moved. Tints
+    /// the lines that differ, until the text changes.
+    void returnTo(const Spot &spot);
     /// Tints lines, until the text changes. The first line is 0.
     void tintLines(const QMap<int, Tone> &lines);
     /// Marks the line with an error. The first line is 1, and 0 marks none.

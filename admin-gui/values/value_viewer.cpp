@@ -70,6 +70,24 @@ void ValueViewer::setLines(ValueLines lines)
     divideLines();
 }
 
+ValueViewer::Spot ValueViewer::spot() const
+{
+    return {m_anchor, m_cursor, verticalScrollBar()->value()};
+}
+
+void ValueViewer::returnTo(const Spot &spot)
+{
+    if (m_lines.count() == 0)
+        return;
+    const auto inside = [this](ValueLines::Place place) {
+        const int line = std::min(place.line, m_lines.count() - 1);
+        return ValueLines::Place{
+            line, std::min(place.column, static_cast<int>(m_lines.line(line).size()))};
+    };
+    select(inside(spot.anchor), inside(spot.cursor));
+    verticalScrollBar()->setValue(spot.topLine);
+}
+
 int ValueViewer::columns() const
 {
     const qreal character = QFontMetricsF(font(), viewport()).horizontalAdvance(QLatin1Char('0'));
@@ -86,11 +104,12 @@ void ValueViewer::divideLines()
         const qsizetype cursor = m_lines.offsetOf(m_cursor);
         const ValueSearch::Match match = m_selectedMatch;
         m_columns = columns;
+        const QString lineBefore = cursorLine();
         m_lines.setWidth(columns);
-        if (m_lines.form() == ValueLines::Form::Hex)
-            select({}, {}); // The columns of a hex dump now show other bytes.
-        else
+        if (m_lines.form() != ValueLines::Form::Hex)
             select(m_lines.placeOf(anchor), m_lines.placeOf(cursor));
+        else if (cursorLine() != lineBefore)
+            select({}, {}); // The columns of a hex dump now show other bytes.
         if (match.end > 0)
             selectMatch(match);
         bar->setMaximum(m_lines.count());

@@ -15,12 +15,23 @@ class ValueViewer final : public QAbstractScrollArea, public ValueFindTarget
 {
     Q_OBJECT
 public:
+    /// Where the user is in a value.
+    struct Spot
+    {
+        ValueLines::Place anchor = {};
+        ValueLines::Place cursor = {};
+        int topLine = 0;
+    };
+
     explicit ValueViewer(QWidget *parent = nullptr);
 
     /// Shows \a lines. Set their width to columns() before, because this is slow for a large value.
     void setLines(ValueLines lines);
     /// Returns the number of characters that fit in a line.
     [[nodiscard]] int columns() const;
+    [[nodiscard]] Spot spot() const;
+    /// Goes to the same lines and columns as in an earlier version of the value.
+    void returnTo(const Spot &spot);
     void selectAll();
     /// Copies the selected text to the clipboard.
     void copy() const;

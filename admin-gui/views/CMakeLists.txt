@@ -17,5 +17,6 @@ dynakv_library(dynakv_admin_views
         value_files.h value_files.cpp
         value_panel.h value_panel.cpp
         value_saver.h value_saver.cpp value_conflicts.cpp
+        value_tabs.h value_tabs.cpp
     LINK dynakv_admin_cluster dynakv_admin_dialogs dynakv_admin_values dynakv_admin_widgets dynakv_admin_session
         dynakv_admin_models dynakv_admin_redis_console dynakv_commit dynakv_transfer Qt6::Widgets)

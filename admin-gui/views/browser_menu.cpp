@@ -64,15 +64,9 @@ void BrowserPage::buildMenu()
     add(tr("Show as &list"), Folder, [this](Ranges all) { m_keys->showAsList(all[0].name); });
     add(tr("&New key here…"), Folder | Write, [this](Ranges all) { newKey(all[0].name); });
     add(tr("&Rename…"), One | Write, [this](Ranges all) {
-        m_value->saver().finishEditing([this, range = all[0], wasModified = m_value->isModified()] {
-            if (wasModified) // Discarded text must leave the editor.
-                m_document.reload();
-            m_actions->duplicate(range, true, m_keys->delimiterAround(range.name));
-        });
+        duplicate(all[0], true);
     })->setShortcut(Qt::Key_F2);
-    add(tr("Du&plicate…"), One | Write, [this](Ranges all) {
-        m_actions->duplicate(all[0], false, m_keys->delimiterAround(all[0].name));
-    });
+    add(tr("Du&plicate…"), One | Write, [this](Ranges all) { duplicate(all[0], false); });
     add(tr("Change e&xpiry…"), Write, [this](Ranges all) { m_actions->changeExpiry(all); });
     add(tr("&Export…"), Any, [this](Ranges all) {
         askForFile(this, tr("Export"), QStringLiteral("keys.ndjson"),
@@ -85,9 +79,9 @@ void BrowserPage::buildMenu()
     m_menu->addSeparator();
     QAction *remove = add(tr("&Delete…\tDel"), Write, [this](Ranges all) {
         const bool isOpenKey =
-            all.size() == 1 && !all[0].isFolder() && all[0].name == m_document.key();
+            all.size() == 1 && !all[0].isFolder() && all[0].name == value().document().key();
         if (isOpenKey)
-            m_value->saver().askToDelete();
+            value().saver().askToDelete();
         else
             m_actions->remove(all);
     });

@@ -5,6 +5,7 @@
 #include "admin-gui/dialogs/new_key_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/session/deleted_keys.h"
 #include "admin-gui/session/readable_keys.h"
 #include "admin-gui/session/session.h"
@@ -14,6 +15,7 @@
 #include "admin-gui/views/key_actions.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/views/value_panel.h"
+#include "admin-gui/views/value_tabs.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/parts.h"
 
@@ -28,9 +30,9 @@ constexpr int kPreconditionFailed = 412;
 BrowserPage::BrowserPage(Session &session, QWidget *parent)
     : QWidget(parent)
     , m_session(session)
-    , m_document(session)
+    , m_lastChange(session)
     , m_keys(new KeyPanel(session, this))
-    , m_value(new ValuePanel(m_document, this))
+    , m_tabs(new ValueTabs(session, this))
     , m_folder(new FolderPanel(session, this))
     , m_middle(new QStackedWidget(this))
     , m_history(new HistoryPanel(session, this))
@@ -41,7 +43,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setChildrenCollapsible(false);
     splitter->setHandleWidth(1);
     splitter->addWidget(m_keys);
-    m_middle->addWidget(m_value);
+    m_middle->addWidget(m_tabs);
     m_middle->addWidget(m_folder);
     splitter->addWidget(m_middle);
     splitter->addWidget(m_history);
@@ -72,17 +74,11 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
             m_keys->restart();
     });
     connect(&m_session, &Session::previewLoaded, m_keys, &KeyPanel::updatePreviews);
-    connect(m_value, &ValuePanel::locateRequested, this,
-            [this] { Q_EMIT locateRequested(m_document.key()); });
-    connect(&m_document, &KeyDocument::changed, this, &BrowserPage::setLastChange);
-    connect(&m_document, &KeyDocument::undone, this, &BrowserPage::showUndoResult);
+    connect(&m_lastChange, &LastChange::restored, this, &BrowserPage::showRestored);
+    connect(&m_lastChange, &LastChange::failed, this, &BrowserPage::statusMessage);
     // Queued, because a click makes the row the current one before it selects the row.
     connect(m_keys, &KeyPanel::keyChosen, this, &BrowserPage::openKey, Qt::QueuedConnection);
     connect(m_keys, &KeyPanel::editRequested, this, &BrowserPage::edit, Qt::QueuedConnection);
-    connect(&m_document, &KeyDocument::loaded, this, [this] {
-        if (const auto part = std::exchange(m_partToEdit, {}))
-            edit(m_document.key(), *part);
-    });
     connect(m_keys, &KeyPanel::newKeyRequested, this, &BrowserPage::newKey);
     connect(m_actions, &KeyActions::statusMessage, this, &BrowserPage::statusMessage);
     connect(m_actions, &KeyActions::keysChanged, this, [this](const QByteArray &newKey) {
@@ -94,35 +90,96 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     buildMenu();
     connectHistory();
     connectFolders();
-    connect(m_value, &ValuePanel::statusMessage, this, &BrowserPage::statusMessage);
-    connect(&m_document, &KeyDocument::saved, m_keys,
-            [this](const QByteArray &key) { m_keys->reveal(key); });
-    connect(&m_document, &KeyDocument::removed, m_keys,
-            [this](const QByteArray &key) { m_keys->rows().refreshAround(key); });
-    connect(&m_document, &KeyDocument::loadFailed, m_keys, [this](const QString &, bool isGone) {
+    connect(m_tabs, &ValueTabs::statusMessage, this, &BrowserPage::statusMessage);
+    connect(m_tabs, &ValueTabs::currentChanged, this, &BrowserPage::followCurrentTab);
+    connect(m_tabs, &ValueTabs::panelAdded, this, &BrowserPage::connectTab);
+    connectTab(&value());
+}
+
+ValuePanel &BrowserPage::value() const
+{
+    return m_tabs->current();
+}
+
+/// Only the current tab moves the mark in the list, and the history.
+void BrowserPage::connectTab(ValuePanel *panel)
+{
+    KeyDocument *const document = &panel->document();
+    const auto isCurrent = [this, panel] { return panel == &value(); };
+    const auto refreshRow = [this](const QByteArray &key) { m_keys->rows().refreshAround(key); };
+    connect(panel, &ValuePanel::locateRequested, this,
+            [this, document] { Q_EMIT locateRequested(document->key()); });
+    connect(panel, &ValuePanel::historyRequested, this, &BrowserPage::toggleHistory);
+    connect(panel, &ValuePanel::duplicateRequested, this, [this, document](bool isMove) {
+        duplicate({document->key(), document->value().version}, isMove);
+    });
+    connect(document, &KeyDocument::stateChanged, this, [=, this] {
+        if (isCurrent() &&
+            (!document->isOpen() || document->state() == KeyDocument::State::Loading))
+            followCurrentTab();
+    });
+    connect(document, &KeyDocument::loaded, this, [=, this] {
+        if (const auto part = isCurrent() ? std::exchange(m_partToEdit, {}) : std::nullopt)
+            edit(document->key(), *part);
+    });
+    connect(document, &KeyDocument::loadFailed, this, [=](const QString &, bool isGone) {
         if (isGone)
-            m_keys->rows().refreshAround(m_document.key());
+            refreshRow(document->key());
     });
-    connect(&m_document, &KeyDocument::stateChanged, m_keys, [this] {
-        if (!m_document.isOpen())
-            m_keys->markOpen({});
+    connect(document, &KeyDocument::saved, this, [=, this](const QByteArray &key) {
+        if (isCurrent())
+            m_keys->reveal(key);
+        else
+            refreshRow(key);
     });
+    connect(document, &KeyDocument::removed, this, refreshRow);
+    connect(document, &KeyDocument::expiryChanged, this, refreshRow);
+    connect(document, &KeyDocument::changed, this, &BrowserPage::setLastChange);
+    connect(document, &KeyDocument::changed, m_history, &HistoryPanel::reload);
+    connect(document, &KeyDocument::outdated, m_history, [=, this] {
+        if (isCurrent())
+            m_history->reload();
+    });
+}
+
+void BrowserPage::followCurrentTab()
+{
+    const KeyDocument &document = value().document();
+    m_keys->markOpen(document.key());
+    if (!document.isOpen())
+        return;
+    setShowsValue(true);
+    showHistoryOf(document.key());
+}
+
+void BrowserPage::setShowsValue(bool showsValue)
+{
+    if (std::exchange(m_showsValue, showsValue) == showsValue)
+        return;
+    m_middle->setCurrentWidget(showsValue ? static_cast<QWidget *>(m_tabs) : m_folder);
+    Q_EMIT m_tabs->stateChanged();
+}
+
+void BrowserPage::duplicate(const KeyRange &range, bool isMove)
+{
+    const auto run = [=, this] {
+        m_actions->duplicate(range, isMove, m_keys->delimiterAround(range.name));
+    };
+    if (isMove && (range.isFolder() || m_tabs->find(range.name)))
+        m_tabs->finishEditing(run, range.name);
+    else
+        run();
 }
 
 /// The history follows the open key, or the selected folder. It stays at a key that is deleted.
 void BrowserPage::connectHistory()
 {
-    connect(m_value, &ValuePanel::historyRequested, this, &BrowserPage::toggleHistory);
     connect(m_history, &HistoryPanel::closeRequested, m_history, &QWidget::hide);
     connect(m_history, &HistoryPanel::restoreRequested, this, &BrowserPage::restore);
     connect(m_history, &HistoryPanel::keyRequested, this, &BrowserPage::showKey);
     connect(m_keys, &KeyPanel::keyChosen, this, [this](const QByteArray &key) {
-        if (key == m_document.key())
+        if (key == value().document().key())
             showHistoryOf(key);
-    });
-    connect(&m_document, &KeyDocument::stateChanged, this, [this] {
-        if (m_document.state() == KeyDocument::State::Loading)
-            showHistoryOf(m_document.key());
     });
     connect(m_keys, &KeyPanel::selectionChanged, this, [this] {
         if (const auto all = m_keys->selection(); all.size() == 1 && all[0].isFolder())
@@ -143,9 +200,6 @@ void BrowserPage::connectHistory()
         showHistoryOf(key);
         m_history->show();
     });
-    connect(&m_document, &KeyDocument::changed, m_history, &HistoryPanel::reload);
-    connect(&m_document, &KeyDocument::undone, m_history, &HistoryPanel::reload);
-    connect(&m_document, &KeyDocument::outdated, m_history, &HistoryPanel::reload);
 }
 
 /// A selected folder takes the place of the value, unless that has unsaved text.
@@ -153,16 +207,16 @@ void BrowserPage::connectFolders()
 {
     connect(m_keys, &KeyPanel::selectionChanged, this, [this] {
         const QByteArray prefix = selectedPrefix();
-        if (prefix.isEmpty() || m_value->isModified())
-            return m_middle->setCurrentWidget(m_value);
-        m_folder->showFolder(prefix);
-        m_middle->setCurrentWidget(m_folder);
+        const bool showsFolder = !prefix.isEmpty() && !value().isModified();
+        if (showsFolder)
+            m_folder->showFolder(prefix);
+        setShowsValue(!showsFolder);
     });
-    connect(m_value, &ValuePanel::stateChanged, this, [this] {
-        if (m_value->isModified() || m_document.state() == KeyDocument::State::Loading)
-            m_middle->setCurrentWidget(m_value);
+    connect(m_tabs, &ValueTabs::currentChanged, this, [this] { setShowsValue(true); });
+    connect(m_tabs, &ValueTabs::stateChanged, this, [this] {
+        if (value().isModified())
+            setShowsValue(true);
     });
-    connect(m_middle, &QStackedWidget::currentChanged, m_value, &ValuePanel::stateChanged);
     connect(m_folder, &FolderPanel::keyRequested, this, &BrowserPage::showKey);
     connect(m_folder, &FolderPanel::revertRequested, this,
             [this] { revertFolder(m_folder->prefix()); });
@@ -176,16 +230,16 @@ void BrowserPage::connectFolders()
 
 void BrowserPage::edit(const QByteArray &key, KeyView::Part part)
 {
-    if (key != m_document.key()) // The user has been asked about unsaved text instead.
+    if (key != value().document().key()) // The user has been asked about unsaved text instead.
         return;
-    if (m_document.state() == KeyDocument::State::Loading)
+    if (value().document().state() == KeyDocument::State::Loading)
         m_partToEdit = part;
     else if (part == KeyView::Part::Switch)
-        m_value->toggleFlag();
+        value().toggleFlag();
     else if (part == KeyView::Part::Expiry)
-        m_value->askForExpiry();
+        value().askForExpiry();
     else
-        m_value->focusValue();
+        value().focusValue();
 }
 
 void BrowserPage::showHistoryOf(const QByteArray &key)
@@ -211,54 +265,20 @@ void BrowserPage::start(const QString &accessFile)
 void BrowserPage::stop()
 {
     setLastChange({});
-    m_document.close();
-    m_middle->setCurrentWidget(m_value);
+    m_tabs->clear();
+    setShowsValue(true);
     m_keys->stop();
 }
 
-void BrowserPage::setLastChange(const KeyDocument::Change &change)
+void BrowserPage::showRestored(const QByteArray &key)
 {
-    m_lastChange = change;
-    m_isUndoing = false;
-    Q_EMIT undoChanged();
-}
-
-QString BrowserPage::undoText() const
-{
-    constexpr qsizetype shownMax = 40;
-    if (m_lastChange.key.isEmpty())
-        return tr("&Undo save or deletion");
-    QString key = displayKey(m_lastChange.key);
-    if (key.size() > shownMax)
-        key = key.left(shownMax) + QStringLiteral("…");
-    key.replace(QLatin1Char('&'), QLatin1String("&&"));
-    return m_lastChange.version.isEmpty() ? tr("&Undo deletion of “%1”").arg(key)
-                                          : tr("&Undo save of “%1”").arg(key);
-}
-
-void BrowserPage::undo()
-{
-    if (!canUndo())
-        return;
-    m_isUndoing = true;
-    Q_EMIT undoChanged();
-    m_document.undo(m_lastChange);
-}
-
-void BrowserPage::showUndoResult(const QByteArray &key, const QString &why, bool mayRetry)
-{
-    if (key == m_lastChange.key) // Otherwise another key was changed since.
-        setLastChange(mayRetry ? m_lastChange : KeyDocument::Change());
-    if (!why.isEmpty()) {
-        Q_EMIT statusMessage(why);
-        return;
-    }
-    Q_EMIT statusMessage(tr("Restored “%1”").arg(displayKey(key)));
-    m_keys->reveal(key);
-    if (!m_value->isModified())
-        m_document.open(key);
-    else if (key == m_document.key())
-        m_value->saver().handleNewerVersion();
+    Q_EMIT statusMessage(tr("Restored “%1”").arg(displayNameAndPlace(key)));
+    m_history->reload();
+    if (!value().isModified())
+        return showNewKey(key);
+    m_keys->rows().refreshAround(key);
+    if (ValuePanel *const panel = m_tabs->find(key))
+        panel->document().refresh();
 }
 
 void BrowserPage::restore(const QByteArray &key, const client::Value &value)
@@ -273,16 +293,13 @@ void BrowserPage::restore(const QByteArray &key, const client::Value &value)
         const QString text = now.ok()
                                  ? tr("Red is the current value, and green is the restored one.")
                                  : tr("The key will be created again, without an expiry.");
-        // The version makes sure that only the value of the question is replaced.
-        const KeyDocument::Change change{
-            .key = key, .before = value, .version = now.ok() ? now.value->version : QByteArray()};
         confirm(window(),
                 {Tone::Warning,
-                 tr("Restore “%1”?").arg(displayKey(key)),
+                 tr("Restore “%1”?").arg(displayNameAndPlace(key)),
                  text,
                  {{tr("Restore"), Question::Kind::Destructive}},
                  difference},
-                [this, change] { m_document.undo(change); });
+                [=, this] { m_lastChange.restore(key, value, now.value); });
     });
 }
 
@@ -298,23 +315,22 @@ void BrowserPage::refresh()
     m_keys->reload();
     m_history->reload();
     m_folder->showFolder(m_folder->prefix());
-    m_document.check();
-    if (m_document.state() == KeyDocument::State::Failed)
-        m_document.reload();
+    for (ValuePanel *panel : m_tabs->panels()) {
+        KeyDocument &document = panel->document();
+        if (document.state() == KeyDocument::State::Failed)
+            document.reload();
+        else
+            document.refresh();
+    }
 }
 
 void BrowserPage::openKey(const QByteArray &key)
 {
     m_partToEdit.reset();
-    m_middle->setCurrentWidget(m_value);
-    if (key == m_document.key() && m_document.state() != KeyDocument::State::Failed)
-        return;
-    if (m_value->isModified())
-        m_keys->markOpen(m_document.key()); // The old key stays highlighted during the question.
-    m_value->saver().finishEditing([this, key] {
-        m_document.open(key);
-        m_keys->markOpen(key);
-    });
+    setShowsValue(true);
+    m_tabs->open(key);
+    if (key != value().document().key()) // The old key stays highlighted during a question.
+        m_keys->markOpen(value().document().key());
 }
 
 void BrowserPage::newKey(const QByteArray &prefix)
@@ -357,11 +373,11 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
 
 void BrowserPage::showNewKey(const QByteArray &key)
 {
-    m_partToEdit.reset();
-    m_value->saver().finishEditing([this, key] {
-        m_document.open(key);
+    if (ValuePanel *const panel = m_tabs->find(key))
+        panel->document().refresh();
+    openKey(key);
+    if (key == value().document().key())
         m_keys->reveal(key);
-    });
     m_keys->rows().refreshAround(key);
 }
 

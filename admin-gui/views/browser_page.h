@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/session/key_document.h"
+#include "admin-gui/session/last_change.h"
 #include "admin-gui/views/key_view.h"
 
 #include <QWidget>
@@ -18,6 +18,7 @@ class KeyActions;
 class KeyPanel;
 class Session;
 class ValuePanel;
+class ValueTabs;
 
 /// Shows the list of keys, the open value or the selected folder, and its history, and connects
 /// them.
@@ -29,7 +30,11 @@ public:
     explicit BrowserPage(Session &session, QWidget *parent = nullptr);
 
     [[nodiscard]] KeyPanel &keys() { return *m_keys; }
-    [[nodiscard]] ValuePanel &value() { return *m_value; }
+    [[nodiscard]] ValueTabs &tabs() { return *m_tabs; }
+    /// Returns the panel of the current tab. Do not store it.
+    [[nodiscard]] ValuePanel &value() const;
+    /// Returns whether the tabs are shown, and not a folder.
+    [[nodiscard]] bool showsValue() const { return m_showsValue; }
     /// Returns the menu with the commands for the selected keys.
     [[nodiscard]] QMenu *menu() const { return m_menu; }
     void start(const QString &accessFile);
@@ -49,20 +54,22 @@ public:
     void showKey(const QByteArray &key);
     /// Shows the present value of \a key beside \a value, and stores that if the user agrees.
     void restore(const QByteArray &key, const client::Value &value);
-    /// Undoes the last save or deletion.
-    void undo();
-    [[nodiscard]] QString undoText() const;
-    [[nodiscard]] bool canUndo() const { return !m_lastChange.key.isEmpty() && !m_isUndoing; }
+    [[nodiscard]] LastChange &lastChange() { return m_lastChange; }
 
 Q_SIGNALS:
     /// \a text is for the status bar.
     void statusMessage(const QString &text);
-    void undoChanged();
     /// The user asks which nodes have \a key.
     void locateRequested(const QByteArray &key);
 
 private:
     void buildMenu();
+    void connectTab(ValuePanel *panel);
+    void followCurrentTab();
+    void setShowsValue(bool showsValue);
+    /// Asks for a new name and copies the keys. With \a isMove, asks about their unsaved text
+    /// first.
+    void duplicate(const KeyRange &range, bool isMove);
     void connectHistory();
     void connectFolders();
     BulkJob *newBulkJob();
@@ -74,17 +81,16 @@ private:
     void showHistoryOf(const QByteArray &key);
     void showNewKey(const QByteArray &key);
     void openKey(const QByteArray &key);
-    /// Sets the change that undo() reverses. If its key is empty, there is nothing to undo.
-    void setLastChange(const KeyDocument::Change &change);
-    void showUndoResult(const QByteArray &key, const QString &why, bool mayRetry);
+    /// Sets the change that the user can undo. If its key is empty, there is none.
+    void setLastChange(const KeyDocument::Change &change) { m_lastChange.set(change); }
+    void showRestored(const QByteArray &key);
     void create(const QByteArray &key, const client::Value &value, class NewKeyDialog *dialog);
 
     Session &m_session;
-    KeyDocument m_document;
-    KeyDocument::Change m_lastChange;
-    bool m_isUndoing = false;
+    LastChange m_lastChange;
+    bool m_showsValue = true;
     KeyPanel *m_keys;
-    ValuePanel *m_value;
+    ValueTabs *m_tabs;
     FolderPanel *m_folder;
     QStackedWidget *m_middle; ///< Shows the value or the folder.
     HistoryPanel *m_history;

@@ -14,6 +14,7 @@
 #include "admin-gui/views/header_bar.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/views/value_panel.h"
+#include "admin-gui/views/value_tabs.h"
 #include "admin-gui/widgets/icon.h"
 #include "shared/base/commit.h"
 
@@ -44,26 +45,25 @@ void MainWindow::updateActions()
 {
     for (const auto &[action, needs] : m_actions)
         action->setEnabled(!needs || needs());
-    setWindowModified(m_browser->value().isModified());
-    m_undo->setVisible(m_browser->canUndo());
-    m_undo->defaultAction()->setText(m_browser->undoText());
+    setWindowModified(m_browser->tabs().isModified());
+    m_undo->setVisible(m_browser->lastChange().canUndo());
+    m_undo->defaultAction()->setText(m_browser->lastChange().undoText());
 }
 
 void MainWindow::buildMenus()
 {
-    ValuePanel &value = m_browser->value();
+    const auto value = [this]() -> ValuePanel & { return m_browser->value(); };
+    ValueTabs &tabs = m_browser->tabs();
     KeyPanel &keys = m_browser->keys();
     const Needs cluster = [this] { return m_session.isOpen(); };
     const Needs rights = [=, this] { return cluster() && m_session.mayWrite(); };
     const Needs keysPage = [=, this] { return cluster() && m_pages->currentWidget() == m_browser; };
-    const Needs openKey = [=, &value] {
-        return keysPage() && !value.isHidden() && value.document().isOpen();
+    const Needs openKey = [=, this] {
+        return keysPage() && m_browser->showsValue() && value().document().isOpen();
     };
-    const Needs ownKey = [=, &value] { return openKey() && value.document().mayWrite(); };
-    const Needs edits = [=, &value] { return ownKey() && value.isModified(); };
-    const Needs json = [=, editor = value.editor()] {
-        return ownKey() && !editor->isReadOnly() && editor->isJson();
-    };
+    const Needs ownKey = [=] { return openKey() && value().document().mayWrite(); };
+    const Needs edits = [=] { return ownKey() && value().isModified(); };
+    const Needs json = [=] { return ownKey() && value().canType() && value().editor()->isJson(); };
     QMenu *file = menuBar()->addMenu(tr("&Connection"));
     addAction(file, "add", tr("New &window"), QKeySequence(tr("Ctrl+Shift+N")), {},
               [this] { Q_EMIT windowRequested(); });
@@ -79,7 +79,7 @@ void MainWindow::buildMenus()
     connect(waive, &QAction::triggered, &m_session, &Session::setMajorityWaived);
     connect(&m_session, &Session::majorityWaived, waive, &QAction::setChecked);
     QAction *leave = addAction(file, "disconnect", tr("&Disconnect"), {}, cluster, [this] {
-        m_browser->value().saver().finishEditing([this] {
+        m_browser->tabs().finishEditing([this] {
             m_browser->stop();
             m_session.disconnectFromCluster();
             m_connectPage->showFailure({});
@@ -96,23 +96,23 @@ void MainWindow::buildMenus()
         m_browser->newKey(keys.prefix());
     });
     addAction(key, "save", tr("&Save"), QKeySequence::Save, ownKey,
-              [&value] { value.saver().save(); });
+              [value] { value().saver().save(); });
     addAction(key, nullptr, tr("Re&view changes…"), QKeySequence(tr("Ctrl+Shift+S")), edits,
-              [&value] { value.saver().review(); });
+              [value] { value().saver().review(); });
     addAction(key, "discard", tr("&Discard changes…"), {}, edits,
-              [&value] { value.saver().askToDiscard(); });
+              [value] { value().saver().askToDiscard(); });
     key->addSeparator();
     addAction(key, "format", tr("&Format"), QKeySequence(tr("Ctrl+Shift+F")), json,
-              [&value] { value.format(); });
+              [value] { value().format(); });
     addAction(key, "compact", tr("&Minify"), QKeySequence(tr("Ctrl+Shift+M")), json,
-              [&value] { value.minify(); });
+              [value] { value().minify(); });
     addAction(key, "edit", tr("Edit string as &text…"), QKeySequence(tr("Ctrl+E")), json,
-              [&value] { value.editString(); });
+              [value] { value().editString(); });
     key->addSeparator();
     addAction(key, "download", tr("Save value to a f&ile…"), {}, openKey,
-              [&value] { value.saveToFile(); });
+              [value] { value().saveToFile(); });
     addAction(key, "upload", tr("&Replace value with a file…"), {}, ownKey,
-              [&value] { value.saver().replaceFromFile(); });
+              [value] { value().saver().replaceFromFile(); });
     addAction(key, nullptr, tr("Im&port keys…"), {}, rights, [this] { m_browser->importKeys(); });
     addAction(key, nullptr, tr("Restore a &backup…"), {}, rights,
               [this] { m_browser->restoreBackup(); });
@@ -120,10 +120,11 @@ void MainWindow::buildMenus()
               [this] { m_browser->copyToCluster(); });
     key->addSeparator();
     m_undo->setDefaultAction(addAction(
-        key, "discard", m_browser->undoText(), QKeySequence(tr("Ctrl+Alt+Z")),
-        [=, this] { return rights() && m_browser->canUndo(); }, [this] { m_browser->undo(); }));
+        key, "discard", m_browser->lastChange().undoText(), QKeySequence(tr("Ctrl+Alt+Z")),
+        [=, this] { return rights() && m_browser->lastChange().canUndo(); },
+        [this] { m_browser->lastChange().undo(); }));
     addAction(key, "delete", tr("D&elete key…"), QKeySequence(tr("Ctrl+Shift+Del")), ownKey,
-              [&value] { value.saver().askToDelete(); });
+              [value] { value().saver().askToDelete(); });
 
     menuBar()->addMenu(m_browser->menu());
     QMenu *node = menuBar()->addMenu(tr("&Node"));
@@ -157,9 +158,9 @@ void MainWindow::buildMenus()
         keys.focusFilter();
     })->setShortcuts({QKeySequence(tr("Ctrl+L")), QKeySequence::Find}); // The value takes Ctrl+F.
     addAction(view, nullptr, tr("Find in the &value"), QKeySequence(Qt::Key_F3), openKey,
-              [&value] { value.find(1); });
+              [value] { value().find(1); });
     addAction(view, nullptr, tr("Find &previous"), QKeySequence(Qt::SHIFT | Qt::Key_F3), openKey,
-              [&value] { value.find(-1); });
+              [value] { value().find(-1); });
     addAction(view, "folders", tr("F&olders or list"), QKeySequence(tr("Ctrl+Shift+L")), keysPage,
               [&keys] { keys.switchView(); });
     QMenu *sort = view->addMenu(tr("&Sort by"));
@@ -176,11 +177,26 @@ void MainWindow::buildMenus()
         });
     connect(m_header, &HeaderBar::refreshRequested, refresh, &QAction::trigger);
     view->addSeparator();
-    view->addActions(value.editor()->actions());
+    addAction(view, "add", tr("New t&ab"), QKeySequence(tr("Ctrl+T")), keysPage,
+              [&tabs] { tabs.addEmpty(); });
+    const Needs tabsShown = [=, this] { return keysPage() && m_browser->showsValue(); };
+    addAction(view, "close", tr("C&lose tab"), QKeySequence(tr("Ctrl+W")), tabsShown,
+              [&tabs] { tabs.askToClose(tabs.current()); });
+    addAction(view, nullptr, tr("Ne&xt tab"), QKeySequence(Qt::CTRL | Qt::Key_PageDown), keysPage,
+              [&tabs] { tabs.showNeighbour(1); });
+    addAction(view, nullptr, tr("Previous ta&b"), QKeySequence(Qt::CTRL | Qt::Key_PageUp), keysPage,
+              [&tabs] { tabs.showNeighbour(-1); });
+    view->addSeparator();
+    // Each editor has these commands, and handles their shortcuts itself.
+    const QList<QAction *> folds = value().editor()->actions();
+    for (qsizetype i = 0; i < folds.size(); ++i)
+        addAction(view, nullptr, folds[i]->text(), folds[i]->shortcut(), {}, [value, i] {
+            value().editor()->actions().at(i)->trigger();
+        })->setShortcutContext(Qt::WidgetShortcut);
     QAction *wrap =
         addAction(view, "wrap", tr("&Wrap long lines"), QKeySequence(tr("Alt+Z")), {}, [] {});
     wrap->setCheckable(true);
-    connect(wrap, &QAction::toggled, value.editor(), &ValueEditor::setWrapping);
+    connect(wrap, &QAction::toggled, &tabs, &ValueTabs::setWrapping);
     QMenu *theme = view->addMenu(icon("theme", Tone::Muted), tr("&Theme"));
     auto *group = new QActionGroup(this);
     const std::pair<QString, ThemeChoice> themes[] = {
@@ -199,9 +215,10 @@ void MainWindow::buildMenus()
               [this] { openCommandPalette(menuBar()); });
     addAction(help, "info", tr("How &safe are my changes?"), {}, {}, [this] {
         const QString text = tr(
-            "Saving, creating or deleting a key needs more than half of the nodes. It never "
-            "replaces a change that you have not seen.\n\n"
-            "“Save anyway”, “Overwrite” and deleting a folder replace whatever is stored. If "
+            "Saving, creating or deleting a key needs more than half of the nodes. A save "
+            "stores only what you have changed, and asks if another client has changed the same "
+            "part.\n\n"
+            "“Save anyway”, “Overwrite” and deleting a folder do not ask again. If "
             "two people change one key that way, the earlier change is lost.\n\n"
             "Without a majority, you can browse, and a notice says that values can be out of date. "
             "All other commands need “Work without a majority” in the Connection menu. They then "

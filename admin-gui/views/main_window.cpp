@@ -12,6 +12,7 @@
 #include "admin-gui/views/header_bar.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/views/value_panel.h"
+#include "admin-gui/views/value_tabs.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
@@ -88,7 +89,7 @@ void MainWindow::connectPages()
             &Session::disconnectFromCluster);
     connect(m_header, &HeaderBar::pageChosen, this, &MainWindow::showPage);
     connect(m_header, &HeaderBar::connectionChosen, this, [this](const Connection &connection) {
-        m_browser->value().saver().finishEditing([this, connection] {
+        m_browser->tabs().finishEditing([this, connection] {
             setAccessFile(connection.accessFile);
             if (const auto node = parseNodeAddress(connection.address))
                 connectTo(*node);
@@ -96,8 +97,8 @@ void MainWindow::connectPages()
     });
     connect(m_browser, &BrowserPage::statusMessage, this,
             [this](const QString &what) { statusBar()->showMessage(what, kStatusMessageMs); });
-    connect(m_browser, &BrowserPage::undoChanged, this, &MainWindow::updateActions);
-    connect(&m_browser->value(), &ValuePanel::stateChanged, this, &MainWindow::updateActions);
+    connect(&m_browser->lastChange(), &LastChange::changed, this, &MainWindow::updateActions);
+    connect(&m_browser->tabs(), &ValueTabs::stateChanged, this, &MainWindow::updateActions);
     connect(m_browser, &BrowserPage::locateRequested, this, [this](const QByteArray &key) {
         showPage(HeaderBar::ClusterPage);
         m_clusterPage->locate(key);
@@ -190,7 +191,7 @@ void MainWindow::setAccessFile(const QString &path)
 
 void MainWindow::connectTo(const base::Endpoint &node)
 {
-    m_browser->value().saver().finishEditing([this, node] {
+    m_browser->tabs().finishEditing([this, node] {
         m_browser->stop();
         m_connectPage->setAddress(QString::fromUtf8(node.toString()));
         const auto credentials = m_connectPage->credentials();
@@ -345,9 +346,9 @@ void MainWindow::closeEvent(QCloseEvent *event)
             return event->ignore();
         }
     }
-    if (!m_mayClose && m_browser->value().isModified()) {
+    if (!m_mayClose && m_browser->tabs().isModified()) {
         event->ignore();
-        m_browser->value().saver().finishEditing([this] {
+        m_browser->tabs().finishEditing([this] {
             m_mayClose = true;
             close();
         });

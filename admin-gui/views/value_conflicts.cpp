@@ -3,6 +3,7 @@
 
 #include "admin-gui/dialogs/compare_dialog.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/banner.h"
@@ -24,8 +25,9 @@ void ValueSaver::handleNewerVersion()
         return;
     if (!isModified())
         return m_document.reload();
-    m_notice.showMessage(Tone::Warning, tr("This key was changed after you opened it."),
-                         {tr("Discard mine and reload"), [this] { discardAndReload(); }});
+    m_notice.showMessage(
+        Tone::Accent, tr("This key was changed after you opened it. Saving keeps those changes."),
+        {tr("Discard mine and reload"), [this] { discardAndReload(); }});
 }
 
 void ValueSaver::discardAndReload()
@@ -37,8 +39,8 @@ void ValueSaver::discardAndReload()
 Question ValueSaver::conflictQuestion(KeyDocument::Conflict conflict)
 {
     using Conflict = KeyDocument::Conflict;
-    const QString key = displayKey(m_document.key());
-    const auto overwrite = [this] { m_document.overwrite(m_sent.value); };
+    const QString key = displayNameAndPlace(m_document.key());
+    const auto overwrite = [this] { m_document.overwrite(m_sent.value, m_sent.scope()); };
     const Question::Choice reload{tr("Discard mine and reload"), Question::Kind::Plain, [this] {
                                       dropEdits();
                                       handleNewerVersion();
@@ -56,7 +58,7 @@ Question ValueSaver::conflictQuestion(KeyDocument::Conflict conflict)
             {{tr("Overwrite"), Question::Kind::Destructive, overwrite}, reload, keepEditing}};
     if (conflict == Conflict::Unchecked) {
         // Enough nodes may answer by now, so the save tries the check again.
-        const auto force = [this] { m_document.save(m_sent.value, true); };
+        const auto force = [this] { m_document.save(m_sent.value, true, m_sent.scope()); };
         return {
             Tone::Warning,
             tr("Not saved: too few nodes accept writes"),
@@ -89,13 +91,16 @@ void ValueSaver::showConflict(KeyDocument::Conflict conflict)
         !m_display.view().isEditable())
         return askAboutValue(conflictQuestion(conflict));
     m_document.fetchStored([this, conflict](const client::Result<client::Value> &found) {
-        if (found.ok() && found.value->isRaw == m_document.value().isRaw &&
-            (m_editor.isJson() || textOf(*found.value)) &&
-            found.value->bytes.size() <= kEditBytesMax)
+        if (!found.ok() && !found.hasStatus(404))
+            showSaveFailure(displaySentence(found.failure.message), false);
+        else if (found.ok() && found.value->isRaw == m_document.value().isRaw &&
+                 found.value->contentType == m_document.value().contentType &&
+                 (m_editor.isJson() || textOf(*found.value)) &&
+                 found.value->bytes.size() <= kEditBytesMax)
             compare(tr("Another client changed this key"),
-                    tr("“%1” was saved after you opened it. For each difference, click the "
-                       "version to keep. The green lines are saved.")
-                        .arg(displayKey(m_document.key())),
+                    tr("You both changed the same part of “%1”. Click the version to keep. The "
+                       "green lines are saved, and later changes of other parts stay.")
+                        .arg(displayNameAndPlace(m_document.key())),
                     *found.value);
         else
             askAboutValue(conflictQuestion(conflict));
@@ -117,7 +122,7 @@ void ValueSaver::compare(const QString &title, const QString &text, const client
     };
     const bool isNewer = theirs.version != m_document.value().version;
     auto *dialog = new CompareDialog(
-        title, text, {shown(m_document.value()), shown(theirs), mine, isText, isNewer}, m_panel);
+        title, text, {shown(m_document.value()), shown(theirs), mine, isText}, m_panel);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     const QByteArray key = m_document.key();
     // The time to live runs on while the dialog is open.
@@ -127,22 +132,17 @@ void ValueSaver::compare(const QString &title, const QString &text, const client
         if (!isStillOpen(key))
             return;
         if (isNewer)
-            m_document.markAsSeen(theirs, expiry);
+            m_document.markAsResolved(theirs, expiry, editedValue());
         const bool isOneLine = !isText && !mine.contains('\n');
         if (isText || text::compactJson(merged) != text::compactJson(mine))
             m_editor.replaceText(toEditorText(
                 isOneLine
                     ? text::compactJson(merged, text::spacesOf(mine).value_or(text::JsonSpaces()))
                     : merged));
+        if (isNewer) // An older text lacks their changes, and its save would take them back.
+            m_editor.document()->clearUndoRedoStacks();
         m_editor.document()->setModified(true);
         save();
-    });
-    connect(dialog, &CompareDialog::overwriteRequested, this, [this, key] {
-        setDialogOpen(false);
-        if (!isStillOpen(key))
-            return;
-        m_sent = {editedValue(), {}, m_editor.document()->revision()};
-        m_document.overwrite(m_sent.value);
     });
     connect(dialog, &CompareDialog::discardRequested, this, [this, key] {
         setDialogOpen(false);
@@ -167,7 +167,7 @@ void ValueSaver::review()
             tr("Your changes"),
             tr("“%1” as it was read, and as you edited it. For each difference, click the version "
                "to keep. The green lines are saved.")
-                .arg(displayKey(m_document.key())),
+                .arg(displayNameAndPlace(m_document.key())),
             m_document.value());
 }
 

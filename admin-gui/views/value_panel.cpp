@@ -2,6 +2,7 @@
 #include "admin-gui/views/value_panel.h"
 
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/session/heap.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/value_display.h"
@@ -10,7 +11,7 @@
 #include "admin-gui/views/value_files.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/empty_state.h"
-#include "admin-gui/widgets/expiry_field.h"
+#include "admin-gui/widgets/expiry_popover.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/pill.h"
@@ -32,21 +33,23 @@ namespace dynakv::admin {
 
 constexpr int kCheckDelayMs = 150;
 constexpr int kToolTextWidthMin = 900;
+constexpr int kKeyNameWidthMin = 200; ///< The part of the header that labels do not take.
 
-ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
+ValuePanel::ValuePanel(Session &session, QWidget *parent)
     : QWidget(parent)
-    , m_document(document)
+    , m_document(session)
     , m_stack(new QStackedWidget(this))
     , m_empty(new EmptyState(this))
     , m_page(new QWidget(this))
     , m_key(named(new TextLabel(this), "valueKey", "title"))
+    , m_place(named(new Pill(this), "valuePlace"))
     , m_kind(new ValueKindButton(this))
     , m_modified(named(new Pill(this), "valueModified"))
     , m_facts(named(new TextLabel(this), "valueFacts", "muted"))
     , m_notice(named(new Banner(this), "valueNotice"))
     , m_display(new ValueDisplay(this))
     , m_editor(m_display->editor())
-    , m_saver(new ValueSaver(document, *m_display, *m_notice, this))
+    , m_saver(new ValueSaver(m_document, *m_display, *m_notice, this))
     , m_checkIcon(new QLabel(this))
     , m_check(named(new TextLabel(this), "valueCheck"))
     , m_save(named(new QPushButton(tr("Save"), this), "saveButton", "primary"))
@@ -54,15 +57,8 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
 {
     setObjectName(QStringLiteral("valuePanel"));
     setAttribute(Qt::WA_StyledBackground);
-    auto *footer = setRole(new QFrame(m_page), "panelFooter");
-    m_save->setToolTip(tr("Save (Ctrl+S) stores the value on more than half of the nodes,\n"
-                          "and asks first if they have a change that you have not seen.\n"
-                          "The value shown comes from one node and can be out of date."));
-    m_discard->setToolTip(tr("Go back to the stored value"));
-    m_checkIcon->setObjectName(QStringLiteral("valueCheckIcon"));
-    fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
-            space::kSmall, {m_checkIcon, BoxPart(m_check, 1), m_discard, m_save});
-    fillBox(new QVBoxLayout(m_page), {}, 0, {newHeader(), BoxPart(m_display, 1), m_notice, footer});
+    fillBox(new QVBoxLayout(m_page), {}, 0,
+            {newHeader(), BoxPart(m_display, 1), m_notice, newFooter()});
     m_stack->addWidget(m_empty);
     m_stack->addWidget(m_page);
     fillBox(new QVBoxLayout(this), {}, 0, {m_stack});
@@ -93,25 +89,28 @@ QWidget *ValuePanel::newHeader()
     auto *header = setRole(new QFrame(m_page), "panelHeader");
     m_facts->setElideMode(Qt::ElideRight);
     m_modified->setContent(Tone::Warning, tr("Unsaved"));
-    const auto add = [header](const char *name, const char *iconName, const QString &help) {
-        return newTool(name, icon(iconName), help, header);
+    const auto add = [header](const char *name, const char *iconName, const QString &help,
+                              const QString &label = {}) {
+        QToolButton *tool = newTool(name, icon(iconName), help, header);
+        tool->setText(label);
+        return tool;
     };
-    auto *formatTool = add("formatButton", "format", tr("Indent the JSON (Ctrl+Shift+F)"));
-    formatTool->setText(tr("Format"));
-    auto *minifyTool =
-        add("minifyButton", "compact", tr("Remove all optional white space (Ctrl+Shift+M)"));
-    minifyTool->setText(tr("Minify"));
-    auto *stringTool =
-        add("stringButton", "edit", tr("Edit the string at the cursor as text (Ctrl+E)"));
-    stringTool->setText(tr("String"));
-    m_find = add("findButton", "search", tr("Find in the value (F3, or Ctrl+F in it)"));
-    auto *history = add("historyButton", "history", tr("History (Ctrl+Shift+H)"));
+    auto *formatTool =
+        add("formatButton", "format", tr("Indent the JSON (Ctrl+Shift+F)"), tr("Format"));
+    auto *minifyTool = add("minifyButton", "compact",
+                           tr("Remove all optional white space (Ctrl+Shift+M)"), tr("Minify"));
+    auto *stringTool = add("stringButton", "type-string",
+                           tr("Edit the string at the cursor as text (Ctrl+E)"), tr("String"));
+    m_find = add("findButton", "search", tr("Find in the value (F3, or Ctrl+F in it)"), tr("Find"));
+    auto *history = add("historyButton", "history", tr("History (Ctrl+Shift+H)"), tr("History"));
     connect(history, &QToolButton::clicked, this, &ValuePanel::historyRequested);
-    auto *locate = add("locateButton", "locate", tr("Where is this key?"));
+    auto *locate = add("locateButton", "locate", tr("Where is this key?"), tr("Nodes"));
     connect(locate, &QToolButton::clicked, this, &ValuePanel::locateRequested);
-    m_toFile = add("toFileButton", "download", tr("Save the stored value to a file"));
-    auto *fromFile = add("fromFileButton", "upload", tr("Replace the value with a file"));
-    auto *remove = add("deleteButton", "delete", tr("Delete this key"));
+    auto *rename = add("renameButton", "edit", tr("Rename this key"), tr("Rename"));
+    connect(rename, &QToolButton::clicked, this, [this] { Q_EMIT duplicateRequested(true); });
+    auto *duplicate = add("duplicateButton", "copy", tr("Duplicate this key"), tr("Duplicate"));
+    connect(duplicate, &QToolButton::clicked, this, [this] { Q_EMIT duplicateRequested(false); });
+    auto *remove = add("deleteButton", "delete", tr("Delete this key"), tr("Delete"));
     m_expiry = add("expiryButton", "expiry", tr("Change the expiry"));
     m_flag = add("flagButton", "type-true", tr("Switch the flag. Save stores it."));
     for (QToolButton *tool : {m_expiry, m_flag})
@@ -119,33 +118,75 @@ QWidget *ValuePanel::newHeader()
     connect(m_expiry, &QToolButton::clicked, this, &ValuePanel::askForExpiry);
     connect(m_flag, &QToolButton::clicked, this, &ValuePanel::toggleFlag);
     m_textTools = {formatTool, minifyTool, stringTool};
-    m_writeTools = {fromFile, remove};
+    m_keyTools = {rename, duplicate, remove, history, m_find, locate};
+    m_writeTools = {rename, duplicate, remove, m_expiry};
     connect(formatTool, &QToolButton::clicked, this, &ValuePanel::format);
     connect(minifyTool, &QToolButton::clicked, this, &ValuePanel::minify);
     connect(stringTool, &QToolButton::clicked, this, &ValuePanel::editString);
     connect(m_find, &QToolButton::clicked, &m_display->findBar(), &ValueFindBar::open);
-    connect(m_toFile, &QToolButton::clicked, this, &ValuePanel::saveToFile);
-    connect(fromFile, &QToolButton::clicked, m_saver, &ValueSaver::replaceFromFile);
     connect(remove, &QToolButton::clicked, m_saver, &ValueSaver::askToDelete);
 
     fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
             space::kTiny,
             {fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_key, m_modified, spring(1), m_find, history, locate, m_toFile, fromFile,
-                      remove}),
+                     {m_key, m_place, m_modified, spring(1),
+                      fillBox(new QHBoxLayout, {}, 0,
+                              {m_find, history, locate, rename, duplicate, remove})}),
              fillBox(new QHBoxLayout, {}, space::kSmall,
                      {m_kind, m_flag, m_expiry, BoxPart(m_facts, 1), formatTool, minifyTool,
                       stringTool, strut(32)})});
     return header;
 }
 
-/// Hides the texts of the tools in a narrow panel, to leave space for the facts about the value.
+QWidget *ValuePanel::newFooter()
+{
+    auto *footer = setRole(new QFrame(m_page), "panelFooter");
+    m_save->setToolTip(tr("Save (Ctrl+S) stores your changes on more than half of the nodes.\n"
+                          "It keeps what other clients have changed, and asks if you both\n"
+                          "have changed the same part."));
+    m_discard->setToolTip(tr("Go back to the stored value"));
+    m_checkIcon->setObjectName(QStringLiteral("valueCheckIcon"));
+    m_toFile =
+        newTool("toFileButton", icon("download"), tr("Save the stored value to a file"), footer);
+    m_toFile->setText(tr("To file"));
+    auto *fromFile =
+        newTool("fromFileButton", icon("upload"), tr("Replace the value with a file"), footer);
+    fromFile->setText(tr("From file"));
+    connect(m_toFile, &QToolButton::clicked, this, &ValuePanel::saveToFile);
+    connect(fromFile, &QToolButton::clicked, m_saver, &ValueSaver::replaceFromFile);
+    m_fileTools = {m_toFile, fromFile};
+    m_writeTools.push_back(fromFile);
+    fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
+            space::kSmall,
+            {m_checkIcon, BoxPart(m_check, 1),
+             fillBox(new QHBoxLayout, {}, 0, {m_toFile, fromFile}), m_discard, m_save});
+    return footer;
+}
+
 void ValuePanel::resizeEvent(QResizeEvent *event)
 {
     QWidget::resizeEvent(event);
-    for (QToolButton *tool : m_textTools)
-        tool->setToolButtonStyle(width() < kToolTextWidthMin ? Qt::ToolButtonIconOnly
-                                                             : Qt::ToolButtonTextBesideIcon);
+    fitLabels();
+}
+
+/// Gives labels to as many tools as the width allows. The name and the facts keep their space.
+void ValuePanel::fitLabels()
+{
+    const auto setLabel = [](QToolButton *tool, bool hasLabel) {
+        tool->setToolButtonStyle(hasLabel ? Qt::ToolButtonTextBesideIcon : Qt::ToolButtonIconOnly);
+    };
+    for (const auto &tools : {m_textTools, m_fileTools})
+        for (QToolButton *tool : tools)
+            setLabel(tool, width() >= kToolTextWidthMin);
+    int spare = width() - kKeyNameWidthMin;
+    for (QToolButton *tool : m_keyTools) {
+        setLabel(tool, false);
+        spare -= tool->sizeHint().width();
+    }
+    for (QToolButton *tool : m_keyTools) {
+        spare -= tool->fontMetrics().horizontalAdvance(tool->text()) + space::kSmall;
+        setLabel(tool, spare >= 0);
+    }
 }
 
 void ValuePanel::connectDocument()
@@ -156,14 +197,25 @@ void ValuePanel::connectDocument()
         if (isGone)
             m_empty->setContent(
                 "empty", tr("This key no longer exists"),
-                tr("“%1” was deleted or has expired.").arg(displayKey(m_document.key())));
+                tr("“%1” was deleted or has expired.").arg(displayNameAndPlace(m_document.key())));
         else
             m_empty->setContent("warning", tr("The value could not be read"), why, tr("Try again"));
     });
     connect(&m_document, &KeyDocument::outdated, this, &ValuePanel::showOutdated);
     connect(&m_document, &KeyDocument::removed, this, [this](const QByteArray &key) {
-        Q_EMIT statusMessage(tr("Deleted “%1”").arg(displayKey(key)));
+        Q_EMIT statusMessage(tr("Deleted “%1”").arg(displayNameAndPlace(key)));
     });
+    connect(&m_document, &KeyDocument::expiryChanged, this, [this](const QByteArray &key) {
+        Q_EMIT statusMessage(tr("Changed the expiry of “%1”").arg(displayNameAndPlace(key)));
+        updateExpiry();
+    });
+    connect(&m_document, &KeyDocument::expiryFailed, this,
+            [this](const QString &why, bool outcomeUnknown) {
+                const QString text = outcomeUnknown
+                                         ? tr("It is not known whether the expiry was changed: %1")
+                                         : tr("The expiry was not changed: %1");
+                m_notice->showMessage(Tone::Bad, text.arg(why));
+            });
     connect(&m_document, &KeyDocument::removeRefused, this, [this] {
         Q_EMIT statusMessage(tr("The key was not deleted"));
         m_notice->showMessage(Tone::Warning,
@@ -198,7 +250,7 @@ void ValuePanel::showDocument()
     using State = KeyDocument::State;
     const State state = m_document.state();
     if (state == State::Removing)
-        Q_EMIT statusMessage(tr("Deleting “%1”…").arg(displayKey(m_document.key())));
+        Q_EMIT statusMessage(tr("Deleting “%1”…").arg(displayNameAndPlace(m_document.key())));
     if (state == State::Empty) {
         clearValue();
         m_empty->setContent(
@@ -207,13 +259,31 @@ void ValuePanel::showDocument()
     }
     if (state == State::Loading) {
         clearValue();
-        m_key->setFullText(displayKey(m_document.key()));
+        const std::optional<int> database = Place::of(m_document.key()).database();
+        m_key->setFullText(displayName(m_document.key()));
+        m_place->setContent(Tone::Muted, tr("DB %1").arg(database.value_or(0)));
+        m_place->setToolTip(Place::of(m_document.key()).title());
+        m_place->setVisible(database.has_value());
         m_kind->setWaiting();
         m_facts->setFullText(tr("Loading…"));
     }
-    const bool hasPage = state != State::Empty && state != State::Failed;
-    m_stack->setCurrentWidget(hasPage ? m_page : static_cast<QWidget *>(m_empty));
+    m_stack->setCurrentWidget(hasPage() ? m_page : static_cast<QWidget *>(m_empty));
     updateControls();
+}
+
+bool ValuePanel::hasPage() const
+{
+    return m_document.isOpen() && m_document.state() != KeyDocument::State::Failed;
+}
+
+bool ValuePanel::canWrite() const
+{
+    return m_document.state() == KeyDocument::State::Ready && m_document.mayWrite();
+}
+
+bool ValuePanel::canType() const
+{
+    return m_display->view().isEditable() && (canWrite() || m_document.isBusy());
 }
 
 void ValuePanel::clearValue()
@@ -254,10 +324,7 @@ void ValuePanel::showFacts()
         facts += displayKey(value.contentType);
     const qint64 now = QDateTime::currentMSecsSinceEpoch();
     const qint64 expiry = m_document.expiresAtMs();
-    const std::optional<qint64> newTtl = m_document.newTtl();
-    m_expiry->setText(newTtl > 0     ? tr("Expires %1 after saving").arg(displayDuration(*newTtl))
-                      : newTtl       ? tr("No expiry after saving")
-                      : expiry == 0  ? tr("No expiry")
+    m_expiry->setText(expiry == 0    ? tr("No expiry")
                       : expiry > now ? tr("Expires in %1").arg(displayTimeLeft(expiry, now))
                                      : tr("Expired"));
     if (value.updatedAtMs != 0)
@@ -267,17 +334,17 @@ void ValuePanel::showFacts()
         toolTipOf(tr("%1\nversion %2").arg(m_facts->fullText(), displayKey(value.version))));
 }
 
-/// Updates the times. Reloads the key when it expires, unless there is unsaved text.
+/// Updates the times. Reads the key again when it expires, unless there is unsaved text.
 void ValuePanel::updateExpiry()
 {
     const qint64 expiry = m_document.expiresAtMs();
-    if (m_document.state() != KeyDocument::State::Ready || m_facts->fullText() == tr("Loading…"))
+    if (m_document.state() != KeyDocument::State::Ready || !m_display->isShown())
         return;
     m_saver->checkMissedChange();
     showFacts();
     if (expiry != 0 && expiry <= QDateTime::currentMSecsSinceEpoch() && !isModified() &&
         !m_saver->isAsking())
-        m_document.reload();
+        m_document.refresh();
 }
 
 void ValuePanel::showNotice()
@@ -301,6 +368,10 @@ void ValuePanel::showOutdated(const std::optional<client::Value> &stored)
             Tone::Warning, tr("This key was deleted or has expired. Your text is kept here."));
     if (!stored || isModified() || m_saver->isAsking())
         return m_saver->handleNewerVersion();
+    // A large value would leave the editor, which the user has just asked for.
+    if (m_display->view().isEditable() && m_document.value().bytes.size() > kAutoEditBytesMax)
+        return m_notice->showMessage(Tone::Accent, tr("This key was changed after you opened it."),
+                                     {tr("Show the new value"), [this] { m_document.reload(); }});
     m_document.markAsSeen(*stored, KeyDocument::expiryOf(stored->ttlSeconds));
     m_news = tr("This key was changed at %1. You see the new value.")
                  .arg(displayTime(stored->updatedAtMs));
@@ -340,20 +411,18 @@ void ValuePanel::updateControls()
 {
     const bool isReady = m_document.state() == KeyDocument::State::Ready;
     const bool mayWrite = m_document.mayWrite();
-    const bool canEdit = isReady && m_display->view().isEditable() && mayWrite;
-    // The user can go on typing during a save.
-    m_editor->setReadOnly(!canEdit && !(m_document.isBusy() && m_display->view().isEditable()));
+    const bool canEdit = canWrite() && m_display->view().isEditable();
+    m_editor->setReadOnly(!canType());
     m_kind->setEnabled(isReady && !isModified());
     m_find->setEnabled(m_display->findBar().hasTarget());
     m_modified->setVisible(isModified());
     m_discard->setEnabled(isReady && isModified());
-    m_expiry->setEnabled(isReady && mayWrite);
     const std::optional<bool> isOn = flag();
     m_flag->setVisible(isOn.has_value());
     m_flag->setEnabled(canEdit);
     m_flag->setText(isOn == true ? tr("On") : tr("Off"));
     m_flag->setIcon(isOn == true ? icon("type-true", Tone::Good) : icon("type-false", Tone::Muted));
-    m_save->setEnabled(isReady && mayWrite && isModified() && !m_hasJsonFault);
+    m_save->setEnabled(canWrite() && isModified() && !m_hasJsonFault);
     m_save->setText(m_document.state() == KeyDocument::State::Saving ? tr("Saving…") : tr("Save"));
     for (QWidget *tool : m_textTools) {
         tool->setVisible(mayWrite && !isOn && m_editor->isJson() && m_display->view().isEditable());
@@ -361,7 +430,7 @@ void ValuePanel::updateControls()
     }
     m_toFile->setEnabled(isReady);
     for (QWidget *tool : m_writeTools)
-        tool->setEnabled(isReady && mayWrite);
+        tool->setEnabled(canWrite());
     Q_EMIT stateChanged();
 }
 
@@ -377,10 +446,9 @@ std::optional<bool> ValuePanel::flag() const
 
 void ValuePanel::toggleFlag()
 {
-    if (const std::optional<bool> isOn = flag(); isOn && !m_editor->isReadOnly()) {
+    if (const std::optional<bool> isOn = flag(); isOn && canType()) {
         m_editor->replaceText(*isOn ? QStringLiteral("false") : QStringLiteral("true"));
-        if (m_editor->utf8() == m_document.value().bytes.trimmed() && !m_document.newTtl() &&
-            !m_document.isBusy())
+        if (m_editor->utf8() == m_document.value().bytes.trimmed() && !m_document.isBusy())
             m_editor->document()->setModified(false);
         checkText();
     }
@@ -388,22 +456,13 @@ void ValuePanel::toggleFlag()
 
 void ValuePanel::askForExpiry()
 {
-    if (!m_expiry->isEnabled())
+    if (!canWrite())
         return;
-    auto *field = new ExpiryField(nullptr);
-    field->clear();
-    const auto apply = [this, field] {
-        m_document.setNewTtl(field->seconds());
-        m_editor->document()->setModified(true);
-        showFacts();
-        updateControls();
-    };
-    m_saver->askAboutValue(
-        {Tone::Accent,
-         tr("Change the expiry"),
-         tr("Type a time such as 90s, 15m, 12h or 7d, or “never”. It counts from when you save."),
-         {{tr("OK"), Question::Kind::Main, apply}, {tr("Cancel")}},
-         field});
+    auto *popover = new ExpiryPopover(m_document.expiresAtMs() != 0, this, *m_expiry);
+    connect(popover, &ExpiryPopover::chosen, this, [this, key = m_document.key()](qint64 seconds) {
+        if (key == m_document.key())
+            m_document.changeExpiry(seconds);
+    });
 }
 
 void ValuePanel::focusValue()
@@ -433,8 +492,7 @@ void ValuePanel::minify()
 
 bool ValuePanel::canReformat() const
 {
-    return m_display->view().isEditable() && !m_editor->isReadOnly() && m_editor->isJson() &&
-           !m_editor->fault();
+    return canType() && m_editor->isJson() && !m_editor->fault();
 }
 
 void ValuePanel::replaceLayout(const QByteArray &json)
@@ -447,7 +505,7 @@ void ValuePanel::replaceLayout(const QByteArray &json)
 
 void ValuePanel::find(int step)
 {
-    if (m_stack->currentWidget() == m_page)
+    if (hasPage())
         m_display->findBar().find(step);
 }
 

@@ -21,17 +21,21 @@ class TextLabel;
 class ValueDisplay;
 class ValueKindButton;
 
-/// Shows the value of the open key and lets the user edit it. Its ValueSaver stores the edits.
+/// The content of one tab. Owns an open key, shows its value and lets the user edit it. Its
+/// ValueSaver stores the edits.
 class ValuePanel final : public QWidget
 {
     Q_OBJECT
 public:
-    /// Borrows the document, which must outlive the panel.
-    explicit ValuePanel(KeyDocument &document, QWidget *parent = nullptr);
+    /// Borrows the session, which must outlive the panel.
+    explicit ValuePanel(Session &session, QWidget *parent = nullptr);
 
+    [[nodiscard]] KeyDocument &document() { return m_document; }
     [[nodiscard]] const KeyDocument &document() const { return m_document; }
     [[nodiscard]] ValueSaver &saver() const { return *m_saver; }
     [[nodiscard]] bool isModified() const { return m_saver->isModified(); }
+    /// Returns whether the user can type into the value. That goes on during a save.
+    [[nodiscard]] bool canType() const;
     void format();
     void minify();
     /// Opens the JSON string at the cursor as text, or else the first string with line breaks.
@@ -39,7 +43,7 @@ public:
     void saveToFile();
     /// Changes `true` in the editor to `false`, or the reverse. Does nothing for other values.
     void toggleFlag();
-    /// Asks for the expiry that the next save gives the key.
+    /// Asks for a new expiry, and stores only that.
     void askForExpiry();
     void focusValue();
     [[nodiscard]] ValueEditor *editor() const { return m_editor; }
@@ -55,12 +59,16 @@ Q_SIGNALS:
     void locateRequested();
     /// The user wants to show or hide the history.
     void historyRequested();
+    /// The user wants a copy of the key, or with \a isMove a new name for it.
+    void duplicateRequested(bool isMove);
 
 protected:
     void resizeEvent(QResizeEvent *event) override;
 
 private:
     QWidget *newHeader();
+    QWidget *newFooter();
+    void fitLabels();
     void connectDocument();
     void connectSaver();
     void showDocument();
@@ -76,14 +84,18 @@ private:
     void showOutdated(const std::optional<client::Value> &stored);
     void checkText();
     void updateControls();
+    /// Returns whether the value is loaded, no write runs, and the user may change the key.
+    [[nodiscard]] bool canWrite() const;
+    [[nodiscard]] bool hasPage() const;
     [[nodiscard]] bool canReformat() const;
     void replaceLayout(const QByteArray &json);
 
-    KeyDocument &m_document;
+    KeyDocument m_document;
     QStackedWidget *m_stack;
     EmptyState *m_empty;
     QWidget *m_page;
     TextLabel *m_key;
+    Pill *m_place;
     ValueKindButton *m_kind;
     QToolButton *m_expiry = nullptr;
     QToolButton *m_flag = nullptr;
@@ -100,7 +112,9 @@ private:
     QPushButton *m_save;
     QPushButton *m_discard;
     std::vector<QToolButton *> m_textTools; ///< Visible only for text that can be edited.
-    std::vector<QWidget *> m_writeTools;    ///< Enabled only for keys that the user may change.
+    std::vector<QToolButton *> m_keyTools;  ///< Beside the name, in the order they get labels.
+    std::vector<QToolButton *> m_fileTools;
+    std::vector<QWidget *> m_writeTools; ///< Enabled only for keys that the user may change.
     QTimer m_checkTimer;
     QTimer m_expiryTimer;
     QByteArray m_shownKey;       ///< The key for which the user may have chosen a format.

@@ -2,6 +2,7 @@
 #include "admin-gui/views/value_saver.h"
 
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/views/value_files.h"
@@ -28,10 +29,6 @@ ValueSaver::ValueSaver(KeyDocument &document, ValueDisplay &display, Banner &not
     });
     connect(&document, &KeyDocument::outdated, this,
             [this] { m_dialog = isAsking() ? Dialog::OpenAndOutdated : Dialog::Closed; });
-    connect(m_editor.document(), &QTextDocument::modificationChanged, this, [this](bool isChanged) {
-        if (!isChanged && !m_document.isBusy())
-            m_document.setNewTtl({});
-    });
     connect(&document, &KeyDocument::removeRefused, this, &ValueSaver::askToDeleteAnyway);
     connect(&document, &KeyDocument::saved, this, &ValueSaver::finishSave);
     connect(&document, &KeyDocument::saveDelayed, this, [this](const QString &why) {
@@ -43,7 +40,7 @@ ValueSaver::ValueSaver(KeyDocument &document, ValueDisplay &display, Banner &not
 
 bool ValueSaver::isModified() const
 {
-    return m_document.isOpen() && (m_display.view().isEditable() || m_document.newTtl()) &&
+    return m_document.isOpen() && m_display.view().isEditable() &&
            m_editor.document()->isModified();
 }
 
@@ -72,7 +69,8 @@ bool ValueSaver::isStillOpen(const QByteArray &key)
 {
     if (key == m_document.key())
         return true;
-    Q_EMIT statusMessage(tr("Another key is open now. “%1” was not changed.").arg(displayKey(key)));
+    Q_EMIT statusMessage(
+        tr("Another key is open now. “%1” was not changed.").arg(displayNameAndPlace(key)));
     return false;
 }
 
@@ -104,8 +102,7 @@ void ValueSaver::askAboutValue(Question question)
 client::Value ValueSaver::editedValue() const
 {
     client::Value value = m_document.value();
-    if (m_display.view().isEditable()) // Otherwise only the expiry can be new.
-        value.bytes = m_display.view().toStored(m_editor.utf8());
+    value.bytes = m_display.view().toStored(m_editor.utf8());
     return value;
 }
 
@@ -118,7 +115,7 @@ void ValueSaver::save()
     }
     if (!isModified() || m_document.state() != KeyDocument::State::Ready)
         return cancelAfterSave();
-    const auto fault = m_display.view().isEditable() ? m_editor.fault() : std::nullopt;
+    const auto fault = m_editor.fault();
     if (!fault)
         return send(editedValue(), {});
     Q_EMIT faultFound();
@@ -144,10 +141,10 @@ void ValueSaver::send(const client::Value &value, const QString &file)
 {
     m_sent = {value, file, m_editor.document()->revision()};
     Q_EMIT saveStarted();
-    m_document.save(value);
+    m_document.save(value, false, m_sent.scope());
 }
 
-void ValueSaver::finishSave()
+void ValueSaver::finishSave(const QByteArray &key, bool isMerged)
 {
     // Text that was typed or undone during the save is still unsaved.
     const bool hasNewerEdits = m_editor.document()->revision() != m_sent.revision;
@@ -155,7 +152,9 @@ void ValueSaver::finishSave()
     if (!isFromFile || (!hasNewerEdits && m_afterSave == AfterSave::Nothing))
         m_editor.document()->setModified(hasNewerEdits);
     Q_EMIT saved();
-    Q_EMIT statusMessage(tr("Saved “%1”").arg(displayKey(m_document.key())));
+    Q_EMIT statusMessage(
+        (isMerged ? tr("Saved “%1”, and kept the changes of another client") : tr("Saved “%1”"))
+            .arg(displayNameAndPlace(key)));
     if (m_afterSave != AfterSave::Nothing && isModified()) {
         if (m_afterSave == AfterSave::SaveNewerText)
             m_afterSave = AfterSave::Nothing;
@@ -201,7 +200,6 @@ void ValueSaver::retrySave()
 void ValueSaver::dropEdits()
 {
     cancelAfterSave();
-    m_document.setNewTtl({});
     m_editor.document()->setModified(false);
 }
 
@@ -211,6 +209,8 @@ void ValueSaver::finishEditing(std::function<void()> proceed)
         return proceed();
     const auto discardFirst = [this, proceed] {
         dropEdits();
+        Q_EMIT discarded(); // The tab may stay open.
+        m_document.check();
         proceed();
     };
     const auto saveFirst = [=, this] {
@@ -222,7 +222,7 @@ void ValueSaver::finishEditing(std::function<void()> proceed)
     };
     askAboutKey({Tone::Warning,
                  tr("Save the changes?"),
-                 tr("“%1” has unsaved changes.").arg(displayKey(m_document.key())),
+                 tr("“%1” has unsaved changes.").arg(displayNameAndPlace(m_document.key())),
                  {{tr("Save"), Question::Kind::Main, saveFirst},
                   {tr("Discard changes"), Question::Kind::Destructive, discardFirst},
                   {tr("Cancel"), Question::Kind::Plain, [this] { cancelAfterSave(); }}}});
@@ -237,11 +237,12 @@ void ValueSaver::askToDiscard()
         Q_EMIT discarded();
         m_document.check();
     };
-    askAboutKey({Tone::Warning,
-                 tr("Discard your changes?"),
-                 tr("“%1” will show its stored value again.").arg(displayKey(m_document.key())),
-                 {{tr("Discard changes"), Question::Kind::Destructive, discard},
-                  {tr("Keep editing"), Question::Kind::Plain, [this] { m_document.check(); }}}});
+    askAboutKey(
+        {Tone::Warning,
+         tr("Discard your changes?"),
+         tr("“%1” will show its stored value again.").arg(displayNameAndPlace(m_document.key())),
+         {{tr("Discard changes"), Question::Kind::Destructive, discard},
+          {tr("Keep editing"), Question::Kind::Plain, [this] { m_document.check(); }}}});
 }
 
 void ValueSaver::askToDelete()
@@ -253,7 +254,8 @@ void ValueSaver::askToDelete()
     askAboutValue(
         {Tone::Bad,
          tr("Delete this key?"),
-         tr("“%1” will be deleted from the whole cluster.").arg(displayKey(m_document.key())) +
+         tr("“%1” will be deleted from the whole cluster.")
+                 .arg(displayNameAndPlace(m_document.key())) +
              unsaved,
          {{tr("Delete key"), Question::Kind::Destructive, [this] { m_document.remove(); }},
           {tr("Cancel")}}});
@@ -267,7 +269,7 @@ void ValueSaver::askToDeleteAnyway()
         {Tone::Warning,
          tr("Another client changed this key"),
          tr("“%1” has a value that you have not seen, so it was not deleted.")
-             .arg(displayKey(m_document.key())),
+             .arg(displayNameAndPlace(m_document.key())),
          {{tr("Delete anyway"), Question::Kind::Destructive, [this] { m_document.remove(true); }},
           {tr("Keep it")}}});
 }
@@ -288,15 +290,15 @@ void ValueSaver::replaceFromFile()
 
 void ValueSaver::askToReplace(const client::Value &value, const QString &path)
 {
-    askAboutValue(
-        {Tone::Warning,
-         tr("Replace the value?"),
-         tr("“%1” will get the content of %3 (%2).")
-                 .arg(displayKey(m_document.key()), displaySize(value.bytes.size()), path) +
-             (isModified() ? QLatin1Char(' ') + tr("Your unsaved changes will be lost.")
-                           : QString()),
-         {{tr("Replace"), Question::Kind::Destructive, [=, this] { send(value, path); }},
-          {tr("Cancel")}}});
+    askAboutValue({Tone::Warning,
+                   tr("Replace the value?"),
+                   tr("“%1” will get the content of %3 (%2).")
+                           .arg(displayNameAndPlace(m_document.key()),
+                                displaySize(value.bytes.size()), path) +
+                       (isModified() ? QLatin1Char(' ') + tr("Your unsaved changes will be lost.")
+                                     : QString()),
+                   {{tr("Replace"), Question::Kind::Destructive, [=, this] { send(value, path); }},
+                    {tr("Cancel")}}});
 }
 
 } // namespace dynakv::admin

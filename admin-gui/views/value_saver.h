@@ -18,8 +18,8 @@ class ValueEditor;
 
 /// Saves, replaces and deletes the value of the open key, and asks the user what that needs.
 ///
-/// Unsaved text is never lost without a question. A change by another client is never overwritten
-/// without one.
+/// Unsaved text is never lost without a question. A change by another client is kept, unless the
+/// user has changed the same place and chooses their own side.
 class ValueSaver final : public QObject
 {
     Q_OBJECT
@@ -27,7 +27,7 @@ public:
     /// Borrows its arguments. \a panel owns the saver and its dialogs. \a notice shows failures.
     ValueSaver(KeyDocument &document, ValueDisplay &display, Banner &notice, QWidget *panel);
 
-    /// Returns whether there is unsaved text or an unsaved expiry.
+    /// Returns whether there is unsaved text.
     [[nodiscard]] bool isModified() const;
     /// Runs \a proceed once there is no unsaved text. If there is some, asks the user to save or
     /// discard it. If the user cancels, \a proceed does not run.
@@ -80,6 +80,11 @@ private:
         client::Value value = {};
         QString file = {}; ///< The file with the value, or empty if it came from the editor.
         int revision = -1; ///< Revision of the editor's document when the value was sent.
+
+        [[nodiscard]] KeyDocument::Scope scope() const
+        {
+            return file.isEmpty() ? KeyDocument::Scope::Changes : KeyDocument::Scope::Whole;
+        }
     };
 
     void setDialogOpen(bool isOpen);
@@ -93,7 +98,7 @@ private:
 
     [[nodiscard]] client::Value editedValue() const;
     void send(const client::Value &value, const QString &file);
-    void finishSave();
+    void finishSave(const QByteArray &key, bool isMerged);
     void cancelAfterSave();
     void showSaveFailure(const QString &why, bool outcomeUnknown);
     void retrySave();

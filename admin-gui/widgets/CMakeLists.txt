@@ -4,6 +4,7 @@ dynakv_library(dynakv_admin_widgets
         banner.h banner.cpp
         empty_state.h empty_state.cpp
         expiry_field.h expiry_field.cpp
+        expiry_popover.h expiry_popover.cpp
         icon.h icon.cpp
         parts.h parts.cpp
         pill.h pill.cpp

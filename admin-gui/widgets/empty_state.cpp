@@ -28,7 +28,6 @@ EmptyState::EmptyState(QWidget *parent)
              BoxPart(m_help, 0, Qt::AlignHCenter), gap(space::kSmall),
              BoxPart(m_action, 0, Qt::AlignHCenter), spring(3)});
     m_action->setAutoDefault(true); // Enter presses the focused button.
-    setFocusProxy(m_action);
     connect(m_action, &QPushButton::clicked, this, &EmptyState::actionTriggered);
 }
 
@@ -41,6 +40,7 @@ void EmptyState::setContent(const QByteArray &iconName, const QString &title, co
     m_help->setVisible(!help.isEmpty());
     m_action->setText(action);
     m_action->setVisible(!action.isEmpty());
+    setFocusProxy(action.isEmpty() ? nullptr : m_action); // The Tab key stops at a hidden proxy.
     resizeEvent(nullptr);
     update();
 }

@@ -31,6 +31,11 @@ dynakv_tests(window_tests
     TIMEOUT 240)
 dynakv_tests(key_command_tests TESTS keys/tst_key_commands LINK dynakv_window_driver LABELS gui TIMEOUT 240)
 dynakv_tests(drawer_tests TESTS window/tst_console_drawer LINK dynakv_window_driver LABELS gui TIMEOUT 240)
+dynakv_tests(editing_tests
+    TESTS values/tst_busy_key values/tst_value_edit values/tst_value_tabs
+    LINK dynakv_window_driver
+    LABELS gui
+    TIMEOUT 240)
 # These take longest, so ctest starts them first.
 set_tests_properties(tst_admin_daemons tst_admin_faults tst_admin_jobs tst_admin_memory PROPERTIES COST 1500)
 dynakv_slow_tests(SANITIZED tst_admin_memory tst_folder_model tst_key_model)

@@ -247,7 +247,6 @@ void AdminJobsTest::textIsEditedAsText()
     QTest::keyClick(&m_driver->editor(), 'x');
     write("string", R"("a\n\"b\"\nc")");
     m_driver->shortcut(Qt::Key_S);
-    confirm("Another client");
     QVERIFY(m_cluster->waitForValue("string", R"("xa\n\"b\"\nc")"));
     VERIFY_SOON(!m_driver->window().isWindowModified());
     QVERIFY(m_driver->open("conf"));

@@ -30,7 +30,7 @@ private Q_SLOTS:
     void partialOutageListsReachableKeys();
     void repeatedWritesShareARow();
     void clickedSwitchIsWrittenOnlyBySave();
-    void clickedExpiryIsWrittenOnlyBySave();
+    void clickedExpiryOpensPopover();
 
 private:
     static QByteArray keysIn(const QAbstractItemView &view)
@@ -249,7 +249,7 @@ void FindingTest::clickedSwitchIsWrittenOnlyBySave()
     VERIFY_SOON(m_driver->editor().hasFocus());
 }
 
-void FindingTest::clickedExpiryIsWrittenOnlyBySave()
+void FindingTest::clickedExpiryOpensPopover()
 {
     QCOMPARE(rest().put("/key/a?raw&ttl=9000&w=all", "\xff").status, 200);
     connectWindow();
@@ -257,20 +257,11 @@ void FindingTest::clickedExpiryIsWrittenOnlyBySave()
     m_driver->window().resize(1280, 700);
     VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyRows::ExpiresColumn));
     const auto &button = m_driver->find<QAbstractButton>("expiryButton");
-    for (const bool saves : {false, true}) {
-        clickCell(KeyRows::ExpiresColumn, 20);
-        QVERIFY(!m_driver->questionTitle().isEmpty());
-        enter("ttl", QStringLiteral("never"));
-        waitForJob();
-        QCOMPARE(button.text(), u"No expiry after saving");
-        QVERIFY(expires("a"));
-        m_driver->press(saves ? "saveButton" : "discardButton");
-        if (!saves)
-            confirm("Discard");
-        VERIFY_SOON(!m_driver->window().isWindowModified());
-        QVERIFY2(button.text().startsWith(saves ? u"No expiry" : u"Expires in 2 h"),
-                 qPrintable(button.text()));
-    }
+    clickCell(KeyRows::ExpiresColumn, 20);
+    VERIFY_SOON(m_driver->window().findChild<QWidget *>(QStringLiteral("expiryPopover")));
+    QVERIFY(expires("a"));
+    m_driver->press("expiryRemove");
+    COMPARE_SOON(button.text(), u"No expiry");
     QVERIFY(!expires("a"));
     QCOMPARE(rest().get("/key/a?raw").body, "\xff");
     m_driver->press("undoButton");

@@ -6,6 +6,7 @@
 #include "admin-gui/models/folder_model.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/member_model.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/values/value_editor.h"
 #include "shared/text/json_text.h"
 #include "admin-gui/values/value_viewer.h"
@@ -44,6 +45,14 @@ WindowDriver::WindowDriver()
 }
 
 WindowDriver::~WindowDriver() = default;
+
+bool WindowDriver::isBehind(const QObject *object)
+{
+    for (; object; object = object->parent())
+        if (object->objectName() == u"valuePanel")
+            return static_cast<const QWidget *>(object)->isHidden();
+    return false;
+}
 
 bool WindowDriver::connectTo(const base::Endpoint &node)
 {
@@ -131,7 +140,7 @@ bool WindowDriver::open(const QByteArray &key)
     return clickKey(key) &&
            QTest::qWaitFor(
                [&] {
-                   return find<TextLabel>("valueKey").fullText() == displayKey(key) &&
+                   return find<TextLabel>("valueKey").fullText() == displayName(key) &&
                           find<TextLabel>("valueFacts")
                               .toolTip()
                               .contains(QLatin1String("version"));

@@ -29,14 +29,17 @@ public:
     ~WindowDriver();
 
     admin::MainWindow &window() { return *m_window; }
-    /// Returns the widget with this object name. Ends the test program if there is none.
+    /// Returns the widget with this object name, but none of a tab in the background. Ends the test
+    /// program if there is none.
     template <typename T>
     T &find(const char *name)
     {
-        auto *widget = m_window->findChild<T *>(QLatin1String(name));
-        if (!widget)
-            qFatal("no widget is named %s", name);
-        return *widget;
+        if (auto *first = m_window->findChild<T *>(QLatin1String(name)); first && !isBehind(first))
+            return *first;
+        for (T *widget : m_window->findChildren<T *>(QLatin1String(name)))
+            if (!isBehind(widget))
+                return *widget;
+        qFatal("no widget is named %s", name);
     }
 
     /// Types the address on the first page and waits for the page with the keys.
@@ -80,6 +83,8 @@ public:
     QByteArray memberState(const base::Endpoint &node);
 
 private:
+    static bool isBehind(const QObject *object);
+
     QTemporaryDir m_settings;
     std::unique_ptr<admin::MainWindow> m_window;
 };

@@ -42,8 +42,6 @@ void CompareTest::changesOfTwoClientsAreMerged()
     m_driver->type(QStringLiteral(R"({"x":"mine","same":0,"y":1})"));
     m_cluster->putJson("a", R"({"x":1,"same":0,"y":"theirs"})");
     m_driver->shortcut(Qt::Key_S);
-    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Another client changed this key"));
-    QVERIFY(m_driver->answer(0));
     QTRY_COMPARE(stored(), QByteArray(R"({"x":"mine","same":0,"y":"theirs"})"));
     QTRY_VERIFY(!m_driver->window().isWindowModified());
 }

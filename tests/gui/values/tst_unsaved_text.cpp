@@ -25,7 +25,6 @@ public:
     }
 
 private Q_SLOTS:
-    void openingOtherKeyAsksAboutUnsavedText();
     void closingWindowAsksAboutUnsavedText();
     void saveAsksBeforeOverwritingOtherClient();
     void expiredKeyIsSavedWithOriginalTimeToLive();
@@ -74,37 +73,6 @@ void UnsavedTextTest::chooseFile(const char *button, const QString &path)
     QVERIFY(dialog);
     dialog->selectFile(path);
     QVERIFY(QMetaObject::invokeMethod(dialog, "accept"));
-}
-
-void UnsavedTextTest::openingOtherKeyAsksAboutUnsavedText()
-{
-    for (const char *key : {"a", "b"})
-        m_cluster->putJson(key, "1");
-    connectToCluster();
-    QVERIFY(m_driver->waitForKeys(2));
-    QVERIFY(m_driver->clickKey("a"));
-    QVERIFY(m_driver->waitForValue("1"));
-    m_driver->type(QStringLiteral("22"));
-    QVERIFY(m_driver->clickKey("b"));
-    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Save the changes?"));
-    QVERIFY(m_driver->answer(2)); // Cancel.
-    QCOMPARE(m_driver->editor().utf8(), QByteArray("22"));
-    QCOMPARE(m_driver->keys().currentIndex().data(KeyModel::KeyRole).toByteArray(),
-             QByteArray("a"));
-    QVERIFY(m_driver->keys().selectionModel()->isRowSelected(0));
-    QVERIFY(m_driver->clickKey("b"));
-    QVERIFY(!m_driver->questionTitle().isEmpty());
-    QVERIFY(m_driver->answer(0)); // Save.
-    QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("22"));
-    QTRY_COMPARE(m_driver->keys().currentIndex().data(KeyModel::KeyRole).toByteArray(),
-                 QByteArray("b"));
-    QVERIFY(m_driver->waitForValue("1"));
-    m_driver->type(QStringLiteral("33"));
-    QVERIFY(m_driver->clickKey("a"));
-    QVERIFY(!m_driver->questionTitle().isEmpty());
-    QVERIFY(m_driver->answer(1)); // Discard.
-    QVERIFY(m_driver->waitForValue("22"));
-    QCOMPARE(m_cluster->find("b")->bytes, QByteArray("1"));
 }
 
 void UnsavedTextTest::closingWindowAsksAboutUnsavedText()

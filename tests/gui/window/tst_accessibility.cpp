@@ -58,6 +58,7 @@ void AccessibilityTest::everyControlHasNameAndTabStop_data()
         [](WindowDriver &driver, FakeCluster &) { driver.press("foldersButton"); });
     row("edited value",
         [](WindowDriver &driver, FakeCluster &) { driver.type(QStringLiteral("2")); });
+    row("two tabs", [](WindowDriver &driver, FakeCluster &) { driver.press("newTabButton"); });
     row("cluster page", [](WindowDriver &driver, FakeCluster &) { driver.press("page1"); });
     row("changes page", [](WindowDriver &driver, FakeCluster &) { driver.press("page2"); });
     row("console", [](WindowDriver &driver, FakeCluster &) { driver.shortcut(Qt::Key_J); });

@@ -437,7 +437,7 @@ void AdminDaemonsTest::busyKeyIsOverwrittenAndDeleted()
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), u"Another client changed this key");
     write("visits", "3");
-    m_driver->press("compareOverwrite");
+    QVERIFY(m_driver->answer(0));
     QVERIFY(m_cluster->waitForValue("visits", "0"));
     VERIFY_SOON(!m_driver->window().isWindowModified());
 

@@ -125,8 +125,6 @@ void AdminFaultsTest::mergeKeepsChangesOfColleague()
     m_driver->type(QStringLiteral(R"({"host":"old","port":2})"));
     write("a", R"({"host":"new","replica":"r","port":1})");
     m_driver->shortcut(Qt::Key_S);
-    QVERIFY(m_driver->questionTitle().startsWith(u"Another client"));
-    QVERIFY(m_driver->answer(0));
     COMPARE_SOON(rest().value("a"), R"({"host":"new","replica":"r","port":2})");
 }
 

@@ -26,6 +26,15 @@ public:
     [[nodiscard]] int differenceCount() const { return static_cast<int>(m_chosen.size()); }
     /// Returns the numbers of the differences that both sides have changed, in order.
     [[nodiscard]] const QList<int> &conflicts() const { return m_conflicts; }
+    /// A place that both sides have changed.
+    struct Overlap
+    {
+        QByteArray mine = {};
+        /// My side can be chosen without losing a line that I have left alone, or that they added.
+        bool isNarrow = false;
+    };
+    /// Returns one entry for each of conflicts().
+    [[nodiscard]] const QList<Overlap> &overlaps() const { return m_overlaps; }
     /// Returns the first row of a difference.
     [[nodiscard]] int rowOf(int difference) const;
     void choose(int difference, Side side);
@@ -51,14 +60,14 @@ private:
     void add(const Parts &base, const Parts &theirs, const Parts &mine);
     void addMembers(const Parts &base, const Parts &theirs, const Parts &mine);
     void addSequence(const Parts &base, const Parts &theirs, const Parts &mine);
-    void addRows(const Parts &theirs, const Parts &mine, Side side = Side::Mine,
-                 bool isConflict = false);
+    void addRows(const Parts &theirs, const Parts &mine, Side side = Side::Mine);
 
     QByteArrayList m_theirs;
     QByteArrayList m_mine;
     bool m_isText;
     std::vector<Side> m_chosen;
     QList<int> m_conflicts;
+    QList<Overlap> m_overlaps;
     std::vector<Row> m_rows;
 };
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/comparison_model.h"
+#include "admin-gui/models/comparison_model.h"
 
 #include "shared/text/json_text.h"
 
 #include <QHash>
+#include <QSet>
 
 #include <algorithm>
 
@@ -92,9 +93,16 @@ void ComparisonModel::add(const Parts &base, const Parts &theirs, const Parts &m
         return side.size() == 1 && side[0].startsWith(head);
     };
     if (head.isEmpty() || theirs == mine || !isAlike(theirs) || !isAlike(mine) ||
-        !(base.isEmpty() || isAlike(base)))
-        return addRows(theirs, mine, mine == base ? Side::Theirs : Side::Mine,
-                       mine != base && theirs != base);
+        !(base.isEmpty() || isAlike(base))) {
+        if (theirs != mine && mine != base && theirs != base) {
+            const bool isNarrow = theirs.size() <= std::max<qsizetype>(base.size(), 1) &&
+                                  !QSet<QByteArray>(base.begin(), base.end())
+                                       .intersects(QSet<QByteArray>(mine.begin(), mine.end()));
+            m_conflicts.append(differenceCount());
+            m_overlaps.append({mine.join('\n'), isNarrow});
+        }
+        return addRows(theirs, mine, mine == base ? Side::Theirs : Side::Mine);
+    }
     const QByteArray tail = tree.mid(tree.lastIndexOf('\n') + 1);
     addRows({head}, {head});
     if (head.endsWith('{'))
@@ -170,13 +178,11 @@ void ComparisonModel::addSequence(const Parts &base, const Parts &theirs, const 
     addRows(base.mid(end), base.mid(end));
 }
 
-void ComparisonModel::addRows(const Parts &theirs, const Parts &mine, Side side, bool isConflict)
+void ComparisonModel::addRows(const Parts &theirs, const Parts &mine, Side side)
 {
     const int number = theirs == mine ? -1 : differenceCount();
     if (number >= 0)
         m_chosen.push_back(side);
-    if (number >= 0 && isConflict)
-        m_conflicts.append(number);
     qsizetype left = m_theirs.size();
     qsizetype right = m_mine.size();
     for (const QByteArray &part : theirs)
