@@ -23,8 +23,10 @@ base::Result<base::Endpoint> parseNodeAddress(const QString &text)
 {
     const QString address = text.trimmed();
     const QUrl url(address);
-    const bool isUrl = !url.authority().isEmpty() && url.scheme().startsWith(QLatin1String("http"));
-    return base::parseEndpoint((isUrl ? url.authority() : address).toUtf8(),
+    // The Redis port of a node says which port to use instead. A password is left out.
+    const bool isUrl = !url.authority().isEmpty() &&
+                       (url.scheme().startsWith(u"http") || url.scheme().startsWith(u"redis"));
+    return base::parseEndpoint((isUrl ? url.authority().section(u'@', -1) : address).toUtf8(),
                                base::limits::kApiPortDefault);
 }
 

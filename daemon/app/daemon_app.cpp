@@ -369,6 +369,7 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.api.readConcern = m_options.readConcern;
     config.api.programVersion = DYNAKV_VERSION;
     config.api.process = {processStats, changeLogRules, m_memoryBytesMax};
+    config.api.process.sharedArguments = m_options.sharedArguments;
     config.server.slowRequestMs = m_options.slowRequestMs;
     for (const redis::Command &command : redis::commands())
         config.api.process.redisCommands.append(command.name.toByteArray());
@@ -409,7 +410,9 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
     m_redis->channels.subscriptions.bytesMax =
         std::max(m_bufferBytesMax / 4, 3 * m_options.valueBytesMax);
     m_node->listen(std::bind_front(&redis::Channels::hear, &m_redis->channels));
-    config.server.secondPort = redis::makePort(m_options.redisPort, *m_redis);
+    const quint16 restPort =
+        m_options.advertise.port != 0 ? m_options.advertise.port : m_listen.port;
+    config.server.secondPort = redis::makePort(m_options.redisPort, restPort, *m_redis);
     config.api.process.redisStats = [this] {
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,
                                m_redis->unknownOutcomes};

@@ -210,6 +210,44 @@ Option row(const char *name, Option::Form form, const char *value, Option::Store
             .defaultValue = std::move(defaultValue)};
 }
 
+/// Makes the options that a new node should copy add their values to \a arguments.
+std::vector<Option> withSharing(std::vector<Option> rows, QByteArrayList &arguments)
+{
+    const QByteArrayList shared{"redis-multi-key-transactions",
+                                "redis-service",
+                                "durability",
+                                "write-replicas",
+                                "read-replicas",
+                                "max-memory",
+                                "max-value-bytes",
+                                "purge-after-s",
+                                "no-retiring",
+                                "max-connections",
+                                "allowed-host",
+                                "allowed-origin",
+                                "log-level",
+                                "log-format",
+                                "slow-request-ms"};
+    for (Option &each : rows) {
+        if (!shared.contains(each.name))
+            continue;
+        each.store = [&arguments, plain = each](const QByteArray &text) {
+            const QByteArray name = "--" + plain.name;
+            if (plain.form != Option::List) // The last value counts.
+                arguments.removeIf([&name](const QByteArray &old) {
+                    return old == name || old.startsWith(QByteArray(name + '='));
+                });
+            if (plain.form != Option::Switch && text != plain.defaultValue)
+                arguments += name + '=' + text;
+            else if (const auto isOn = parseSwitch(text);
+                     plain.form == Option::Switch && isOn && *isOn)
+                arguments += name;
+            return plain.store(text);
+        };
+    }
+    return rows;
+}
+
 } // namespace
 
 std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
@@ -217,7 +255,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
     using namespace base::limits;
     using enum Option::Form;
     // The name, the form, what the value is, where it goes, the help, and the default.
-    return {
+    std::vector<Option> rows{
         row("config", Value, "FILE", into(configFile, asBytes),
             "a file with lines of `name = value`. The names are those of these options without the "
             "dashes, and listen and join"),
@@ -310,6 +348,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
             into(options.slowRequestMs, number(0, 3'600'000, "number of milliseconds")),
             "log requests that take longer than this. 0 logs none", "1000"),
     };
+    return withSharing(std::move(rows), options.sharedArguments);
 }
 
 } // namespace dynakv::app

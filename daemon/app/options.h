@@ -8,7 +8,7 @@
 #include "shared/console/command_line.h"
 #include "shared/console/environment.h"
 
-#include <QByteArray>
+#include <QByteArrayList>
 #include <QString>
 
 #include <vector>
@@ -93,6 +93,9 @@ struct Options
     bool allowsRemote = false;
     bool neverRetires = false; ///< See core::Retiring.
     bool exitsWithStdin = false;
+    /// The options above that the nodes of a cluster usually share, as arguments, if they differ
+    /// from their defaults. It has no paths, addresses or secrets.
+    QByteArrayList sharedArguments = {};
 
     FileOptions file = {}; ///< The options of all actions but Run.
 

@@ -15,23 +15,34 @@ constexpr char kNeedsTls[] = "-ERR this cluster is protected: use TLS (rediss://
                              "the password\r\n";
 constexpr char kTooManyClients[] = "ERR max number of clients reached; raise --max-connections";
 
+/// Returns whether \a args are the first line of an HTTP request, and no valid command.
+bool isRequestLine(const Args &args)
+{
+    if (args.size() != 3 || !args[2].startsWith("HTTP/1.") || !args[1].startsWith('/'))
+        return false;
+    const Command *const command = findCommand(args[0]);
+    return command == nullptr || command->name == "get";
+}
+
 } // namespace
 
-http::SecondPort makePort(quint16 port, Context &context)
+http::SecondPort makePort(quint16 port, quint16 restPort, Context &context)
 {
-    return {port, [&context](qintptr descriptor, http::Worker &worker, auto path) {
-                auto *const connection =
-                    new Connection(descriptor, worker, context,
-                                   [path](auto task) { path->post(std::move(task)); });
+    return {port, [&context, restPort](qintptr descriptor, http::Worker &worker, auto path) {
+                auto *const connection = new Connection(
+                    descriptor, worker, context, [path](auto task) { path->post(std::move(task)); },
+                    restPort);
                 if (!worker.admit(*connection))
                     connection->close();
             }};
 }
 
-Connection::Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post)
+Connection::Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post,
+                       quint16 restPort)
     : QObject(&worker)
     , Client(descriptor, worker, kNeedsTls)
     , m_context(context)
+    , m_restPort(restPort)
     , m_openedMs(worker.nowMs())
     , m_activeMs(worker.nowMs())
 {
@@ -157,6 +168,8 @@ bool Connection::takeCommands()
         m_needsInput = !args || m_reader.heldBytes() == 0;
         if (!m_reader.fault().isEmpty())
             session.end(m_reader.fault());
+        else if (args && isRequestLine(*args))
+            refuseHttp();
         else if (args && m_rights && !authenticate())
             session.end(kTooManyClients);
         else if (args && isAbandoned(*args))
@@ -166,6 +179,14 @@ bool Connection::takeCommands()
     }
     session.proceed();
     return hasMore;
+}
+
+/// client::redisPortFault() reads the port from this error.
+void Connection::refuseHttp()
+{
+    logRefusal("an HTTP request at the Redis port");
+    m_session->end("ERR this port is for Redis clients. The REST API is at port " +
+                   QByteArray::number(m_restPort));
 }
 
 /// A client that has given up may have written a newer value through another node since.

@@ -8,8 +8,9 @@
 
 namespace dynakv::redis {
 
-/// Returns the Redis port, for http::ServerConfig. \a context must outlive the server.
-http::SecondPort makePort(quint16 port, Context &context);
+/// Returns the Redis port, for http::ServerConfig. \a context must outlive the server. An HTTP
+/// client is told to use \a restPort.
+http::SecondPort makePort(quint16 port, quint16 restPort, Context &context);
 
 /// The connection of one Redis client. It passes commands from the socket to a Session, in turns,
 /// and sends the replies. It stays open while it is idle. It ends with the client's token, and when
@@ -19,7 +20,8 @@ http::SecondPort makePort(quint16 port, Context &context);
 class Connection final : public QObject, public http::Client, private SessionHost
 {
 public:
-    Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post);
+    Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post,
+               quint16 restPort);
 
     void sweep(qint64 nowMs) override;
     [[nodiscard]] qint64 idleMs(qint64) const override { return 0; }
@@ -50,11 +52,13 @@ private:
     [[nodiscard]] bool hasLostMajority();
     [[nodiscard]] bool authenticate();
     [[nodiscard]] bool isAbandoned(const Args &args);
+    void refuseHttp();
     void finish();
 
     CommandReader m_reader = CommandReader();
     std::optional<Session> m_session; ///< Nothing after close().
     Context &m_context;
+    const quint16 m_restPort;
     QByteArray m_password = {};
     MajorityWait m_majorityWait = {};
     bool m_hasInput = false;       ///< The socket may have unread input.

@@ -54,6 +54,7 @@ struct ProcessHooks
     std::function<RedisStats()> redisStats = [] { return RedisStats{}; };
     QByteArrayList redisCommands = {}; ///< The commands that this program has, in lower case.
     QByteArrayList missingRedisSubcommands = {}; ///< Their missing parts, such as `client|list`.
+    QByteArrayList sharedArguments = {};         ///< The options that a new node should copy.
 };
 
 } // namespace dynakv::rest

@@ -15,6 +15,7 @@ dynakv_library(dynakv_client
         node_job.h node_job.cpp
         node_list.h node_list.cpp
         page_reader.h page_reader.cpp
+        redis_port.h redis_port.cpp
         redis_request.h redis_request.cpp
         request.h request.cpp
         response_reader.h response_reader.cpp
@@ -22,5 +23,6 @@ dynakv_library(dynakv_client
         round_trip.h round_trip.cpp
         safety_policy.h safety_policy.cpp
         selection_reader.h selection_reader.cpp
+        shared_options.h shared_options.cpp
         watch.h watch.cpp
     LINK dynakv_transfer dynakv_net dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

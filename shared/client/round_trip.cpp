@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/round_trip.h"
 
+#include "shared/client/redis_port.h"
 #include "shared/net/native_socket.h"
 
 #include <QSslSocket>
@@ -108,12 +109,16 @@ void RoundTrip::send(QTcpSocket *socket)
 
 void RoundTrip::receive()
 {
-    const ResponseReader::Progress progress = m_response.read(m_socket->readAll(), m_body);
+    const QByteArray input = m_socket->readAll();
+    const ResponseReader::Progress progress = m_response.read(input, m_body);
     Q_EMIT progressed();
     if (progress == ResponseReader::Progress::Done)
         end(std::nullopt);
-    else if (progress == ResponseReader::Progress::Malformed)
-        end(SocketFault{.message = "its answer is not valid HTTP"});
+    if (progress != ResponseReader::Progress::Malformed)
+        return;
+    const QByteArray advice = m_response.status() == 0 ? redisPortFault(input) : QByteArray();
+    m_wasSent = advice.isEmpty(); // A Redis port does not run the request.
+    end(SocketFault{.message = advice.isEmpty() ? "its answer is not valid HTTP" : advice});
 }
 
 void RoundTrip::end(std::optional<SocketFault> fault)

@@ -5,6 +5,7 @@
 #include "clients/cli/output.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/file_system.h"
+#include "shared/client/redis_port.h"
 #include "shared/client/result_reader.h"
 #include "shared/security/access_token.h"
 
@@ -122,11 +123,7 @@ ClusterFacts factsOf(Session &session)
     else
         facts.nowMs = status->timeMs;
     facts.nodes = interleave(facts.nodes, client::addressesOf(*status, response.node));
-    for (const base::api::MemberStatus &member : status->members) {
-        const auto address = member.isSelf ? response.node : base::parseEndpoint(member.address);
-        if (address && member.redisPort != 0 && (member.isSelf || !facts.redis))
-            facts.redis = {address->host, static_cast<quint16>(member.redisPort)};
-    }
+    facts.redis = client::redisAddressOf(*status, response.node);
     return facts;
 }
 
@@ -143,8 +140,8 @@ QByteArray redisHelp(const QByteArray &file, const security::Rights &rights,
            "  TOKEN=$(sed -n 's/^Authorization: Bearer //p' " +
            file +
            ")\n"
-           "  REDIS_URL=rediss://default:$TOKEN@" +
-           redis.toString() +
+           "  REDIS_URL=" +
+           client::redisUrlOf(redis, "$TOKEN") +
            "\n"
            "  REDISCLI_AUTH=$TOKEN redis-cli --tls --cacert " +
            file + " -h " + redis.host + " -p " + QByteArray::number(redis.port) + " ping";

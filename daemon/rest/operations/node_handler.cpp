@@ -259,6 +259,7 @@ HandlerResult getStats(const HttpRequest &, const Query &, const ApiContext &con
         json.integer("memory_limit_bytes", context.settings.process.memoryBytesMax);
     if (const auto resident = context.settings.process.stats().residentBytes)
         json.integer("resident_bytes", *resident);
+    json.texts("options", context.settings.process.sharedArguments);
     writeOperations(json, context.allMetrics);
     writeConnections(json, context.allMetrics);
     writeCommits(json, context.file.metrics());

@@ -26,7 +26,7 @@ struct PortFixture
             probe.listen(QHostAddress::LocalHost);
             port = probe.serverPort();
             probe.close();
-            config.server.secondPort = redis::makePort(port, node.context);
+            config.server.secondPort = redis::makePort(port, 6660, node.context);
             server.emplace(config, node.table, node, file);
         } while (!server->start());
     }

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/shared_options.h"
+
+#include "shared/client/result_reader.h"
+
+#include <QJsonArray>
+
+namespace dynakv::client {
+
+Request sharedOptionsRequest()
+{
+    return {.target = "/v1/stats", .isOneRound = true};
+}
+
+base::Result<std::optional<QByteArrayList>> readSharedOptions(const Response &response)
+{
+    const QJsonValue options = objectOf(response).value(u"options");
+    if (!options.isArray())
+        return std::optional<QByteArrayList>();
+    QByteArrayList arguments;
+    for (const auto &each : options.toArray())
+        arguments += each.toString().toUtf8();
+    return std::optional(arguments);
+}
+
+} // namespace dynakv::client
