@@ -3,12 +3,17 @@
 
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/file_system.h"
 #include "shared/client/api.h"
+#include "shared/client/redis_port.h"
 
+#include <QClipboard>
+#include <QComboBox>
 #include <QFormLayout>
+#include <QGuiApplication>
 #include <QHeaderView>
 #include <QLabel>
 #include <QLineEdit>
@@ -28,18 +33,50 @@ static QString displayPrefixes(const security::Rights &rights,
         return TokenDialog::tr("Unlimited");
     QStringList texts;
     for (const QByteArray &prefix : prefixes)
-        texts += displayKey(prefix + '*');
+        texts += displayNameAndPlace(prefix + '*');
     return texts.join(QLatin1String(", "));
 }
 
-/// Splits a list with commas. A comma in a prefix is written `\x2C`.
-static std::vector<QByteArray> prefixesIn(const QLineEdit *field)
+static QComboBox *newTokenPlaceBox(const char *objectName, const Place &chosen)
+{
+    auto *box = named(new QComboBox, objectName);
+    box->setAccessibleName(TokenDialog::tr("Place of the keys"));
+    for (const Place &place : Place::all())
+        box->addItem(place.title(), place.prefix());
+    box->setCurrentText(chosen.title());
+    return box;
+}
+
+static Place tokenPlaceIn(const QComboBox *box)
+{
+    return Place::of(box->currentData().toByteArray());
+}
+
+/// Returns the Redis database for the URL of a token: the \a preferred one if the \a rights reach
+/// into it, or else the first one that they reach.
+static std::optional<int> databaseFor(const security::Rights &rights, const Place &preferred)
+{
+    std::vector<Place> places = Place::all();
+    places.insert(places.begin(), preferred);
+    for (const Place &place : places) {
+        const auto isInside = [&place](const QByteArray &prefix) { return place.contains(prefix); };
+        if (place.isDatabase() &&
+            (rights.mayRead(place.prefix()) || std::ranges::any_of(rights.readPrefixes, isInside) ||
+             std::ranges::any_of(rights.writePrefixes, isInside)))
+            return place.database();
+    }
+    return std::nullopt;
+}
+
+/// Splits a list with commas into the prefixes of keys in \a place. A comma in a prefix is written
+/// `\x2C`.
+static std::vector<QByteArray> prefixesIn(const QLineEdit *field, const Place &place)
 {
     std::vector<QByteArray> prefixes;
     for (const QString &part : field->text().split(u',')) {
         const QByteArray text = keyFromDisplay(part.trimmed()).value_or("").left(1024);
         if (!text.isEmpty())
-            prefixes.push_back(text.chopped(text.endsWith('*') ? 1 : 0));
+            prefixes.push_back(place.keyOf(text.chopped(text.endsWith('*') ? 1 : 0)));
     }
     return prefixes;
 }
@@ -66,12 +103,16 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
                      {tr("Token"), tr("May read"), tr("May write"), tr("Valid until"),
                       tr("For this key"), tr("Name")},
                      this))
+    , m_place(newTokenPlaceBox("tokenKeyPlace", session.place()))
     , m_key(newField("tokenKey", tr("Type a key to see what each token may do with it"), this))
+    , m_note(named(newHelpLabel({}, this), "tokenNote", "muted"))
 {
     setAttribute(Qt::WA_DeleteOnClose);
     setWindowTitle(tr("Tokens"));
     m_list->header()->moveSection(m_list->columnCount() - 1, 0);
-    m_list->header()->setDefaultSectionSize(130);
+    m_list->header()->setSectionResizeMode(QHeaderView::ResizeToContents);
+    for (const int column : {1, 2}) // The prefixes.
+        m_list->header()->setSectionResizeMode(column, QHeaderView::Stretch);
     const auto button = [this](const char *name, const QString &text, bool isEnabled, auto run) {
         auto *result = named(new QPushButton(text, this), name);
         result->setAutoDefault(false);
@@ -82,7 +123,7 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
     const auto add = [this](const QString &path) {
         const auto file = client::readAccessFile(path);
         if (file && file->secrets.empty())
-            return remember(*file->credentials->rights);
+            return remember(*file->credentials->rights, file->credentials->token);
         showText(this, tr("The file has no valid token"),
                  file ? path : displaySentence(file.error().message));
     };
@@ -90,36 +131,57 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
     const bool mayChange = own && session.rights().isUnlimited;
     const QString help = tr("Tokens that were created or opened here, and all revoked ones. To "
                             "create one, connect with the secret of a protected cluster.");
+    m_copyToken = button("tokenCopy", tr("Copy &token"), false, &TokenDialog::copyToken);
+    m_copyUrl = button("tokenCopyUrl", tr("Copy Redis &URL"), false, &TokenDialog::copyRedisUrl);
     fillBox(new QVBoxLayout(this), kDialogMargins, space::kSmall,
-            {newHelpLabel(help, this, "muted"), m_key, m_list,
+            {newHelpLabel(help, this, "muted"),
+             fillBox(new QHBoxLayout, {}, space::kSmall, {m_place, {m_key, 1}}),
+             {m_list, 1},
+             m_note,
              fillBox(new QHBoxLayout, {}, space::kSmall,
                      {button("tokenCreate", tr("&Create…"), mayChange && !own->secrets.empty(),
                              [this, own] { createToken(own->secrets); }),
                       button("tokenOpen", tr("&Open file…"), true,
                              [this, add] { askForFile(this, tr("Access file"), {}, add); }),
                       button("tokenRevoke", tr("&Revoke…"), mayChange, &TokenDialog::revoke),
-                      spring()})});
+                      spring(), m_copyToken, m_copyUrl})});
+    m_key->setFocus();
+    connect(m_list, &QTreeWidget::currentItemChanged, this, [this](const QTreeWidgetItem *row) {
+        m_selectedId = row ? row->text(0) : QString();
+        offerCopies();
+    });
+    connect(m_place, &QComboBox::currentIndexChanged, this, &TokenDialog::refresh);
     connect(m_key, &QLineEdit::textChanged, this, &TokenDialog::refresh);
-    resize(880, 400);
+    resize(960, 420);
     refresh();
 }
 
 void TokenDialog::createToken(const security::ClusterSecrets &secrets)
 {
     auto *form = new QFormLayout(new QWidget);
-    QLineEdit *read = newField("tokenRead", tr("config/, flags/ or * for all keys"), nullptr);
-    QLineEdit *write = newField("tokenWrite", read->placeholderText(), nullptr);
+    QComboBox *place = newTokenPlaceBox("tokenPlace", tokenPlaceIn(m_place));
+    QLineEdit *read = newField("tokenRead", tr("Prefixes to read"), nullptr);
+    QLineEdit *write = newField("tokenWrite", tr("Prefixes to write"), nullptr);
+    const auto showExamples = [=] {
+        for (QLineEdit *field : {read, write})
+            field->setPlaceholderText(tokenPlaceIn(place).isDatabase()
+                                          ? tr("sess:, user: or * for the whole database")
+                                          : tr("config/, flags/ or * for all keys, Redis too"));
+    };
+    connect(place, &QComboBox::currentIndexChanged, place, showExamples);
+    showExamples();
     QLineEdit *name = newField("tokenName", tr("Who uses it (default: the file name)"), nullptr);
     auto *days = new QSpinBox;
     days->setRange(1, 3650);
     days->setValue(90);
+    form->addRow(tr("&Place"), place);
     form->addRow(tr("May &read"), read);
     form->addRow(tr("May &write"), write);
     form->addRow(tr("&Days valid"), days);
     form->addRow(tr("&Name"), name);
     form->parentWidget()->setFocusProxy(read);
     const auto check = [=](const Question::Verdict &verdict) {
-        const bool isEmpty = prefixesIn(read).empty() && prefixesIn(write).empty();
+        const bool isEmpty = prefixesIn(read, {}).empty() && prefixesIn(write, {}).empty();
         const bool isNameBad =
             !name->text().isEmpty() && !security::isNewTokenName(name->text().toUtf8());
         verdict(isEmpty     ? tr("Type a prefix to read or to write.")
@@ -134,8 +196,8 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
                             check};
     confirm(this, question, [=, this] {
         const security::Rights typed{.id = QRandomGenerator::system()->generate64() | 1,
-                                     .readPrefixes = prefixesIn(read),
-                                     .writePrefixes = prefixesIn(write),
+                                     .readPrefixes = prefixesIn(read, tokenPlaceIn(place)),
+                                     .writePrefixes = prefixesIn(write, tokenPlaceIn(place)),
                                      .untilSeconds = m_session.status().timeMs / 1000 +
                                                      days->value() * qint64(86'400),
                                      .name = name->text().toUtf8(),
@@ -145,23 +207,64 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
                 security::Rights rights = typed;
                 if (rights.name.isEmpty())
                     rights.name = security::tokenNameFor(path);
-                const QByteArray text = client::accessText(secrets, issueToken(secrets[0], rights),
-                                                           m_session.client()->nodes().all());
+                const QByteArray token = issueToken(secrets[0], rights);
+                const QByteArray text =
+                    client::accessText(secrets, token, m_session.client()->nodes().all());
                 if (const auto saved = base::writeFile(base::realFileSystem(), path, text); !saved)
                     return showText(this, tr("Not saved"), displaySentence(saved.error().message));
-                remember(rights);
+                remember(rights, token);
             });
     });
 }
 
 /// Signs the rights with a random secret, so that the settings contain nothing that gives access.
-void TokenDialog::remember(const security::Rights &rights)
+void TokenDialog::remember(const security::Rights &rights, const QByteArray &token)
 {
+    m_selectedId = displayKey(security::tokenIdText(rights.id));
+    m_tokens[m_selectedId] = token;
     QVariantMap known = QSettings().value(m_setting).toMap();
-    known[displayKey(security::tokenIdText(rights.id))] =
-        issueToken(security::ClusterSecret::generate(), rights);
+    known[m_selectedId] = issueToken(security::ClusterSecret::generate(), rights);
     QSettings().setValue(m_setting, known);
     refresh();
+}
+
+/// Returns an empty text if the token is not known.
+QByteArray TokenDialog::selectedToken() const
+{
+    return m_tokens.value(m_selectedId);
+}
+
+void TokenDialog::copyToken()
+{
+    QGuiApplication::clipboard()->setText(QString::fromUtf8(selectedToken()));
+    m_note->setText(tr("Copied. Keep the token as secret as a password."));
+}
+
+void TokenDialog::copyRedisUrl()
+{
+    const auto rights = security::readToken(selectedToken());
+    const auto database = rights ? databaseFor(*rights, tokenPlaceIn(m_place)) : std::nullopt;
+    const auto address = client::redisAddressOf(m_session.status(), m_session.nodeInUse());
+    if (!database)
+        return m_note->setText(tr("Not copied. This token has no rights in a Redis database."));
+    if (!address)
+        return m_note->setText(tr("Not copied. No node was started with --redis-port."));
+    QGuiApplication::clipboard()->setText(QString::fromUtf8(
+        client::redisUrlOf(*address, selectedToken()) + '/' + QByteArray::number(*database)));
+    m_note->setText(tr("Copied the URL of database %1. It contains the token. The client also "
+                       "needs the access file as its CA file.")
+                        .arg(*database));
+}
+
+void TokenDialog::offerCopies()
+{
+    const bool isKnown = !selectedToken().isEmpty();
+    m_copyToken->setEnabled(isKnown);
+    m_copyUrl->setEnabled(isKnown);
+    m_note->setText(
+        isKnown || m_selectedId.isEmpty()
+            ? QString()
+            : tr("To copy a valid token, open its access file. The window does not store tokens."));
 }
 
 void TokenDialog::revoke()
@@ -195,14 +298,18 @@ void TokenDialog::refresh()
     m_session.client()->send(
         client::revokedTokensRequest(), client::readRevokedTokens, this,
         [this](const auto &revoked) {
+            const QString selectedId = m_selectedId;
             m_list->clear();
             if (!revoked.ok())
                 return m_list->addTopLevelItem(
                     new QTreeWidgetItem({displaySentence(revoked.failure.message)}));
             QVariantMap tokens = QSettings().value(m_setting).toMap();
-            for (const auto &[id, untilSeconds] : *revoked.value)
+            for (const auto &[id, untilSeconds] : *revoked.value) {
                 tokens[QString::fromUtf8(id)] = {};
-            const QByteArray key = keyFromDisplay(m_key->text()).value_or("");
+                m_tokens.remove(QString::fromUtf8(id));
+            }
+            const QByteArray name = keyFromDisplay(m_key->text()).value_or("");
+            const QByteArray key = tokenPlaceIn(m_place).keyOf(name);
             for (const QString &id : tokens.keys()) {
                 const auto rights = security::readToken(tokens[id].toByteArray());
                 const bool isValid =
@@ -210,13 +317,17 @@ void TokenDialog::refresh()
                 const QString may = isValid && rights->mayWrite(key)  ? tr("Read and write")
                                     : isValid && rights->mayRead(key) ? tr("Read only")
                                                                       : tr("No access");
-                new QTreeWidgetItem(
+                auto *const row = new QTreeWidgetItem(
                     m_list,
                     {id, rights ? displayPrefixes(*rights, rights->readPrefixes) : QString(),
                      rights ? displayPrefixes(*rights, rights->writePrefixes) : QString(),
                      rights ? displayTime(rights->untilSeconds * 1000) : tr("Revoked"),
-                     key.isEmpty() ? QString() : may,
+                     name.isEmpty() ? QString() : may,
                      rights ? displayKey(rights->name) : QString()});
+                for (const int column : {1, 2})
+                    row->setToolTip(column, toolTipOf(row->text(column)));
+                if (id == selectedId)
+                    m_list->setCurrentItem(row);
             }
         });
 }

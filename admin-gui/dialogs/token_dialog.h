@@ -4,7 +4,10 @@
 #include "shared/security/access_token.h"
 
 #include <QDialog>
+#include <QHash>
 
+class QComboBox;
+class QLabel;
 class QLineEdit;
 class QTreeWidget;
 
@@ -13,7 +16,8 @@ namespace dynakv::admin {
 class Session;
 
 /// Creates, lists and revokes tokens. Nodes know only revoked tokens, so the settings keep the
-/// rights of those that were created or opened here.
+/// rights of those that were created or opened here. The tokens themselves can be copied until the
+/// dialog closes, and are stored nowhere.
 class TokenDialog final : public QDialog
 {
     Q_OBJECT
@@ -22,14 +26,24 @@ public:
 
 private:
     void createToken(const security::ClusterSecrets &secrets);
-    void remember(const security::Rights &rights);
+    void remember(const security::Rights &rights, const QByteArray &token);
+    [[nodiscard]] QByteArray selectedToken() const;
+    void copyToken();
+    void copyRedisUrl();
+    void offerCopies();
     void revoke();
     void refresh();
 
     Session &m_session;
     QString m_setting;
+    QHash<QString, QByteArray> m_tokens; ///< By their IDs.
+    QString m_selectedId;
     QTreeWidget *m_list;
+    QComboBox *m_place;
     QLineEdit *m_key;
+    QLabel *m_note;
+    QPushButton *m_copyToken = nullptr;
+    QPushButton *m_copyUrl = nullptr;
 };
 
 } // namespace dynakv::admin
