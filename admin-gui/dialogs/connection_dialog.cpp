@@ -31,8 +31,8 @@ void openConnectionDialog(QWidget *parent, const Connection &connection,
     auto *colour = named(new QComboBox(dialog), "connectionColour");
     colour->setAccessibleName(tr("Colour"));
     for (const ClusterColour &each : clusterColours()) {
-        const QIcon dot = each.id.isEmpty() ? QIcon() : clusterIcon(each.id);
-        colour->addItem(dot, each.word, each.id);
+        const QIcon mark = each.id.isEmpty() ? QIcon() : clusterIcon(each.id);
+        colour->addItem(mark, each.word, each.id);
         if (each.id == connection.colour)
             colour->setCurrentIndex(colour->count() - 1);
     }

@@ -11,6 +11,7 @@
 #include "admin-gui/widgets/pill.h"
 
 #include <QButtonGroup>
+#include <QEvent>
 #include <QMenu>
 #include <QPainter>
 #include <QPushButton>
@@ -18,7 +19,7 @@
 
 namespace dynakv::admin {
 
-constexpr int kColourHeight = 4;
+constexpr int kColourHeight = 5;
 
 HeaderBar::HeaderBar(Session &session, QWidget *parent)
     : QFrame(parent)
@@ -30,6 +31,7 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     , m_health(named(new Pill(this), "healthPill"))
     , m_node(named(new QToolButton(this), "nodeButton"))
     , m_nodeMenu(new QMenu(this))
+    , m_refresh(newTool("refreshButton", icon("refresh"), tr("Refresh (F5)"), this))
 {
     setObjectName(QStringLiteral("headerBar"));
     m_cluster->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
@@ -48,14 +50,17 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
         addPage(ClusterPage, "cluster", tr("Cluster"), tr("Members of the cluster (Ctrl+2)"));
     QPushButton *changes =
         addPage(ChangesPage, "history", tr("Changes"), tr("Live changes (Ctrl+3)"));
-    QToolButton *refreshTool = newTool("refreshButton", icon("refresh"), tr("Refresh (F5)"), this);
-    refreshTool->setAccessibleName(tr("Refresh"));
+    m_refresh->setAccessibleName(tr("Refresh"));
+    m_refresh->setText(tr("Refresh"));
+    // The label must not keep the window from getting narrower.
+    m_refresh->setSizePolicy(QSizePolicy::Maximum, QSizePolicy::Fixed);
+    m_refresh->setMinimumWidth(m_refresh->sizeHint().width());
     fillBox(new QHBoxLayout(this), {space::kMedium, space::kSmall, space::kMedium, space::kSmall},
             space::kSmall,
             {m_cluster, keys, cluster, changes, m_access, m_readOnly, spring(1), m_health, m_node,
-             refreshTool});
+             m_refresh});
 
-    connect(refreshTool, &QToolButton::clicked, this, &HeaderBar::refreshRequested);
+    connect(m_refresh, &QToolButton::clicked, this, &HeaderBar::refreshRequested);
     connect(m_health, &Pill::clicked, cluster, &QPushButton::click);
     connect(m_pages, &QButtonGroup::idClicked, this, &HeaderBar::pageChosen);
     connect(m_nodeMenu, &QMenu::aboutToShow, this, &HeaderBar::fillNodeMenu);
@@ -103,15 +108,31 @@ void HeaderBar::setConnection(const Connection &connection)
     update();
 }
 
+bool HeaderBar::event(QEvent *event)
+{
+    if (event->type() == QEvent::Resize || event->type() == QEvent::LayoutRequest)
+        fitLabel();
+    return QFrame::event(event);
+}
+
+/// Shows the label of the refresh button if everything else has its full width beside it.
+void HeaderBar::fitLabel()
+{
+    const int others = layout()->sizeHint().width() - m_refresh->sizeHint().width();
+    const int labelled = m_refresh->minimumWidth() + space::kMedium +
+                         fontMetrics().horizontalAdvance(m_refresh->text());
+    m_refresh->setToolButtonStyle(others + labelled <= width() ? Qt::ToolButtonTextBesideIcon
+                                                               : Qt::ToolButtonIconOnly);
+}
+
 void HeaderBar::paintEvent(QPaintEvent *event)
 {
     QFrame::paintEvent(event);
     if (!m_colour.isValid())
         return;
+    // Only a line: a tinted area would look like the banner that shows the health.
     QPainter painter(this);
     painter.fillRect(0, 0, width(), kColourHeight, m_colour);
-    painter.setOpacity(0.08);
-    painter.fillRect(rect(), m_colour);
 }
 
 void HeaderBar::refresh()

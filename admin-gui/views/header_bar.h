@@ -38,10 +38,12 @@ Q_SIGNALS:
     void newConnectionRequested();
 
 protected:
+    bool event(QEvent *event) override;
     void paintEvent(QPaintEvent *event) override;
 
 private:
     QPushButton *addPage(Page page, const char *icon, const QString &text, const QString &help);
+    void fitLabel();
     void refresh();
     void fillNodeMenu();
     void fillClusterMenu();
@@ -56,6 +58,7 @@ private:
     Pill *m_health;
     QToolButton *m_node;
     QMenu *m_nodeMenu;
+    QToolButton *m_refresh;
 };
 
 } // namespace dynakv::admin

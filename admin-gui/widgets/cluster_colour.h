@@ -10,7 +10,7 @@
 namespace dynakv::admin {
 
 /// A colour that helps users to tell their clusters apart. It is always shown with a name.
-/// Red, amber and green are not offered, because they show the health of a cluster.
+/// Its mark is a bookmark, because round marks in red, orange and green show health.
 struct ClusterColour
 {
     QString id = {};   ///< Name in the settings; empty for no colour.
@@ -18,10 +18,10 @@ struct ClusterColour
     QColor colour = {};
 };
 
-std::array<ClusterColour, 6> clusterColours();
+std::array<ClusterColour, 9> clusterColours();
 /// Returns an invalid colour for an empty or unknown \a id.
 QColor clusterColour(const QString &id);
-/// Returns a dot in this colour, or the icon of a cluster if \a id has no colour.
+/// Returns a bookmark in this colour, or the icon of a cluster if \a id has no colour.
 QIcon clusterIcon(const QString &id);
 
 } // namespace dynakv::admin
