@@ -53,7 +53,8 @@ BusiestPanel::BusiestPanel(Session &session, QWidget *parent)
              {m_clients, 1}});
     setMinimumHeight(layout()->minimumSize().height());
     connect(m_keys, &QTreeWidget::itemActivated, this, [this](const QTreeWidgetItem *row) {
-        Q_EMIT keyRequested(row->data(0, Qt::UserRole).toByteArray());
+        if (const QByteArray key = row->data(0, Qt::UserRole).toByteArray(); !key.isEmpty())
+            Q_EMIT keyRequested(key);
     });
     connect(&session, &Session::clusterUpdated, this, &BusiestPanel::ask);
     connect(&session, &Session::stateChanged, this, [this] {

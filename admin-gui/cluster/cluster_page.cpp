@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/cluster_page.h"
 
+#include "admin-gui/cluster/add_node_dialog.h"
 #include "admin-gui/cluster/busiest_panel.h"
 #include "admin-gui/cluster/cluster_banner.h"
 #include "admin-gui/cluster/data_panel.h"
@@ -16,13 +17,9 @@
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
-#include <QClipboard>
-#include <QGuiApplication>
 #include <QHeaderView>
 #include <QLabel>
-#include <QLineEdit>
 #include <QPushButton>
-#include <QStackedWidget>
 #include <QTime>
 #include <QTreeWidget>
 
@@ -34,22 +31,8 @@ using base::api::MemberStatus;
 
 constexpr int kSideWidth = 314;
 constexpr int kEventsMax = 200;
-
-/// Returns the command that starts a new node and lets it join.
-static QString joinCommandOf(const Session &session)
-{
-    const base::api::ClusterStatus &status = session.status();
-    const auto own = base::parseEndpoint(status.self().address);
-    const base::Endpoint member = own ? *own : session.nodeInUse();
-    base::Endpoint listen{member.isLoopback() ? member.host : "0.0.0.0", member.port};
-    for (const MemberStatus &each : status.members)
-        if (const auto other = base::parseEndpoint(each.address); other && member.isLoopback())
-            listen.port = std::max(listen.port, static_cast<quint16>(other->port + 1));
-    const char *const option = session.isProtected() ? " --cluster-secret-file cluster.secret"
-                               : member.isLoopback() ? ""
-                                                     : " --insecure-allow-remote";
-    return QString::fromUtf8("dynakvd " + listen.toString() + ' ' + member.toString() + option);
-}
+/// Up to this many nodes need only one row of cards, and leave the free space to the charts.
+constexpr int kOneRowMax = 3;
 
 ClusterPage::ClusterPage(Session &session, SampleCluster &sample, QWidget *parent)
     : QScrollArea(parent)
@@ -57,7 +40,8 @@ ClusterPage::ClusterPage(Session &session, SampleCluster &sample, QWidget *paren
     , m_sample(sample)
     , m_banner(new ClusterBanner(newTools(), this))
     , m_totals(new TotalsRow(this))
-    , m_views(new QStackedWidget(this))
+    , m_column(new QVBoxLayout)
+    , m_views(setRole(new QFrame(this), "card"))
     , m_picture(new NodePicture(this))
     , m_table(new MemberTable(session, this))
     , m_side(new QWidget(this))
@@ -67,21 +51,16 @@ ClusterPage::ClusterPage(Session &session, SampleCluster &sample, QWidget *paren
 {
     setObjectName(QStringLiteral("clusterPage"));
     m_clock.start();
-    m_views->addWidget(m_picture);
-    m_views->addWidget(m_table);
-    auto *frame = setRole(new QFrame(this), "card");
-    fillBox(new QVBoxLayout(frame), QMargins() + space::kSmall, 0, {m_views});
+    m_table->hide();
+    fillBox(new QVBoxLayout(m_views), QMargins() + space::kSmall, 0, {m_picture, m_table});
+    fillBox(m_column, {}, space::kSmall, {m_totals, m_views, {m_node, 1}});
     m_side->setFixedWidth(kSideWidth);
-    fillBox(new QVBoxLayout(m_side), {}, space::kSmall,
-            {{m_busiest, 3}, m_data, {newTimeline(), 2}});
+    fillBox(new QVBoxLayout(m_side), {}, space::kSmall, {{m_busiest, 1}, m_data});
     auto *content = new QWidget(this);
-    fillBox(
-        new QVBoxLayout(content), QMargins() + space::kMedium, space::kSmall,
-        {m_banner,
-         {fillBox(new QHBoxLayout, {}, space::kSmall,
-                  {{fillBox(new QVBoxLayout, {}, space::kSmall, {m_totals, {frame, 1}, m_node}), 1},
-                   m_side}),
-          1}});
+    fillBox(new QVBoxLayout(content), QMargins() + space::kMedium, space::kSmall,
+            {m_banner,
+             {fillBox(new QHBoxLayout, {}, space::kSmall, {{m_column, 1}, m_side}), 5},
+             {newTimeline(), 1}});
     setWidget(content);
     setWidgetResizable(true);
     setFrameShape(QFrame::NoFrame);
@@ -116,7 +95,8 @@ QWidget *ClusterPage::newTimeline()
 void ClusterPage::connectParts()
 {
     connect(m_tableView, &QPushButton::toggled, this, [this](bool isOn) {
-        m_views->setCurrentIndex(isOn ? 1 : 0);
+        m_picture->setVisible(!isOn);
+        m_table->setVisible(isOn);
         m_side->setVisible(!isOn); // The table needs the whole width.
     });
     connect(m_backup, &QPushButton::clicked, this, [this] {
@@ -147,7 +127,8 @@ void ClusterPage::connectParts()
     connect(&m_sample, &SampleCluster::changed, this, &ClusterPage::refresh);
     connect(&m_session, &Session::clusterUpdated, this, &ClusterPage::noteStatus);
     connect(&m_session, &Session::overdue, this, &ClusterPage::refresh);
-    connect(&m_session, &Session::stillUnreachable, this, &ClusterPage::refresh);
+    connect(&m_session, &Session::stillUnreachable, this,
+            [this] { addEvents(m_history.addOutage(verdictOf(m_session).headline)); });
     connect(&m_session, &Session::stateChanged, this, [this](Session::State state) {
         if (state != Session::State::Idle)
             return;
@@ -163,26 +144,32 @@ QList<QPushButton *> ClusterPage::commands() const
     return m_node->findChildren<QPushButton *>() << m_backup << m_add;
 }
 
-void ClusterPage::noteStatus()
+void ClusterPage::addEvents(const QList<ClusterHistory::Event> &events)
 {
     using Kind = ClusterHistory::Event::Kind;
-    const auto addRow = [this](const QIcon &mark, const QString &text) {
+    for (const auto &[kind, text] : events) {
+        const StateMark mark = kind == Kind::Connected
+                                   ? StateMark{"connect", Tone::Muted}
+                                   : stateMark(kind == Kind::Down     ? "down"
+                                               : kind == Kind::Left   ? "left"
+                                               : kind == Kind::Moving ? "joining"
+                                                                      : "alive");
         auto *row = new QTreeWidgetItem({text, QTime::currentTime().toString()});
         row->setToolTip(0, toolTipOf(text));
-        row->setIcon(0, mark);
+        row->setIcon(0, icon(mark.icon, mark.tone));
         m_timeline->insertTopLevelItem(0, row);
         delete m_timeline->topLevelItem(kEventsMax);
-    };
-    if (m_timeline->topLevelItemCount() == 0)
-        addRow(icon("connect", Tone::Muted), tr("Connected"));
-    for (const auto &[kind, text] : m_history.add(m_session.status(), m_clock.elapsed())) {
-        const StateMark mark = stateMark(kind == Kind::Down     ? "down"
-                                         : kind == Kind::Left   ? "left"
-                                         : kind == Kind::Moving ? "joining"
-                                                                : "alive");
-        addRow(icon(mark.icon, mark.tone), text);
     }
     refresh();
+}
+
+void ClusterPage::noteStatus()
+{
+    using Event = ClusterHistory::Event;
+    QList<Event> events;
+    if (m_timeline->topLevelItemCount() == 0)
+        events += Event{Event::Kind::Connected, tr("Connected")};
+    addEvents(events + m_history.add(m_session.status(), m_clock.elapsed()));
 }
 
 void ClusterPage::select(const QByteArray &id)
@@ -257,6 +244,7 @@ void ClusterPage::refresh()
         if (m_selected.isEmpty() ? member.isSelf : member.id == m_selected)
             m_node->showMember(member, m_history.samplesOf(member.id), m_clock.elapsed());
     }
+    m_column->setStretchFactor(m_views, faces.size() > kOneRowMax ? 2 : 0);
     m_picture->setNodes(faces,
                         m_session.isCurrent() ? linksOf(status, faces.size() <= kLargeCardsMax)
                                               : std::vector<NodeLink>(),
@@ -275,25 +263,7 @@ void ClusterPage::addNode()
     const base::api::ClusterStatus &status = m_session.status();
     if (m_sample.hasNode(status.self().address) && countAll(status.members) < kLargeCardsMax)
         return m_sample.addNode();
-    QLineEdit *command = newField("joinCommand", tr("Command"), nullptr);
-    command->setText(joinCommandOf(m_session));
-    command->setCursorPosition(0);
-    command->setMinimumWidth(command->fontMetrics().horizontalAdvance(command->text()) +
-                             space::kHuge);
-    command->setReadOnly(true);
-    const QString text =
-        !command->text().contains(u"0.0.0.0")
-            ? tr("Run this command. The node joins, and copies its share of the data.")
-            : tr("Run this command on the new machine. The node joins, and copies its share of the "
-                 "data.");
-    const auto copy = [line = command->text()] { QGuiApplication::clipboard()->setText(line); };
-    ask(this, {Tone::Accent,
-               tr("Add a node"),
-               m_session.isProtected()
-                   ? text + u' ' + tr("The node needs the file with the cluster secret.")
-                   : text,
-               {{tr("Copy"), Question::Kind::Main, copy}, {tr("Close")}},
-               command});
+    openAddNodeDialog(m_session, this);
 }
 
 } // namespace dynakv::admin

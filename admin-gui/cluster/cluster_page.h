@@ -7,8 +7,8 @@
 #include <QElapsedTimer>
 #include <QScrollArea>
 
+class QBoxLayout;
 class QPushButton;
-class QStackedWidget;
 class QTreeWidget;
 
 namespace dynakv::admin {
@@ -46,6 +46,7 @@ private:
     QLayout *newTools();
     QWidget *newTimeline();
     void connectParts();
+    void addEvents(const QList<ClusterHistory::Event> &events);
     void noteStatus();
     void refresh();
     void select(const QByteArray &id);
@@ -63,7 +64,8 @@ private:
     QPushButton *m_add = nullptr;
     ClusterBanner *m_banner;
     TotalsRow *m_totals;
-    QStackedWidget *m_views;
+    QBoxLayout *m_column; ///< The column at the left.
+    QFrame *m_views;      ///< Holds the picture and the table.
     NodePicture *m_picture;
     MemberTable *m_table;
     QWidget *m_side; ///< The column at the right.

@@ -64,7 +64,7 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
             {fillBox(new QHBoxLayout, {}, space::kMedium, {{m_title, 1}, buttons}),
              fillBox(new QHBoxLayout, {}, space::kMedium, {{m_fullness, 1}, {m_result, 1}}),
              gap(space::kTiny),
-             fillBox(new QHBoxLayout, {}, space::kHuge, {{m_rate, 1}, {m_latency, 1}})});
+             {fillBox(new QHBoxLayout, {}, space::kHuge, {{m_rate, 1}, {m_latency, 1}}), 1}});
     connect(&session, &Session::stateChanged, this, [this](Session::State state) {
         if (state == Session::State::Idle)
             m_result->clear();
@@ -101,14 +101,14 @@ void NodePanel::showMember(const base::api::MemberStatus &member,
             latencies.append({ageMs, static_cast<double>(sample.meanLatencyUs) / 1000});
     }
     const auto show = [](Chart *chart, const QString &title, const QList<QPointF> &points,
-                         int decimals) {
+                         auto display) {
         const bool hasNow = !points.isEmpty() && points.last().x() <= Chart::kGapMs;
-        chart->setPoints(title.arg(hasNow ? QLocale().toString(points.last().y(), 'f', decimals)
-                                          : QStringLiteral("–")),
+        chart->setPoints(title.arg(hasNow ? display(points.last().y()) : QStringLiteral("–")),
                          points);
     };
-    show(m_rate, tr("Requests per second: %1"), rates, 0);
-    show(m_latency, tr("Mean latency in ms: %1"), latencies, 2);
+    show(m_rate, tr("Requests per second: %1"), rates,
+         [](double rate) { return QLocale().toString(rate, 'f', 0); });
+    show(m_latency, tr("Mean latency in ms: %1"), latencies, displayLatency);
 }
 
 void NodePanel::askToForget()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/totals_row.h"
 
+#include "admin-gui/models/cluster_history.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/parts.h"
@@ -50,9 +51,8 @@ void TotalsRow::refresh(const Session &session)
                                                         : displayCount(keys));
     m_data->setText(isCurrent ? displaySize(status.placement.bytes) : unknown);
     m_rate->setText(isCurrent ? QLocale().toString(rate, 'f', 0) : unknown);
-    m_latency->setText(isCurrent && rate > 0
-                           ? tr("%1 ms").arg(QLocale().toString(busyUs / rate / 1000, 'f', 2))
-                           : unknown);
+    m_latency->setText(isCurrent && rate > 0 ? tr("%1 ms").arg(displayLatency(busyUs / rate / 1000))
+                                             : unknown);
 }
 
 } // namespace dynakv::admin

@@ -3,6 +3,9 @@
 
 #include "admin-gui/models/display_text.h"
 
+#include <QLocale>
+
+#include <algorithm>
 #include <utility>
 
 namespace dynakv::admin {
@@ -38,6 +41,8 @@ QList<ClusterHistory::Event> ClusterHistory::add(const base::api::ClusterStatus 
     using Kind = Event::Kind;
     const bool isFirst = m_states.isEmpty();
     QList<Event> events;
+    if (std::exchange(m_isOutage, false))
+        events += Event{Kind::Back, tr("The cluster answers again")};
     for (const base::api::MemberStatus &member : status.members) {
         QList<Sample> &samples = m_samples[member.id];
         samples.removeIf([nowMs](const Sample &each) { return each.atMs < nowMs - kSpanMs; });
@@ -60,6 +65,20 @@ QList<ClusterHistory::Event> ClusterHistory::add(const base::api::ClusterStatus 
         events += isMoving ? Event{Kind::Moving, tr("Data started moving")}
                            : Event{Kind::Moved, tr("Data finished moving")};
     return events;
+}
+
+QList<ClusterHistory::Event> ClusterHistory::addOutage(const QString &why)
+{
+    if (std::exchange(m_isOutage, true))
+        return {};
+    return {Event{Event::Kind::Down, why}};
+}
+
+QString displayLatency(double ms)
+{
+    constexpr double msMin = 0.01;
+    return (ms < msMin ? QStringLiteral("< ") : QString()) +
+           QLocale().toString(std::max(ms, msMin), 'f', 2);
 }
 
 } // namespace dynakv::admin

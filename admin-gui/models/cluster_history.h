@@ -41,7 +41,7 @@ public:
     };
     struct Event
     {
-        enum class Kind : quint8 { Joined, Down, Back, Left, Moving, Moved };
+        enum class Kind : quint8 { Connected, Joined, Down, Back, Left, Moving, Moved };
         Kind kind = Kind::Joined;
         QString text = {};
     };
@@ -49,6 +49,8 @@ public:
     /// Takes the next status, and returns what has changed since the one before. \a nowMs is any
     /// monotonic time.
     QList<Event> add(const base::api::ClusterStatus &status, qint64 nowMs);
+    /// Notes that there is no status. Returns an event with \a why, once for each outage.
+    QList<Event> addOutage(const QString &why);
     /// Returns the samples of a member, the oldest first. There are none while it is not reached.
     [[nodiscard]] QList<Sample> samplesOf(const QByteArray &id) const
     {
@@ -67,6 +69,11 @@ private:
     QList<base::api::GroupStatus> m_groups; ///< Those of the last status.
     QMap<NodeMove, qint64> m_moves;         ///< When each move was last seen.
     bool m_isMoving = false;
+    bool m_isOutage = false;
 };
+
+/// Returns a mean latency in ms, without the unit. Nodes do not time the Redis commands that they
+/// answer immediately, so the smallest result is `< 0.01`.
+QString displayLatency(double ms);
 
 } // namespace dynakv::admin
