@@ -27,7 +27,6 @@ private Q_SLOTS:
     void lastPossibleTabAsksFirst();
     void namesAreThoseOfTheProgram();
     void headerRenamesAndDuplicates();
-    void shots(); // TMP
 
 private:
     QByteArray titles()
@@ -191,32 +190,5 @@ void ValueTabsTest::headerRenamesAndDuplicates()
     QCOMPARE(rest().value("a"), "1");
 }
 
-// TMP-BEGIN
-void ValueTabsTest::shots()
-{
-    if (!qEnvironmentVariableIsSet("SHOTS"))
-        return;
-    Theme theme(*qApp);
-    write("redis/0/session:8f3a2b7c-long-name", R"({"user":"ada","visits":3})");
-    m_driver->type(QStringLiteral("11"));
-    click("b", "2");
-    m_driver->press("newTabButton");
-    show("redis/0/session:8f3a2b7c-long-name", R"({"user":"ada","visits":3})");
-    for (const char *name : {"light", "dark"}) {
-        theme.apply(*themeFromName(QLatin1String(name)));
-        for (const int width : {1024, 1700}) {
-            m_driver->window().resize(width, 640);
-            QTest::qWait(400);
-            m_driver->window().grab().save(qEnvironmentVariable("SHOTS") + QLatin1String(name) +
-                                           QString::number(width) + QStringLiteral(".png"));
-        }
-        m_driver->press("expiryButton");
-        QTest::qWait(300);
-        QApplication::activePopupWidget()->grab().save(
-            qEnvironmentVariable("SHOTS") + QLatin1String(name) + QStringLiteral("pop.png"));
-        QApplication::activePopupWidget()->close();
-    }
-}
-// TMP-END
 QTEST_MAIN(ValueTabsTest)
 #include "tst_value_tabs.moc"
