@@ -19,9 +19,9 @@ constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl",
 constexpr ParameterNames kPostNames{"k64", "add",        "min",     "max", "ttl",
                                     "w",   "durability", "timeout", "node"};
 constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout", "node"};
-constexpr ParameterNames kListNames{"prefix",  "delimiter",    "from",   "after",    "limit",
-                                    "reverse", "values",       "search", "majority", "history",
-                                    "node",    "value_search", "partial"};
+constexpr ParameterNames kListNames{"prefix",  "delimiter",    "from",    "after",    "limit",
+                                    "reverse", "values",       "search",  "majority", "history",
+                                    "node",    "value_search", "partial", "kind"};
 constexpr ParameterNames kHistoryNames{"key", "prefix", "values", "limit", "after", "node"};
 constexpr ParameterNames kEraseNames{"key", "prefix", "after", "timeout", "node"};
 constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",

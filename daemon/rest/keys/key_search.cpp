@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/key_search.h"
 
+#include "shared/text/collection.h"
 #include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
 
 #include <QString>
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::rest {
 
@@ -21,6 +23,13 @@ static QByteArray withoutEscapes(const QByteArray &json)
         plain += text::fromJsonString(json.sliced(at, end - at)).value_or("") + '"';
     }
     return plain + json.sliced(end);
+}
+
+static bool hasKind(const QByteArray &contentType, const QByteArray &kind)
+{
+    if (const auto collection = text::collectionKindOf(contentType))
+        return QByteArrayView(kind) == text::redisTypeOf(*collection);
+    return kind == "string" || kind == (contentType.isEmpty() ? "json" : "raw");
 }
 
 SearchPattern::SearchPattern(const QByteArray &pattern)
@@ -52,22 +61,32 @@ bool SearchPattern::isIn(const QByteArray &text) const
     return true;
 }
 
-KeySearch::KeySearch(const QByteArray &inName, const QByteArray &inValue, int limit)
+KeySearch::KeySearch(const QByteArray &inName, const QByteArray &inValue, QByteArray kind,
+                     int limit)
     : m_inName(inName)
     , m_inValue(inValue)
-    , m_readsValues(!inValue.isEmpty())
+    , m_kind(std::move(kind))
+    , m_searchesValues(!inValue.isEmpty())
     , m_limit(limit)
 {
 }
 
+bool KeySearch::isKind(const QByteArray &name)
+{
+    return QByteArrayList{"json", "raw", "string", "hash", "list", "set", "zset"}.contains(name);
+}
+
 bool KeySearch::matches(const QByteArray &key, const ReadLive &readLive)
 {
-    if (!m_readsValues)
+    if (!m_searchesValues && m_kind.isEmpty())
         return m_inName.isIn(key);
     const auto record = readLive(key);
     m_valueBytes += record ? record->value.size() : 0;
-    if (!record || !m_inName.isIn(key))
+    if (!record || !m_inName.isIn(key) ||
+        (!m_kind.isEmpty() && !hasKind(record->contentType, m_kind)))
         return false;
+    if (!m_searchesValues)
+        return true;
     const bool hasEscapes = record->contentType.isEmpty() && record->value.contains('\\');
     return m_inValue.isIn(record->value) ||
            (hasEscapes && m_inValue.isIn(withoutEscapes(record->value)));

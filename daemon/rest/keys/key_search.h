@@ -29,7 +29,7 @@ private:
     std::vector<std::boyer_moore_searcher<const char *>> m_searchers; ///< They point into m_parts.
 };
 
-/// Finds keys by parts of their names or values, for one page of `GET /v1/keys`.
+/// Finds keys by parts of their names or values, or by their kind, for one page of `GET /v1/keys`.
 ///
 /// There is no index. The caller passes one plain listing after the other until add() has enough.
 class KeySearch
@@ -40,11 +40,14 @@ public:
     /// For the same reason, a page ends when so many bytes of values have been searched.
     static constexpr qint64 kValueBytesMax = qint64{1} << 20;
 
-    /// An empty pattern matches everything. The page gets at most \a limit keys.
-    KeySearch(const QByteArray &inName, const QByteArray &inValue, int limit);
+    /// An empty pattern or kind matches everything. The page gets at most \a limit keys.
+    KeySearch(const QByteArray &inName, const QByteArray &inValue, QByteArray kind, int limit);
+
+    /// Returns whether \a name is a kind that a search can ask for.
+    static bool isKind(const QByteArray &name);
 
     /// Searches \a listing. Returns whether the listing that follows it is needed too. A search in
-    /// values calls \a readLive once for each key, in order.
+    /// values or for a kind calls \a readLive once for each key, in order.
     bool add(const table::Listing &listing, const ReadLive &readLive);
 
     /// Returns the matching keys. `lastRow` is the last key that was read.
@@ -56,7 +59,8 @@ private:
 
     SearchPattern m_inName;
     SearchPattern m_inValue;
-    bool m_readsValues;
+    QByteArray m_kind;
+    bool m_searchesValues;
     int m_limit;
     table::Listing m_found;
     qint64 m_searched = 0;

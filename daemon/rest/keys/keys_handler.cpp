@@ -35,13 +35,15 @@ struct ListRequest
     bool hasValues = false;
     QByteArray search = {};
     QByteArray valueSearch = {};
+    QByteArray kind = {};
     bool mayBePartial = false;
     bool isStale = false;       ///< The page may lack acknowledged writes.
     qint64 withoutMajority = 0; ///< With `majority`: the partitions that had no majority.
     qint64 unread = 0;          ///< The partitions that no member has listed.
     qint64 differing = 0;       ///< With `majority`: the keys on which its members differ.
 
-    [[nodiscard]] bool isSearch() const { return !search.isEmpty() || !valueSearch.isEmpty(); }
+    [[nodiscard]] bool looksAtValues() const { return !valueSearch.isEmpty() || !kind.isEmpty(); }
+    [[nodiscard]] bool isSearch() const { return !search.isEmpty() || looksAtValues(); }
 };
 
 /// Reads the parameters of a listing, except `after`.
@@ -84,6 +86,10 @@ base::Result<ListRequest> readListRequest(const Query &query)
             return {base::ErrorCode::Invalid, QByteArray("The parameter '") + name +
                                                   "' is too long: it may have 1024 bytes."};
     }
+    request.kind = query.value("kind").value_or(QByteArray());
+    if (!request.kind.isEmpty() && !KeySearch::isKind(request.kind))
+        return {base::ErrorCode::Invalid,
+                "'kind' must be json, raw, string, hash, list, set or zset."};
     if (request.isSearch() && !request.list.delimiter.isEmpty())
         return {base::ErrorCode::Invalid, "A search cannot be used with 'delimiter'."};
     if (*isMajority && (*isReversed || request.isSearch() || !request.list.delimiter.isEmpty()))
@@ -104,6 +110,7 @@ QByteArray linkToNext(const ListRequest &request, const QByteArray &next)
     add("from", request.list.from);
     add("search", request.search);
     add("value_search", request.valueSearch);
+    add("kind", request.kind);
     if (request.mayBePartial)
         link += "partial=true&";
     if (request.list.order == table::Order::Descending)
@@ -164,7 +171,7 @@ HttpResponse listedResponse(const ListRequest &request, const core::ListedPage &
     if (!request.isSearch())
         return pageResponse(request, page.listing,
                             request.hasValues ? readFrom(page.values) : ReadLive(), eventId);
-    KeySearch search(request.search, request.valueSearch, request.list.limit);
+    KeySearch search(request.search, request.valueSearch, request.kind, request.list.limit);
     search.add(page.listing, readFrom(page.values));
     QSet<QByteArray> found;
     for (const table::ListedKey &row : search.found().keys)
@@ -321,7 +328,7 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
         return listFromMajority(*parameters, list, eventId, context);
     if (!view->listsAlone(context.coordinator.monoMs())) {
         return Pending<core::ListingRequest>{
-            {list, parameters->hasValues || !parameters->valueSearch.isEmpty(),
+            {list, parameters->hasValues || parameters->looksAtValues(),
              base::limits::kRequestTimeoutMsDefault, parameters->mayBePartial},
             [parameters = *parameters, hasAllKeys, eventId,
              &context](const core::ListingOutcome &outcome) {
@@ -343,7 +350,8 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
     const ReadLive shownValues = parameters->hasValues ? readLive : ReadLive();
     if (!parameters->isSearch())
         return pageResponse(*parameters, context.table.list(list), shownValues, eventId);
-    KeySearch search(parameters->search, parameters->valueSearch, parameters->list.limit);
+    KeySearch search(parameters->search, parameters->valueSearch, parameters->kind,
+                     parameters->list.limit);
     while (search.add(context.table.list(list), readLive))
         list.after = search.found().lastRow;
     return pageResponse(*parameters, search.found(), shownValues, eventId, search.searched());
