@@ -1,15 +1,53 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/dialogs/command_palette.h"
 
+#include "admin-gui/models/key_suggestions.h"
+#include "admin-gui/session/session.h"
 #include "admin-gui/widgets/parts.h"
 
 #include <QDialog>
+#include <QLabel>
 #include <QLineEdit>
 #include <QMenu>
 #include <QShortcut>
 #include <QTreeWidget>
 
+#include <memory>
+
 namespace dynakv::admin {
+
+namespace {
+
+/// The order of the rows.
+enum class PaletteRank : quint8 { CommandThatBegins, Command, Key, DisabledCommand };
+constexpr int kPaletteKeyRole = Qt::UserRole + 1;
+
+} // namespace
+
+static void insertByRank(QTreeWidget *list, QTreeWidgetItem *row, PaletteRank rank)
+{
+    row->setData(1, Qt::UserRole, static_cast<int>(rank));
+    int at = list->topLevelItemCount();
+    while (at > 0 &&
+           list->topLevelItem(at - 1)->data(1, Qt::UserRole).toInt() > static_cast<int>(rank))
+        --at;
+    list->insertTopLevelItem(at, row);
+}
+
+/// Adds those of \a keys that have no row yet. The user's choice of a row stays.
+static void addKeyRows(QTreeWidget *list, const QByteArrayList &keys)
+{
+    qsizetype shown = 0;
+    for (int i = 0; i < list->topLevelItemCount(); ++i)
+        shown += list->topLevelItem(i)->data(0, kPaletteKeyRole).isValid() ? 1 : 0;
+    for (const QByteArray &key : keys.mid(shown)) {
+        auto *row = new QTreeWidgetItem({displayName(key), Place::of(key).title()});
+        row->setData(0, kPaletteKeyRole, key);
+        insertByRank(list, row, PaletteRank::Key);
+    }
+    if (!list->currentItem() || list->currentItem()->isDisabled())
+        list->setCurrentItem(list->topLevelItem(0));
+}
 
 /// Adds the commands that match \a typed. Those that are not possible now come last, in grey.
 static void addCommands(QTreeWidget *list, const QWidget *menu, const QString &title, QString typed)
@@ -29,38 +67,56 @@ static void addCommands(QTreeWidget *list, const QWidget *menu, const QString &t
                                     << action->shortcut().toString(QKeySequence::NativeText));
             row->setData(0, Qt::UserRole, QVariant::fromValue(action));
             row->setDisabled(!action->isEnabled());
-            // Possible commands come first, and among them those that begin with the text.
             const bool begins = QString(text).remove(u' ').startsWith(typed, Qt::CaseInsensitive);
-            const int rank = !action->isEnabled() ? 2 : begins ? 0 : 1;
-            row->setData(1, Qt::UserRole, rank);
-            int at = list->topLevelItemCount();
-            while (at > 0 && list->topLevelItem(at - 1)->data(1, Qt::UserRole).toInt() > rank)
-                --at;
-            list->insertTopLevelItem(at, row);
+            const PaletteRank rank = begins ? PaletteRank::CommandThatBegins : PaletteRank::Command;
+            insertByRank(list, row, action->isEnabled() ? rank : PaletteRank::DisabledCommand);
         }
     }
 }
 
-void openCommandPalette(QWidget *menus)
+void openCommandPalette(QWidget *menus, Session &session,
+                        const std::function<void(const QByteArray &)> &openKey)
 {
     auto *dialog = new QDialog(menus->window());
     dialog->setAttribute(Qt::WA_DeleteOnClose);
-    dialog->setWindowTitle(QDialog::tr("Commands"));
-    QLineEdit *field = newField("command", QDialog::tr("Type a command"), dialog);
-    QTreeWidget *list =
-        newList("commands", {QDialog::tr("Command"), QDialog::tr("Shortcut")}, dialog);
-    fillBox(new QVBoxLayout(dialog), QMargins() + space::kMedium, space::kSmall, {field, list});
-    const auto fill = [=] {
+    dialog->setWindowTitle(QDialog::tr("Commands and keys"));
+    QLineEdit *field =
+        newField("command", QDialog::tr("Type a command or the name of a key"), dialog);
+    QTreeWidget *list = newList(
+        "commands", {QDialog::tr("Command or key"), QDialog::tr("Shortcut or place")}, dialog);
+    list->setTextElideMode(Qt::ElideMiddle);
+    QLabel *remark = named(newHelpLabel({}, dialog), "commandRemark", "muted");
+    fillBox(new QVBoxLayout(dialog), QMargins() + space::kMedium, space::kSmall,
+            {field, list, remark});
+    auto *suggestions = new KeySuggestions(session, dialog);
+    // Enter was pressed while there was no row, so it is meant for the first key.
+    const auto isEnterPending = std::make_shared<bool>(false);
+    const auto fill = [=, &session] {
+        *isEnterPending = false;
+        remark->hide();
         list->clear();
         addCommands(list, menus, {}, field->text());
         list->setCurrentItem(list->topLevelItem(0));
+        suggestions->find(session.place(), session.isOpen() ? field->text() : QString());
     };
     const auto run = [=] {
-        if (!dialog->isVisible() || !list->currentItem() || list->currentItem()->isDisabled())
+        const QTreeWidgetItem *row = list->currentItem();
+        *isEnterPending = list->topLevelItemCount() == 0;
+        if (!dialog->isVisible() || !row || row->isDisabled())
             return;
         dialog->accept();
-        list->currentItem()->data(0, Qt::UserRole).value<QAction *>()->trigger();
+        if (const QVariant key = row->data(0, kPaletteKeyRole); key.isValid())
+            openKey(key.toByteArray());
+        else
+            row->data(0, Qt::UserRole).value<QAction *>()->trigger();
     };
+    QObject::connect(suggestions, &KeySuggestions::grew, dialog, [=] {
+        addKeyRows(list, suggestions->keys());
+        remark->setText(suggestions->remark());
+        remark->setVisible(!suggestions->remark().isEmpty());
+        if (*isEnterPending)
+            run();
+    });
     for (const int step : {-1, 1})
         new QShortcut(step < 0 ? Qt::Key_Up : Qt::Key_Down, dialog, dialog, [=] {
             if (QTreeWidgetItem *item = list->topLevelItem(list->currentIndex().row() + step))

@@ -3,9 +3,15 @@
 
 #include <QWidget>
 
+#include <functional>
+
 namespace dynakv::admin {
 
-/// Lists all commands of \a menus with their shortcuts, and runs the chosen one.
-void openCommandPalette(QWidget *menus);
+class Session;
+
+/// Lists the commands of \a menus with their shortcuts, and runs the chosen one. Also finds the
+/// keys of \a session by their names, and passes the chosen one to \a openKey.
+void openCommandPalette(QWidget *menus, Session &session,
+                        const std::function<void(const QByteArray &)> &openKey);
 
 } // namespace dynakv::admin

@@ -8,11 +8,15 @@ dynakv_library(dynakv_admin_models
         folder.h folder.cpp
         folder_model.h folder_model.cpp folder_cells.cpp
         key_filter.h key_filter.cpp
+        key_finder.h key_finder.cpp
         key_kind.h key_kind.cpp
         key_model.h key_model.cpp
         key_rows.h key_rows.cpp
+        key_selector.h
+        key_suggestions.h key_suggestions.cpp
         member_model.h member_model.cpp
         place.h place.cpp
+        place_keys.h place_keys.cpp
         plan_model.h plan_model.cpp
         sorted_keys.h sorted_keys.cpp
         value_edit.h value_edit.cpp value_update.cpp

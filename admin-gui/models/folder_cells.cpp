@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/folder_model.h"
+#include "admin-gui/models/place.h"
 
 #include <algorithm>
 
@@ -81,14 +82,39 @@ std::optional<KeyRange> FolderModel::rangeIfPartial() const
     return KeyRange{prefix(), {}, count, !hasAll};
 }
 
-QString FolderModel::summary() const
+/// Returns the number of all keys for the user, and whether it is an estimate.
+std::pair<qint64, bool> FolderModel::shownTotal() const
 {
     const auto [count, hasAll] = countKeys();
     const auto isEstimated = [](const auto &row) {
         return row.folder() && row.folder()->isEstimated;
     };
-    return std::ranges::any_of(m_root.rows, isEstimated) ? displayKeyCount(m_root.keyCount, true)
-                                                         : displayKeyCount(count, !hasAll);
+    return std::ranges::any_of(m_root.rows, isEstimated) ? std::pair(m_root.keyCount, true)
+                                                         : std::pair(count, !hasAll);
+}
+
+/// Returns the number of keys in the folder of \a row. A node estimates each folder by itself, so
+/// an estimate is cut to the number that is shown for the folder around it.
+qint64 FolderModel::shownCount(const Folder &parent, const FolderRow &row) const
+{
+    const base::api::PrefixEntry &entry = *row.folder();
+    if (!entry.isEstimated)
+        return entry.count;
+    const Folder *outer = parent.parent;
+    const qint64 most = outer ? shownCount(*outer, outer->rows[outer->rowTowards(parent.prefix)])
+                              : shownTotal().first;
+    const qint64 rounded = roundedEstimate(std::min(entry.count, most));
+    // Rounding must not take it above the other number again.
+    qint64 unit = 1;
+    while (most / unit >= 100)
+        unit *= 10;
+    return rounded <= most ? rounded : most - (most % unit);
+}
+
+QString FolderModel::summary() const
+{
+    const auto [count, isEstimated] = shownTotal();
+    return displayKeyCount(count, isEstimated);
 }
 
 QModelIndex FolderModel::index(int row, int column, const QModelIndex &parent) const
@@ -148,8 +174,9 @@ QVariant FolderModel::data(const QModelIndex &index, int role) const
     // Rows do not repeat the prefix of their folder, except for a key that equals the prefix.
     const bool isShort = folder.parent && row->name().size() > folder.prefix.size();
     if (role == Qt::DisplayRole && index.column() == KeyColumn)
-        return displayKey(row->shownName().sliced(isShort ? folder.prefix.size() : 0));
-    return row->key() ? cell(*row->key(), index.column(), role) : folderCell(*row, role);
+        return isShort ? displayKey(row->shownName().sliced(folder.prefix.size()))
+                       : displayName(row->shownName());
+    return row->key() ? cell(*row->key(), index.column(), role) : folderCell(folder, *row, role);
 }
 
 /// Fetches the next page later, because a view must not get new rows while it paints.
@@ -161,10 +188,10 @@ void FolderModel::fetchNextPageSoon(const Folder &folder) const
     m_fetchTimer.start();
 }
 
-QVariant FolderModel::folderCell(const FolderRow &row, int role) const
+QVariant FolderModel::folderCell(const Folder &parent, const FolderRow &row, int role) const
 {
     const base::api::PrefixEntry &entry = *row.folder();
-    const qint64 keys = entry.isEstimated ? roundedEstimate(entry.count) : entry.count;
+    const qint64 keys = shownCount(parent, row);
     const QString count = displayKeyCount(keys, entry.isEstimated);
     switch (role) {
     case RangeRole:
@@ -172,11 +199,11 @@ QVariant FolderModel::folderCell(const FolderRow &row, int role) const
     case IconRole:
         return QByteArray("folder");
     case CountRole:
-        return entry.isEstimated ? displayEstimate(entry.count) : displayCount(entry.count);
+        return entry.isEstimated ? displayEstimate(keys) : displayCount(keys);
     case Qt::AccessibleTextRole:
-        return tr("folder %1, %2").arg(displayKey(row.shownName()), count);
+        return tr("folder %1, %2").arg(displayName(row.shownName()), count);
     case Qt::ToolTipRole:
-        return toolTipOf(tr("%1\n%2").arg(displayKey(row.shownName()), count));
+        return toolTipOf(tr("%1\n%2").arg(displayName(row.shownName()), count));
     default:
         return {};
     }

@@ -3,8 +3,6 @@
 
 #include "shared/base/limits.h"
 
-#include <QRegularExpression>
-
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -70,14 +68,6 @@ void FolderModel::setDelimiter(const QByteArray &delimiter)
     m_delimiter = delimiter;
 }
 
-QByteArray FolderModel::delimiterIn(const QByteArray &prefix) const
-{
-    static const QRegularExpression redisDatabase(QStringLiteral("^redis/[0-9]+/"));
-    const bool isRedis =
-        m_delimiter == "/" && redisDatabase.match(QString::fromLatin1(prefix)).hasMatch();
-    return isRedis ? QByteArray(":") : m_delimiter;
-}
-
 void FolderModel::open(const QModelIndex &folder)
 {
     const auto prefix = folderAt(folder);
@@ -108,7 +98,7 @@ void FolderModel::close(const QModelIndex &folder)
 void FolderModel::fetchRows(Folder &folder, const QByteArray &from, int limit)
 {
     ++folder.requests;
-    fetch({folder.prefix, from, {}, limit, delimiterIn(folder.prefix)},
+    fetch({folder.prefix, from, {}, limit, m_delimiter},
           [this, prefix = folder.prefix, from](const base::api::KeyPage *page) {
               Folder *requested = openFolder(prefix);
               if (!requested)
@@ -146,7 +136,7 @@ void FolderModel::findJoinSoon(const QByteArray &name) const
 void FolderModel::findJoin(const QByteArray &name, const QByteArray &inner)
 {
     m_isJoining = true;
-    fetch({inner, {}, {}, 2, delimiterIn(inner)}, [=, this](const base::api::KeyPage *page) {
+    fetch({inner, {}, {}, 2, m_delimiter}, [=, this](const base::api::KeyPage *page) {
         const QByteArray deeper = page ? onlyFolderIn(*page) : QByteArray();
         if (deeper.startsWith(inner) && deeper != inner)
             return findJoin(name, deeper);
@@ -228,10 +218,9 @@ void FolderModel::refreshAround(const QByteArray &key)
     // Before the first page is loaded, a later row would leave a gap.
     for (Folder *folder = hasAnswer() ? &m_root : nullptr;
          folder && key.startsWith(folder->prefix);) {
-        const QByteArray delimiter = delimiterIn(folder->prefix);
-        const qsizetype at = key.indexOf(delimiter, folder->prefix.size());
-        const bool isInside = at >= 0 && !delimiter.isEmpty();
-        fetchRows(*folder, isInside ? key.first(at + delimiter.size()) : key, 1);
+        const qsizetype at = key.indexOf(m_delimiter, folder->prefix.size());
+        const bool isInside = at >= 0 && !m_delimiter.isEmpty();
+        fetchRows(*folder, isInside ? key.first(at + m_delimiter.size()) : key, 1);
         const std::size_t row = folder->rowTowards(key);
         Folder *inner = row < folder->rows.size() ? folder->rows[row].content.get() : nullptr;
         if (inner && inner->prefix != folder->rows[row].name())

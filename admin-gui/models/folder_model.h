@@ -31,9 +31,6 @@ public:
     /// Drops all rows if the delimiter changes.
     void setDelimiter(const QByteArray &delimiter);
     [[nodiscard]] const QByteArray &delimiter() const { return m_delimiter; }
-    /// Returns the delimiter inside the folder \a prefix. Where it is `/`, the keys of a Redis
-    /// database are still grouped at `:`.
-    [[nodiscard]] QByteArray delimiterIn(const QByteArray &prefix) const;
     void clear() override;
     void refreshVisible(const QModelIndexList &rows) override;
     void refreshAround(const QByteArray &key) override;
@@ -81,7 +78,9 @@ private:
     /// Returns null for the last row if it stands for the keys that are not loaded.
     [[nodiscard]] static const FolderRow *rowAt(const QModelIndex &index);
     void fetchNextPageSoon(const Folder &folder) const;
-    [[nodiscard]] QVariant folderCell(const FolderRow &row, int role) const;
+    [[nodiscard]] QVariant folderCell(const Folder &parent, const FolderRow &row, int role) const;
+    [[nodiscard]] qint64 shownCount(const Folder &parent, const FolderRow &row) const;
+    [[nodiscard]] std::pair<qint64, bool> shownTotal() const;
     [[nodiscard]] QVariant restCell(const Folder &folder, int role) const;
 
     QByteArray m_delimiter = ":";

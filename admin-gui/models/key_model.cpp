@@ -30,7 +30,7 @@ void KeyModel::clear()
     m_segments.clear();
     m_fetchQueue.clear();
     m_nextCursor.clear();
-    m_search.clear();
+    m_selector = {};
     m_totalEstimate = m_searched = 0;
     m_isActive = m_isComplete = m_isFetchingNextPage = m_hasNextPageFailed = false;
     reindex();
@@ -38,21 +38,13 @@ void KeyModel::clear()
     Q_EMIT progressed();
 }
 
-void KeyModel::search(const QByteArray &prefix, const QByteArray &text, bool isInValues)
+void KeyModel::select(const KeySelector &selector)
 {
     clear();
-    restart(prefix);
-    m_search = text;
-    m_isInValues = isInValues;
+    restart(selector.query().prefix);
+    m_selector = selector;
     m_isActive = true;
     fetchNextPage();
-}
-
-client::ListQuery KeyModel::queryFor(const QByteArray &prefix) const
-{
-    client::ListQuery query{.prefix = prefix, .limit = kPageRows};
-    (m_isInValues ? query.valueSearch : query.search) = m_search;
-    return query;
 }
 
 void KeyModel::retry()
@@ -84,7 +76,8 @@ void KeyModel::fetchNextPage()
         return;
     m_isFetchingNextPage = true;
     Q_EMIT progressed();
-    client::ListQuery query = queryFor(prefix());
+    client::ListQuery query = m_selector.query();
+    query.limit = kPageRows;
     query.after = m_nextCursor;
     fetch(query, [this](const KeyPage *page) {
         m_isFetchingNextPage = false;
@@ -134,7 +127,9 @@ void KeyModel::appendHits(const KeyPage &page)
     reindex();
     const int before = rowCount();
     Entries hits = m_segments[0].entries;
-    hits.insert(hits.end(), page.keys.begin(), page.keys.end());
+    std::ranges::copy_if(page.keys, std::back_inserter(hits), [this](const KeyEntry &each) {
+        return m_selector.names.matches(each.key);
+    });
     merge(0, std::move(hits));
     if (rowCount() / kPageRows == before / kPageRows)
         fetchNextPage();
@@ -142,7 +137,10 @@ void KeyModel::appendHits(const KeyPage &page)
 
 void KeyModel::refreshHit(const QByteArray &key)
 {
-    client::ListQuery query = queryFor(key);
+    if (!m_selector.names.matches(key))
+        return;
+    client::ListQuery query = m_selector.query();
+    query.prefix = key;
     query.limit = 1;
     fetch(query, [this, key](const KeyPage *page) {
         if (!page || (!m_isComplete && rowOf(key) < 0))

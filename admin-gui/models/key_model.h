@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/models/key_rows.h"
+#include "admin-gui/models/key_selector.h"
 
 #include <QTimer>
 
@@ -24,14 +25,11 @@ public:
 
     explicit KeyModel(KeySource &source, QObject *parent = nullptr);
 
-    void setPrefix(const QByteArray &prefix) override { search(prefix, {}); }
-    /// Lists the keys that contain \a text, or with \a isInValues those whose values do. They are
-    /// one segment, which is not reloaded as a whole.
-    void search(const QByteArray &prefix, const QByteArray &text, bool isInValues = false);
-    [[nodiscard]] bool isInValues() const { return isSearch() && m_isInValues; }
-    /// Returns the query for the keys of \a prefix that the search finds.
-    [[nodiscard]] client::ListQuery queryFor(const QByteArray &prefix) const;
-    [[nodiscard]] bool isSearch() const { return !m_search.isEmpty(); }
+    void setPrefix(const QByteArray &prefix) override { select({KeyFilter::under(prefix)}); }
+    /// Lists the keys of \a selector. The hits of a search are one segment, which is not reloaded
+    /// as a whole.
+    void select(const KeySelector &selector);
+    [[nodiscard]] bool isSearch() const { return m_selector.isSearch(); }
     void clear() override;
     void refreshVisible(const QModelIndexList &rows) override;
     /// Reloads the pages of these rows. The rows stay until the answer arrives.
@@ -95,8 +93,7 @@ private:
     std::vector<Segment> m_segments;
     std::vector<int> m_starts; ///< The first row of each segment, and the row count at the end.
     QByteArray m_nextCursor;
-    QByteArray m_search;
-    bool m_isInValues = false;
+    KeySelector m_selector;
     qint64 m_searched = 0; ///< Keys that the search has read so far.
     bool m_isActive = false;
     bool m_isComplete = false;

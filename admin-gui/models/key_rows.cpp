@@ -32,11 +32,17 @@ QString displayRanges(const std::vector<KeyRange> &ranges)
         count += range.count;
     const QString keys =
         displayKeyCount(count, std::ranges::any_of(ranges, &KeyRange::isEstimated));
-    const QString name = displayKey(ranges[0].name);
-    return ranges.size() > 1      ? keys
-           : name.isEmpty()       ? tr("everything (%1)").arg(keys)
-           : ranges[0].isFolder() ? tr("%1 under %2").arg(keys, name)
-                                  : tr("“%1”").arg(name);
+    if (ranges.size() > 1)
+        return keys;
+    const QString name = displayName(ranges[0].name);
+    const auto database = Place::of(ranges[0].name).database();
+    const QString where = database ? tr(" in database %1").arg(*database) : QString();
+    if (!ranges[0].isFolder())
+        return tr("“%1”%2").arg(name, where);
+    if (name.isEmpty())
+        return tr("everything%1 (%2)")
+            .arg(database ? where : tr(" outside of Redis databases"), keys);
+    return tr("%1 under %2%3").arg(keys, name, where);
 }
 
 KeyRows::KeyRows(KeySource &source, QObject *parent)
@@ -108,7 +114,7 @@ QVariant KeyRows::cell(const KeyEntry &entry, int column, int role) const
     switch (role) {
     case Qt::DisplayRole:
         if (column == KeyColumn)
-            return displayKey(entry.key);
+            return displayName(entry.key);
         if (column == ValueColumn)
             return m_source.previewOf(entry).text;
         if (column == SizeColumn)
@@ -118,7 +124,7 @@ QVariant KeyRows::cell(const KeyEntry &entry, int column, int role) const
         return displayAge(entry.updatedAtMs, nowMs);
     case Qt::ToolTipRole:
         if (column == KeyColumn)
-            return toolTipOf(displayKey(entry.key)); // The key may be too long for the column.
+            return toolTipOf(displayName(entry.key)); // The key may be too long for the column.
         if (column == ValueColumn)
             return toolTipOf(displaySize(entry.size) + u'\n' + m_source.previewOf(entry).text);
         if (column == ExpiresColumn && entry.expiresAtMs)
@@ -126,6 +132,14 @@ QVariant KeyRows::cell(const KeyEntry &entry, int column, int role) const
         return column == UpdatedColumn ? displayTime(entry.updatedAtMs) : QVariant();
     case IconRole:
         return QByteArray(m_source.previewOf(entry).icon);
+    case KindRole: {
+        const auto kind = m_source.previewOf(entry).kind;
+        return kind ? QVariant::fromValue(*kind) : QVariant();
+    }
+    case Qt::AccessibleDescriptionRole: {
+        const auto kind = m_source.previewOf(entry).kind;
+        return kind && column == KeyColumn ? titleOf(*kind) : QString();
+    }
     case KeyRole:
         return entry.key;
     case RangeRole:

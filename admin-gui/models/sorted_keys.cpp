@@ -26,10 +26,9 @@ void SortedKeys::clear()
     Q_EMIT progressed();
 }
 
-void SortedKeys::load(const client::ListQuery &query, Column column, Qt::SortOrder order)
+void SortedKeys::load(const KeySelector &selector, Column column, Qt::SortOrder order)
 {
-    m_query = query;
-    m_query.limit = base::limits::kPageKeysMax;
+    m_selector = selector;
     m_column = column;
     m_order = order;
     reload();
@@ -37,7 +36,7 @@ void SortedKeys::load(const client::ListQuery &query, Column column, Qt::SortOrd
 
 void SortedKeys::reload()
 {
-    restart(m_query.prefix);
+    restart(m_selector.query().prefix);
     m_loaded.clear();
     m_loadedBytes = m_unread = 0;
     m_isLoading = true;
@@ -47,13 +46,14 @@ void SortedKeys::reload()
 
 void SortedKeys::refreshAround(const QByteArray &key)
 {
-    if (key.startsWith(m_query.prefix))
+    if (m_selector.names.matches(key))
         reload();
 }
 
 void SortedKeys::loadPage(const QByteArray &after)
 {
-    client::ListQuery query = m_query;
+    client::ListQuery query = m_selector.query();
+    query.limit = base::limits::kPageKeysMax;
     query.after = after;
     if (m_column == ValueColumn)
         return fetchValues(query, [this](const client::ValuePage *page) {
@@ -78,6 +78,8 @@ void SortedKeys::loadPage(const QByteArray &after)
 /// Numbers come before other values, and keys that never expire come last.
 void SortedKeys::add(const base::api::KeyEntry &entry, const QString &valueText)
 {
+    if (!m_selector.names.matches(entry.key))
+        return;
     constexpr double last = std::numeric_limits<double>::infinity();
     bool isNumber = false;
     const double number = valueText.toDouble(&isNumber);
@@ -89,8 +91,7 @@ void SortedKeys::add(const base::api::KeyEntry &entry, const QString &valueText)
 
 void SortedKeys::goOn(const QByteArray &next, qint64 totalEstimate)
 {
-    const bool isSearch = !m_query.search.isEmpty() || !m_query.valueSearch.isEmpty();
-    if (std::max(isSearch ? 0 : totalEstimate, qint64(m_loaded.size())) > kKeysMax)
+    if (std::max(m_selector.isSearch() ? 0 : totalEstimate, qint64(m_loaded.size())) > kKeysMax)
         return stop(tr("At most %1 can be sorted. Choose a smaller folder.")
                         .arg(displayKeyCount(kKeysMax)));
     if (m_loadedBytes > kValueBytesMax)
@@ -130,8 +131,8 @@ QModelIndex SortedKeys::indexTowards(const QByteArray &key) const
 QString SortedKeys::summary() const
 {
     const QString keys = displayKeyCount(rowCount());
-    return m_query.prefix.isEmpty() ? keys
-                                    : tr("%1 under %2").arg(keys, displayKey(m_query.prefix));
+    const QString name = displayName(prefix());
+    return name.isEmpty() ? keys : tr("%1 under %2").arg(keys, name);
 }
 
 QModelIndex SortedKeys::index(int row, int column, const QModelIndex &parent) const

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/models/key_rows.h"
+#include "admin-gui/models/key_selector.h"
 
 namespace dynakv::admin {
 
@@ -18,15 +19,18 @@ public:
 
     explicit SortedKeys(KeySource &source, QObject *parent = nullptr);
 
-    /// Loads the keys of \a query.
-    void load(const client::ListQuery &query, Column column, Qt::SortOrder order);
+    /// Loads the keys of \a selector.
+    void load(const KeySelector &selector, Column column, Qt::SortOrder order);
     /// Loads them again. The old rows stay until all pages have arrived.
     void reload();
-    [[nodiscard]] const client::ListQuery &query() const { return m_query; }
+    [[nodiscard]] const KeySelector &selector() const { return m_selector; }
     [[nodiscard]] Column column() const { return m_column; }
     [[nodiscard]] Qt::SortOrder order() const { return m_order; }
 
-    void setPrefix(const QByteArray &prefix) override { load({prefix}, m_column, m_order); }
+    void setPrefix(const QByteArray &prefix) override
+    {
+        load({KeyFilter::under(prefix)}, m_column, m_order);
+    }
     void clear() override;
     void refreshVisible(const QModelIndexList &) override {}
     void refreshAround(const QByteArray &key) override;
@@ -54,7 +58,7 @@ private:
     void goOn(const QByteArray &next, qint64 totalEstimate);
     void stop(const QString &why);
 
-    client::ListQuery m_query;
+    KeySelector m_selector;
     Column m_column = KeyColumn;
     Qt::SortOrder m_order = Qt::AscendingOrder;
     std::vector<Row> m_rows;

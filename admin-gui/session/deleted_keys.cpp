@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/session/deleted_keys.h"
 
+#include "admin-gui/models/key_filter.h"
 #include "shared/client/result_reader.h"
 
 namespace dynakv::admin {
@@ -9,7 +10,7 @@ namespace {
 struct DeletedKeySearch
 {
     client::RestClient *client = nullptr;
-    QByteArray text = {};
+    KeyFilter filter = KeyFilter();
     QObject *context = nullptr;
     std::function<void(const client::HistoryEntry &)> found = {};
     client::HistoryQuery query = {};
@@ -28,14 +29,14 @@ struct DeletedKeySearch
     {
         for (const client::HistoryEntry &entry : page.entries) {
             const bool isNewest = std::exchange(lastKey, entry.key) != entry.key;
-            if (isNewest && entry.isDelete && entry.key.toLower().contains(text.toLower()))
+            if (isNewest && entry.isDelete && filter.matches(entry.key))
                 return found(entry);
         }
-        if (--pagesLeft == 0 || (page.next.isEmpty() && query.name.isEmpty()))
+        if (--pagesLeft == 0 || (page.next.isEmpty() && query.name == filter.place().prefix()))
             return;
         query.after = page.next;
         if (page.next.isEmpty())
-            query.name.clear();
+            query.name = filter.place().prefix();
         readPage();
     }
 };
@@ -45,8 +46,11 @@ struct DeletedKeySearch
 void findDeletedKey(client::RestClient &client, const QByteArray &text, QObject *context,
                     const std::function<void(const client::HistoryEntry &)> &found)
 {
-    DeletedKeySearch{
-        &client, text, context, found, {.name = text, .isPrefix = true, .isShown = true}}
+    DeletedKeySearch{&client,
+                     KeyFilter::under(text).anywhere(),
+                     context,
+                     found,
+                     {.name = text, .isPrefix = true, .isShown = true}}
         .readPage();
 }
 

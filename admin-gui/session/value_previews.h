@@ -18,7 +18,7 @@ class ValuePreviews final : public QObject
 {
     Q_OBJECT
 public:
-    /// Larger values are not loaded for a list. Their preview is their size.
+    /// Larger values are not loaded for a list. Their preview is their size and kind.
     static constexpr qint64 kValueBytesMax = qint64{256} << 10;
 
     /// Borrows \a client, which must outlive this object.
@@ -39,6 +39,8 @@ private:
     };
 
     void loadNext();
+    void findKind(const base::api::KeyEntry &entry, std::vector<KeyKind> kinds);
+    void finish(const base::api::KeyEntry &entry, const std::optional<ValuePreview> &preview);
 
     client::RestClient &m_client;
     QCache<QByteArray, Known> m_known{2000};

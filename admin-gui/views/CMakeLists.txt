@@ -10,10 +10,11 @@ dynakv_library(dynakv_admin_views
         history_panel.h history_panel.cpp
         key_actions.h key_actions.cpp
         key_delegate.h key_delegate.cpp
-        key_panel.h key_panel.cpp
+        key_panel.h key_panel.cpp key_panel_layout.cpp
         key_tree.h key_tree.cpp
         key_view.h key_view.cpp
         main_window.h main_window.cpp main_menus.cpp
+        place_bar.h place_bar.cpp
         value_files.h value_files.cpp
         value_panel.h value_panel.cpp
         value_saver.h value_saver.cpp value_conflicts.cpp

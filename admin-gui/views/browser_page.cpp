@@ -305,8 +305,7 @@ void BrowserPage::restore(const QByteArray &key, const client::Value &value)
 
 void BrowserPage::showKey(const QByteArray &key)
 {
-    if (!key.startsWith(m_keys->prefix()))
-        m_keys->clearFilter();
+    m_keys->goTo(key);
     showNewKey(key);
 }
 
@@ -373,6 +372,7 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
 
 void BrowserPage::showNewKey(const QByteArray &key)
 {
+    m_session.setPlace(Place::of(key));
     if (ValuePanel *const panel = m_tabs->find(key))
         panel->document().refresh();
     openKey(key);

@@ -2,6 +2,7 @@
 #include "admin-gui/views/changes_page.h"
 
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/values/difference_view.h"
 #include "admin-gui/widgets/parts.h"
@@ -165,7 +166,7 @@ void ChangesPage::add(const client::Event &event)
     if (isPut && last != m_waiting.crend() && last->writes > 0)
         writes += m_waiting.takeAt(m_waiting.crend() - last - 1).writes;
     m_waiting.append(
-        {{displayKey(*key),
+        {{displayNameAndPlace(*key),
           isPut                    ? tr("Written")
           : event.name == "delete" ? tr("Deleted")
                                    : tr("Expired"),

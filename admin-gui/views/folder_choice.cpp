@@ -3,6 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/key_rows.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
@@ -117,33 +118,47 @@ void FolderChoice::setDelimiter(const QByteArray &delimiter)
         Q_EMIT changed();
 }
 
-void FolderChoice::start(const QByteArray &clusterId)
+static QString delimiterSettingOf(const QByteArray &clusterId, const Place &place)
 {
-    m_setting = QLatin1String("delimiters/") + QLatin1String(clusterId.toPercentEncoding());
-    m_isDecided = QSettings().contains(m_setting);
-    if (m_isDecided)
-        setDelimiter(QSettings().value(m_setting).toByteArray());
+    return QLatin1String("delimiters/") +
+           QLatin1String(QByteArray(clusterId + place.prefix()).toPercentEncoding());
+}
+
+QByteArray FolderChoice::savedDelimiter(const QByteArray &clusterId, const Place &place)
+{
+    return QSettings().value(delimiterSettingOf(clusterId, place), QByteArray(":")).toByteArray();
+}
+
+void FolderChoice::start(const QByteArray &clusterId, const Place &place)
+{
+    m_setting = delimiterSettingOf(clusterId, place);
+    m_isDecided = place.isDatabase() || QSettings().contains(m_setting);
+    m_delimiter = savedDelimiter(clusterId, place);
+    m_delimiters->setEditText(displayKey(m_delimiter));
 }
 
 void FolderChoice::recognise(KeySource &source)
 {
     if (m_isDecided)
         return;
-    const auto score = [](const client::Result<base::api::KeyPage> &answer) {
+    const auto score = [](const base::api::KeyPage &page) {
         qint64 sum = 0; // With the same number of keys, fewer folders are better.
-        if (answer.ok())
-            for (const base::api::PrefixEntry &folder : answer.value->prefixes)
-                sum += 2 * std::clamp<qint64>(folder.count, 0, INT_MAX) - 1;
+        for (const base::api::PrefixEntry &folder : page.prefixes)
+            sum += 2 * std::clamp<qint64>(folder.count, 0, INT_MAX) - 1;
         return sum;
     };
-    source.fetchKeys({.delimiter = ":"}, this, [=, this, &source](const auto &colons) {
-        source.fetchKeys({.delimiter = "/"}, this, [=, this](const auto &slashes) {
-            if (m_isDecided || score(slashes) == score(colons))
-                return;
-            m_isDecided = true;
-            setDelimiter(score(slashes) > score(colons) ? "/" : ":");
+    source.fetchKeys(
+        {.delimiter = ":"}, this, [=, this, &source, setting = m_setting](const auto &colons) {
+            source.fetchKeys({.delimiter = "/"}, this, [=, this](const auto &slashes) {
+                if (m_isDecided || setting != m_setting || !colons.ok() || !slashes.ok() ||
+                    (colons.value->prefixes.empty() && slashes.value->prefixes.empty()))
+                    return;
+                const QByteArray best = score(*slashes.value) > score(*colons.value) ? "/" : ":";
+                m_isDecided = true;
+                QSettings().setValue(m_setting, best);
+                setDelimiter(best);
+            });
         });
-    });
 }
 
 } // namespace dynakv::admin

@@ -10,6 +10,7 @@ class QComboBox;
 namespace dynakv::admin {
 
 class KeySource;
+class Place;
 
 /// The buttons that choose between folders and a list, and the field for the delimiter of folders.
 /// Saves the choice in the settings.
@@ -31,9 +32,12 @@ public:
     void useList();
     /// Switches between folders and list, and saves the choice.
     void toggle();
-    /// Uses the delimiter that the user chose for this cluster, if there is one.
-    void start(const QByteArray &clusterId);
-    /// Uses the delimiter that groups most keys, unless the user or earlier keys have decided.
+    /// Returns the delimiter of \a place in this cluster. It is `:` until another one is chosen.
+    static QByteArray savedDelimiter(const QByteArray &clusterId, const Place &place);
+    /// Uses savedDelimiter(). Does not emit changed().
+    void start(const QByteArray &clusterId, const Place &place);
+    /// Chooses the delimiter that groups most REST keys, and saves it. So this happens once for a
+    /// cluster, when its first folder appears. A Redis database keeps `:`.
     void recognise(KeySource &source);
 
 Q_SIGNALS:
@@ -53,7 +57,7 @@ private:
     QWidget *m_field;
     QComboBox *m_delimiters;
     QByteArray m_delimiter = ":";
-    QString m_setting; ///< Name of the setting with the delimiter of the cluster.
+    QString m_setting; ///< Name of the setting with the delimiter of the place.
     bool m_isDecided = false;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/models/place_keys.h"
 #include "shared/base/api/key_usage.h"
 
 #include <QWidget>
@@ -40,13 +41,16 @@ protected:
 
 private:
     void count(const QByteArray &after);
+    void addPage(const client::Result<base::api::KeyUsage> &page);
     void showUsage();
 
     Session &m_session;
+    PlaceKeys m_placeKeys;
     TextLabel *m_title;
     QLabel *m_facts;
     QTreeWidget *m_largest;
     QPushButton *m_revert;
+    QPushButton *m_copy;
     QByteArray m_prefix;
     base::api::KeyUsage m_usage;
     std::unique_ptr<QObject> m_counting; ///< The context of the running request.

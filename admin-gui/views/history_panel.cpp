@@ -3,6 +3,7 @@
 
 #include "admin-gui/dialogs/history_dialogs.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/values/difference_view.h"
 #include "admin-gui/widgets/icon.h"
@@ -135,8 +136,12 @@ void HistoryPanel::setSubject(const client::HistoryQuery &query, const QByteArra
     m_query = query;
     m_folder = folder;
     m_entries.clear();
-    m_title->setFullText(query.name.isEmpty() ? tr("History of all keys")
-                                              : tr("History of %1").arg(displayKey(query.name)));
+    m_title->setFullText(query.name.isEmpty()
+                             ? tr("History of all keys")
+                             : tr("History of %1")
+                                   .arg(query.name == Place::of(query.name).prefix()
+                                            ? Place::of(query.name).title()
+                                            : displayName(query.name)));
     m_onlyDeleted->setVisible(query.isPrefix);
     m_open->setVisible(query.isPrefix);
     m_revert->setVisible(query.isPrefix && !query.name.isEmpty());
@@ -216,7 +221,9 @@ void HistoryPanel::showRows()
         QTreeWidgetItem *row = m_list->topLevelItem(rows++);
         row = row ? row : new QTreeWidgetItem(m_list);
         row->setData(0, Qt::UserRole, QVariant::fromValue(i));
-        row->setText(EntryKeyColumn, displayKey(entry.key.mid(m_query.name.size())));
+        row->setText(EntryKeyColumn, m_query.name.isEmpty()
+                                         ? displayNameAndPlace(entry.key)
+                                         : displayKey(entry.key.mid(m_query.name.size())));
         row->setToolTip(EntryKeyColumn, toolTipOf(displayKey(entry.key)));
         row->setText(WhenColumn, displayAge(entry.updatedAtMs, m_session.nowMs()));
         row->setToolTip(WhenColumn, displayTime(entry.updatedAtMs));

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/models/folder_model.h"
-#include "admin-gui/models/key_filter.h"
-#include "admin-gui/models/key_model.h"
-#include "admin-gui/models/sorted_keys.h"
+#include "admin-gui/models/key_finder.h"
 #include "admin-gui/views/key_view.h"
 
 #include <QTimer>
 #include <QWidget>
 
+class QBoxLayout;
 class QLabel;
 class QLineEdit;
 class QPushButton;
@@ -23,14 +21,17 @@ class Banner;
 class EmptyState;
 class FolderChoice;
 class KeyTree;
+class PlaceBar;
+class Session;
 
-/// Shows the keys in folders or as a list, with a filter. Reloads the visible rows regularly.
+/// Shows the keys of the session's place in folders or as a list, with a filter. Reloads the
+/// visible rows regularly. Its state is in a KeyFinder.
 class KeyPanel final : public QWidget
 {
     Q_OBJECT
 public:
-    /// Borrows the source, which must outlive the panel.
-    explicit KeyPanel(KeySource &source, QWidget *parent = nullptr);
+    /// Borrows the session, which must outlive the panel.
+    explicit KeyPanel(Session &session, QWidget *parent = nullptr);
 
     void start(const QByteArray &clusterId);
     /// Clears the filter and loads all rows again, if the panel runs.
@@ -40,16 +41,18 @@ public:
     void stop();
     void focusFilter();
     void clearFilter();
-    [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
-    /// Returns the filter for the names of the rows.
-    [[nodiscard]] KeyFilter filter() const { return KeyFilter::under(m_typed); }
+    /// Changes the place and clears the filter, as far as they would hide \a key.
+    void goTo(const QByteArray &key);
+    /// Returns the typed start of a key, with the prefix of the place.
+    [[nodiscard]] QByteArray prefix() const { return m_finder.typed().typedKey(); }
+    /// Returns the filter for the names of the rows. A kind or a search in values narrows them
+    /// further.
+    [[nodiscard]] KeyFilter filter() const { return m_finder.selector().names; }
     /// Returns the delimiter of the folder that contains the key or folder \a name.
     [[nodiscard]] QByteArray delimiterAround(const QByteArray &name) const;
     /// Shows the current folder or search as a list that is sorted by \a column. A second call
     /// reverses the order, and a third one ends the sorting.
     void sortBy(int column);
-    /// Lists the keys whose names contain the text of the filter, or whose values do.
-    void search(bool isInValues);
     /// Tells the user that \a key, which matches \a typed, was deleted at the time \a when.
     void showDeletedKey(const QByteArray &typed, const QByteArray &key, const QString &when);
     /// Reloads the visible rows, or repeats the search.
@@ -58,14 +61,14 @@ public:
     void switchView();
     void setCanCreate(bool canCreate);
     /// While the responses are stale, an empty list does not prove that there are no keys.
-    void setStale(bool isStale) { m_isStale = isStale; }
+    void setStale(bool isStale) { m_finder.setStale(isStale); }
     // These functions do the same as those of KeyView.
     void refresh();
     void markOpen(const QByteArray &key);
     void reveal(const QByteArray &key);
     [[nodiscard]] std::vector<KeyRange> selection() const;
     /// Returns the rows of the visible view.
-    [[nodiscard]] KeyRows &rows() const;
+    [[nodiscard]] KeyRows &rows() const { return m_finder.rows(); }
 
 Q_SIGNALS:
     void keyChosen(const QByteArray &key);
@@ -89,47 +92,50 @@ protected:
 private:
     void buildFilter();
     void buildLayout();
+    void connectPlaces();
     KeyView *addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header);
+    /// Returns the view of the rows. The others are empty.
+    [[nodiscard]] KeyView &shown() const;
     void changeView();
     void applyFilter();
+    void enterPlace();
+    void leaveEmptyPlace();
     void endSort();
-    void updateEmptyState(bool hasFailed);
-    void useView(KeyView *view);
     void openTypedKey();
+    void handleChange();
+    void followNotice();
     void updateState();
-    void handleProgress();
+    void updateNotice();
+    void updateLinks();
 
-    KeySource &m_source;
-    KeyModel m_listRows;
-    FolderModel m_folders;
-    SortedKeys m_sorted;
+    Session &m_session;
+    KeyFinder m_finder;
+    PlaceBar *m_places;
     QLineEdit *m_filter;
     FolderChoice *m_choice;
     QPushButton *m_add;
     QPushButton *m_searchAll;
     QPushButton *m_searchValues;
     QPushButton *m_endSort;
+    QPushButton *m_deleteMatches;
+    QBoxLayout *m_links = nullptr;
     Banner *m_outage;
     KeyTree *m_tree;
-    KeyView *m_listView;
-    KeyView *m_treeView;
-    KeyView *m_sortedView;
-    QHeaderView *m_sortedHeader;
-    KeyView *m_shown = nullptr; ///< The visible view. The others have no rows.
+    KeyView *m_listView = nullptr;
+    KeyView *m_treeView = nullptr;
+    KeyView *m_sortedView = nullptr;
+    QHeaderView *m_sortedHeader = nullptr;
     EmptyState *m_empty;
     QStackedWidget *m_stack;
     QLabel *m_footer;
     QTimer m_filterTimer;
     QTimer m_refreshTimer;
-    QString m_failure;
-    QByteArray m_typed;
-    QByteArray m_deletedKey; ///< A key of the history that matches the filter.
-    QString m_deletedWhen;
-    bool m_hasAskedHistory = false;
-    bool m_isStale = false;
-    int m_rowCount = 0;            ///< The number of rows after the last response.
-    bool m_maySearch = false;      ///< Search for the typed text if no key begins with it.
+    QByteArray m_clusterId;
+    int m_rowCount = 0; ///< The number of rows after the last response.
+    bool m_canCreate = true;
     bool m_isEnterPending = false; ///< Enter was pressed in the filter before its keys arrived.
+    bool m_isArriving =
+        false; ///< The connection is new, and it is not known yet where its keys are.
 };
 
 } // namespace dynakv::admin

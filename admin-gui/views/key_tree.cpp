@@ -7,15 +7,12 @@
 #include <QGuiApplication>
 #include <QHeaderView>
 #include <QKeyEvent>
-#include <QPainter>
 #include <QTimer>
-
-#include <utility>
 
 namespace dynakv::admin {
 namespace {
 
-/// Paints the number of keys at the right of a folder's name, and the open key in bold.
+/// Paints the open key in bold, and a link in its colour.
 class FolderDelegate final : public KeyDelegate
 {
 public:
@@ -30,32 +27,6 @@ public:
                                  const QModelIndex &index) const override
     {
         return {QStyledItemDelegate::sizeHint(option, index).width(), m_rowHeight};
-    }
-
-    void paint(QPainter *painter, const QStyleOptionViewItem &option,
-               const QModelIndex &index) const override
-    {
-        const QString count = index.data(KeyRows::CountRole).toString();
-        if (count.isEmpty())
-            return QStyledItemDelegate::paint(painter, option, index);
-        QStyleOptionViewItem frame = option;
-        initStyleOption(&frame, index);
-        const QStyle &style = *option.widget->style();
-        const int margin =
-            style.pixelMetric(QStyle::PM_FocusFrameHMargin, nullptr, option.widget) + 1;
-        const QRect inner = style.subElementRect(QStyle::SE_ItemViewItemText, &frame, option.widget)
-                                .adjusted(margin, 0, -margin, 0);
-        const QString name = std::exchange(frame.text, {});
-        style.drawControl(QStyle::CE_ItemViewItem, &frame, painter, option.widget);
-        const int available =
-            inner.width() - option.fontMetrics.horizontalAdvance(count) - space::kSmall;
-        painter->save();
-        painter->setPen(tokens().text);
-        painter->drawText(inner, Qt::AlignLeft | Qt::AlignVCenter,
-                          option.fontMetrics.elidedText(name, Qt::ElideMiddle, available));
-        painter->setPen(tokens().muted);
-        painter->drawText(inner, Qt::AlignRight | Qt::AlignVCenter, count);
-        painter->restore();
     }
 
 protected:

@@ -8,6 +8,7 @@
 #include <QKeyEvent>
 #include <QMap>
 #include <QScrollBar>
+#include <QStyleOptionHeader>
 
 #include <tuple>
 #include <utility>
@@ -95,8 +96,9 @@ void KeyView::fitColumns(int width)
         {KeyRows::SizeColumn, "1023.9 KiB", 500},
         {KeyRows::ExpiresColumn, "23 h 59 min", m_rows.hasExpiringKeys() ? 280 : width}};
     for (const auto &[column, widestText, keyWidthMin] : columns) {
-        const int needed =
-            m_widget->fontMetrics().horizontalAdvance(QLatin1String(widestText)) + space::kHuge;
+        const int needed = std::max(
+            titleWidth(column),
+            m_widget->fontMetrics().horizontalAdvance(QLatin1String(widestText)) + space::kHuge);
         const bool isSorted =
             m_header->isSortIndicatorShown() && m_header->sortIndicatorSection() == column;
         const bool fits = isSorted || width - needed >= keyWidthMin;
@@ -104,10 +106,29 @@ void KeyView::fitColumns(int width)
         m_header->resizeSection(column, needed);
         width -= fits ? needed : 0;
     }
-    const int valueWidth = m_header->isSectionHidden(KeyRows::ValueColumn) ? 0 : width * 2 / 5;
-    m_header->resizeSection(KeyRows::KeyColumn,
-                            width - valueWidth - m_widget->verticalScrollBar()->sizeHint().width());
-    m_header->resizeSection(KeyRows::ValueColumn, width * 2 / 5);
+    // The last section takes the rest, so it would lose the width of the scroll bar.
+    width -= m_widget->verticalScrollBar()->sizeHint().width();
+    const int valueWidth = std::max(width * 2 / 5, titleWidth(KeyRows::ValueColumn));
+    const bool hasValues = !m_header->isSectionHidden(KeyRows::ValueColumn);
+    m_header->resizeSection(KeyRows::KeyColumn, width - (hasValues ? valueWidth : 0));
+    m_header->resizeSection(KeyRows::ValueColumn, valueWidth);
+}
+
+/// Returns the width that the title of \a column needs. The header does not say it for a hidden
+/// column.
+int KeyView::titleWidth(int column) const
+{
+    QStyleOptionHeader option;
+    option.initFrom(m_header);
+    QFont bold = m_header->font();
+    bold.setBold(true);
+    option.fontMetrics = QFontMetrics(bold);
+    option.text = m_rows.headerData(column, Qt::Horizontal, Qt::DisplayRole).toString();
+    if (m_header->isSortIndicatorShown())
+        option.sortIndicator = QStyleOptionHeader::SortDown;
+    return m_header->style()
+        ->sizeFromContents(QStyle::CT_HeaderSection, &option, {}, m_header)
+        .width();
 }
 
 void KeyView::refresh()

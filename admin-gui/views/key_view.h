@@ -61,6 +61,7 @@ private:
     void scrollToRevealed();
     void goToEnd();
     void selectAll();
+    [[nodiscard]] int titleWidth(int column) const;
     [[nodiscard]] bool hasSeveral() const;
     [[nodiscard]] QByteArray currentKey() const;
 

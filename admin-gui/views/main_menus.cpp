@@ -211,8 +211,13 @@ void MainWindow::buildMenus()
         m_themeActions.append(action);
     }
     QMenu *help = menuBar()->addMenu(tr("&Help"));
-    addAction(help, "search", tr("&Commands and shortcuts…"), QKeySequence(tr("Ctrl+K")), {},
-              [this] { openCommandPalette(menuBar()); });
+    addAction(help, "search", tr("Find a &command or key…"), QKeySequence(tr("Ctrl+K")), {},
+              [this] {
+                  openCommandPalette(menuBar(), m_session, [this](const QByteArray &key) {
+                      showPage(HeaderBar::KeysPage);
+                      m_browser->showKey(key);
+                  });
+              });
     addAction(help, "info", tr("How &safe are my changes?"), {}, {}, [this] {
         const QString text = tr(
             "Saving, creating or deleting a key needs more than half of the nodes. A save "

@@ -1,5 +1,6 @@
 dynakv_library(dynakv_window_driver
     SOURCES
+        support/access_file.h support/access_file.cpp
         support/timed_application.h support/timed_application.cpp
         support/window_driver.h support/window_driver.cpp
         support/window_test.h support/window_test.cpp
@@ -7,6 +8,11 @@ dynakv_library(dynakv_window_driver
 target_link_libraries(dynakv_window_driver PRIVATE dynakv_test_options)
 dynakv_optimize_less(-Og dynakv_window_driver)
 
+dynakv_tests(place_tests
+    TESTS keys/tst_key_filter keys/tst_places
+    LINK dynakv_window_driver
+    LABELS gui
+    TIMEOUT 240)
 dynakv_tests(admin_tests
     TESTS
         cluster/tst_cluster_state cluster/tst_member_model cluster/tst_node_layout

@@ -66,7 +66,7 @@ void AdminJobsTest::searchFindsKeysOnLaterPages()
     write("user/Ada/mail", "2");
     write("mail", "3");
     connectWindow();
-    m_driver->filter(QStringLiteral("ada*MAIL"));
+    m_driver->filter(QStringLiteral("*Ada*mail"));
     COMPARE_SOON(m_driver->editor().utf8(), "2");
     m_driver->filter(QStringLiteral("mail"));
     COMPARE_SOON(m_driver->editor().utf8(), "3");

@@ -25,7 +25,6 @@ private Q_SLOTS:
     void columnKeepsTheWidthThatTheUserChose();
     void keyColumnStaysInNarrowWindow();
     void keyMenuIgnoresValueBehindFolder();
-    void redisKeysAreGroupedAtColons();
     void emptySearchNamesDeletedKey();
     void partialOutageListsReachableKeys();
     void repeatedWritesShareARow();
@@ -148,18 +147,6 @@ void FindingTest::keyMenuIgnoresValueBehindFolder()
     VERIFY_SOON(!actions.last()->isEnabled());
     QVERIFY(m_driver->clickInFolders("a"));
     VERIFY_SOON(actions.last()->isEnabled() && m_driver->editor().isVisible());
-}
-
-void FindingTest::redisKeysAreGroupedAtColons()
-{
-    for (const char *key :
-         {"config/a:b", "config/c", "redis/0/page:/a/b", "redis/0/user:1", "redis/0/user:2"})
-        write(key, "1");
-    m_driver->press("foldersButton");
-    connectWindow();
-    for (const char *name : {"config/", "config/a:b", "redis/", "redis/0/page:",
-                             "redis/0/page:/a/b", "redis/0/user:", "redis/0/user:2"})
-        QVERIFY2(m_driver->clickInFolders(name), name);
 }
 
 void FindingTest::emptySearchNamesDeletedKey()

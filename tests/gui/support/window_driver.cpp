@@ -4,6 +4,7 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/folder_model.h"
+#include "admin-gui/models/key_filter.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/member_model.h"
 #include "admin-gui/models/place.h"
@@ -136,7 +137,8 @@ bool WindowDriver::clickInFolders(const QByteArray &name)
 
 bool WindowDriver::open(const QByteArray &key)
 {
-    filter(displayKey(key));
+    m_window->session().setPlace(Place::of(key));
+    filter(KeyFilter::under(key).typed());
     return clickKey(key) &&
            QTest::qWaitFor(
                [&] {

@@ -4,6 +4,7 @@
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/client/credentials.h"
+#include "tests/gui/support/access_file.h"
 #include "tests/gui/support/window_test.h"
 
 #include <QAction>
@@ -29,22 +30,6 @@ using namespace dynakv::test;
 namespace {
 
 constexpr int kWaitMs = 30'000;
-
-/// Writes an access file for the cluster of \a node. Each has a token of its own.
-void writeAccess(const QString &path, const DaemonProcess &node, dynakv::security::Rights rights,
-                 const QByteArray &secret = kTestSecret)
-{
-    const auto secrets = dynakv::security::parseSecrets(secret);
-    QVERIFY(secrets);
-    rights.id = QRandomGenerator::global()->generate64();
-    rights.untilSeconds = QDateTime::currentSecsSinceEpoch() + 86'400;
-    const QByteArray token = dynakv::security::issueToken(secrets->front(), rights);
-    QFile file(path);
-    QVERIFY(file.open(QIODevice::WriteOnly));
-    file.write(dynakv::client::accessText(*secrets, token, {node.address()}));
-    file.close();
-    QVERIFY(file.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner));
-}
 
 } // namespace
 
