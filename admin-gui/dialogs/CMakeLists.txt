@@ -10,6 +10,7 @@ dynakv_library(dynakv_admin_dialogs
         progress_dialog.h progress_dialog.cpp
         new_key_dialog.h new_key_dialog.cpp
         question_dialog.h question_dialog.cpp
+        row_dialog.h row_dialog.cpp
         connection_dialog.h connection_dialog.cpp
         compare_dialog.h compare_dialog.cpp
         token_dialog.h token_dialog.cpp

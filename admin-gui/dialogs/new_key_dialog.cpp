@@ -2,12 +2,14 @@
 #include "admin-gui/dialogs/new_key_dialog.h"
 
 #include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/cell_text.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
+#include "shared/text/typed_value.h"
 
 #include <QComboBox>
 #include <QFile>
@@ -18,15 +20,17 @@
 
 namespace dynakv::admin {
 
-NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
+NewKeyDialog::NewKeyDialog(const Place &place, const QByteArray &suggestedKey, QWidget *parent)
     : QDialog(parent)
     , m_key(named(new QLineEdit(this), "newKeyName"))
+    , m_place(named(new QComboBox(this), "newKeyPlace"))
     , m_kind(named(new QComboBox(this), "newKeyKind"))
+    , m_line(named(new QLineEdit(this), "newKeyLine"))
     , m_value(named(new ValueEditor(this), "newKeyValue"))
     , m_ttl(new ExpiryField(this))
     , m_message(named(newHelpLabel({}, this), "newKeyMessage", "muted"))
     , m_create(named(new QPushButton(tr("Create key"), this), "newKeyCreate", "primary"))
-    , m_suggested(displayKey(suggestedKey))
+    , m_suggested(displayName(suggestedKey))
 {
     setObjectName(QStringLiteral("newKeyDialog"));
     setWindowTitle(tr("New key"));
@@ -36,29 +40,39 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     m_key->setText(m_suggested);
     m_value->setAccessibleName(tr("Value"));
     m_value->setPlainText(QStringLiteral("{\n  \n}"));
-    m_value->setMinimumHeight(220);
+    m_value->setMinimumHeight(140);
     m_kind->setAccessibleName(tr("Value type"));
-    m_kind->addItems({tr("JSON"), tr("Text"), tr("File…")});
+    m_kind->addItems(
+        {tr("JSON"), tr("Text"), tr("Hash"), tr("Set"), tr("Sorted set"), tr("List"), tr("File…")});
+    m_place->setAccessibleName(tr("Place"));
+    for (const Place &offered : Place::all())
+        m_place->addItem(offered.title());
+    const Place ofKey = Place::of(suggestedKey);
+    m_place->setCurrentText((ofKey.isDatabase() ? ofKey : place).title());
     auto *cancel = named(new QPushButton(tr("Cancel"), this), "newKeyCancel");
 
     auto *frame = setRole(new QFrame(this), "input");
-    QLabel *valueLabel = newFieldLabel(tr("&Value"), m_value);
+    m_lineLabel = newFieldLabel({}, m_line);
+    m_valueLabel = newFieldLabel({}, m_value);
     fillBox(new QVBoxLayout(frame), QMargins() + 1, 0, {m_value});
     fillBox(new QVBoxLayout(this), kDialogMargins, space::kSmall,
-            {newFieldLabel(tr("&Key"), m_key), m_key, gap(space::kSmall),
-             fillBox(new QHBoxLayout, {}, 0, {valueLabel, spring(), m_kind}), BoxPart(frame, 1),
-             m_message, gap(space::kSmall),
+            {newFieldLabel(tr("&Key"), m_key),
+             fillBox(new QHBoxLayout, {}, space::kSmall, {BoxPart(m_key, 1), m_place, m_kind}),
+             gap(space::kSmall), m_lineLabel, m_line, m_valueLabel, BoxPart(frame, 1), m_message,
+             gap(space::kSmall),
              fillBox(new QHBoxLayout, {}, space::kSmall,
                      {newFieldLabel(tr("E&xpires"), m_ttl), m_ttl, spring()}),
              gap(space::kSmall),
              fillBox(new QHBoxLayout, {}, space::kSmall, {spring(), cancel, m_create})});
-    resize(560, 460);
+    resize(640, 480);
 
     connect(m_create, &QPushButton::clicked, this, &NewKeyDialog::submit);
     connect(cancel, &QPushButton::clicked, this, &NewKeyDialog::reject);
     connect(m_key, &QLineEdit::textChanged, this, &NewKeyDialog::check);
     connect(m_value, &QPlainTextEdit::textChanged, this, &NewKeyDialog::check);
     connect(m_ttl, &QLineEdit::textChanged, this, &NewKeyDialog::check);
+    connect(m_line, &QLineEdit::textChanged, this, &NewKeyDialog::check);
+    connect(m_place, &QComboBox::activated, this, &NewKeyDialog::check);
     connect(m_kind, &QComboBox::activated, this, &NewKeyDialog::changeKind);
     // Showing a dialog selects the text in the focused field, so typing would replace the prefix.
     QMetaObject::invokeMethod(m_key, &QLineEdit::deselect, Qt::QueuedConnection);
@@ -66,7 +80,65 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     m_create->setShortcut(Qt::CTRL | Qt::Key_Return); // Enter in the value is a line break.
     m_key->setFocus();
     m_value->document()->setModified(false);
+    showFields();
     check();
+}
+
+Place NewKeyDialog::place() const
+{
+    return Place::all().at(std::size_t(m_place->currentIndex()));
+}
+
+std::optional<text::Collection::Kind> NewKeyDialog::collectionKind() const
+{
+    const int kind = m_kind->currentIndex();
+    return kind >= Hash && kind <= List ? std::optional(text::Collection::Kind(kind - Hash))
+                                        : std::nullopt;
+}
+
+void NewKeyDialog::showFields()
+{
+    const auto kind = collectionKind();
+    const bool isHash = m_kind->currentIndex() == Hash;
+    const auto name = [](QWidget &field, QLabel &label, const QString &title) {
+        field.setAccessibleName(title);
+        label.setText(QLatin1Char('&') + title);
+    };
+    name(*m_value, *m_valueLabel, kind ? titleOf(textPartOf(*kind), *kind) : tr("Value"));
+    name(*m_line, *m_lineLabel, isHash ? tr("Field") : tr("Score"));
+    m_line->setVisible(isHash || m_kind->currentIndex() == SortedSet);
+    m_lineLabel->setVisible(!m_line->isHidden());
+}
+
+base::Result<text::Collection::Entry> NewKeyDialog::firstRow() const
+{
+    if (m_kind->currentIndex() == Hash)
+        return text::Collection::Entry{m_line->text().toUtf8(), m_value->utf8()};
+    if (m_kind->currentIndex() == SortedSet)
+        return withTyped({m_value->utf8()}, RowPart::Score, m_line->text());
+    return text::Collection::Entry{m_value->utf8()};
+}
+
+client::Value NewKeyDialog::typedValue() const
+{
+    const QByteArray typed = m_value->utf8();
+    if (const auto kind = collectionKind())
+        return {text::Collection{*kind, {*firstRow()}}.toJson(), true, contentTypeOf(*kind)};
+    if (m_value->isJson() && m_kind->currentIndex() == Json)
+        return {typed};
+    if (!place().isDatabase())
+        return {m_value->isJson() ? typed : text::toJsonString(typed)};
+    // As SET stores it.
+    return text::isStoredAsJson(typed) ? client::Value{typed}
+                                       : client::Value{typed, true, "application/octet-stream"};
+}
+
+QString NewKeyDialog::hint() const
+{
+    if (collectionKind())
+        return tr("This is the first row. Add more in the table.");
+    return m_value->isJson() ? tr("Any JSON: an object, a list, text in quotes, a number.")
+                             : QString();
 }
 
 void NewKeyDialog::changeKind()
@@ -76,6 +148,9 @@ void NewKeyDialog::changeKind()
     m_file.reset();
     if (!m_value->document()->isModified())
         m_value->clear();
+    if (collectionKind() && !place().isDatabase())
+        m_place->setCurrentText(Place::ofDatabase(0).title());
+    showFields();
     check();
     if (m_kind->currentIndex() == File)
         askForFile(this, tr("Load the value from a file"), {},
@@ -104,10 +179,13 @@ QString NewKeyDialog::inputError() const
             "A backslash in a key is written \\\\, a byte \\xHH with two hexadecimal digits.");
     if (key->isEmpty())
         return tr("Type a name for the key.");
-    if (key->size() > base::limits::kKeyBytesMax)
-        return tr("The key has %1 bytes; the limit is %2.")
-            .arg(key->size())
-            .arg(base::limits::kKeyBytesMax);
+    const qsizetype bytesMax = base::limits::kKeyBytesMax - place().prefix().size();
+    if (key->size() > bytesMax)
+        return tr("The key has %1 bytes; the limit is %2.").arg(key->size()).arg(bytesMax);
+    if (collectionKind() && !place().isDatabase())
+        return tr("Choose a Redis database for this kind of key.");
+    if (const auto row = firstRow(); !row)
+        return QString::fromUtf8(row.error().message);
     if (const auto fault = m_value->isJson() ? m_value->fault() : std::nullopt)
         return QString::fromUtf8(toText(*fault)) + QLatin1Char('.');
     if (m_kind->currentIndex() == File && !m_file)
@@ -119,9 +197,9 @@ QString NewKeyDialog::inputError() const
 
 void NewKeyDialog::check()
 {
-    m_value->setSyntax(m_kind->currentIndex() == Json
-                           ? Syntax::Json
-                           : syntaxOf(m_key->text().toUtf8(), {}, m_value->utf8()));
+    const QByteArray name = collectionKind() ? QByteArray() : m_key->text().toUtf8();
+    m_value->setSyntax(m_kind->currentIndex() == Json ? Syntax::Json
+                                                      : syntaxOf(name, {}, m_value->utf8()));
     const QString why = inputError();
     m_create->setEnabled(!m_isBusy && (why.isEmpty() || !m_wasSubmitted));
     const bool hasBegun = m_wasSubmitted || !m_key->text().isEmpty();
@@ -131,9 +209,7 @@ void NewKeyDialog::check()
                           : fault                    ? displaySentence(toText(*fault))
                                                      : QString();
     setRole(m_message, error.isEmpty() ? "muted" : "bad");
-    m_message->setText(error.isEmpty() && m_value->isJson()
-                           ? tr("Any JSON: an object, a list, text in quotes, a number.")
-                           : error);
+    m_message->setText(error.isEmpty() ? hint() : error);
     m_value->markFaultyLine(fault ? fault->line : 0);
 }
 
@@ -146,11 +222,9 @@ void NewKeyDialog::submit()
     m_isBusy = true;
     m_create->setEnabled(false);
     m_message->setText(tr("Creating…"));
-    const QByteArray typed = m_value->utf8();
-    client::Value value =
-        m_file.value_or(client::Value{m_value->isJson() ? typed : text::toJsonString(typed)});
+    client::Value value = m_file.value_or(typedValue());
     value.ttlSeconds = m_ttl->seconds();
-    Q_EMIT createRequested(*keyFromDisplay(m_key->text()), value);
+    Q_EMIT createRequested(place().keyOf(*keyFromDisplay(m_key->text())), value);
 }
 
 void NewKeyDialog::showFailure(const QString &why)

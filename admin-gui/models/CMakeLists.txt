@@ -1,8 +1,10 @@
 # The data behind the lists and tables. It needs neither a window nor a network.
 dynakv_library(dynakv_admin_models
     SOURCES
+        cell_text.h cell_text.cpp
         cluster_history.h cluster_history.cpp
         cluster_state.h cluster_state.cpp cluster_verdict.cpp
+        collection_model.h collection_model.cpp
         comparison_model.h comparison_model.cpp
         display_text.h display_text.cpp
         folder.h folder.cpp
@@ -18,6 +20,8 @@ dynakv_library(dynakv_admin_models
         place.h place.cpp
         place_keys.h place_keys.cpp
         plan_model.h plan_model.cpp
+        row_change.h row_change.cpp
+        row_match.h row_match.cpp
         sorted_keys.h sorted_keys.cpp
         value_edit.h value_edit.cpp value_update.cpp
         value_preview.h value_preview.cpp

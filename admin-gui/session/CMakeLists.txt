@@ -9,6 +9,7 @@ dynakv_library(dynakv_admin_session
         session.h session.cpp
         heap.h heap.cpp
         readable_keys.h readable_keys.cpp
+        row_writer.h row_writer.cpp
         sample_cluster.h sample_cluster.cpp
         sample_data.h sample_data.cpp
         value_previews.h value_previews.cpp

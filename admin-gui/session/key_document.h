@@ -82,6 +82,7 @@ public:
     /// Sets for how long save() tries again while the cluster cannot judge it.
     void setPatienceMs(int ms) { m_patienceMs = ms; }
 
+    [[nodiscard]] Session &session() const { return m_session; }
     [[nodiscard]] State state() const { return m_state; }
     [[nodiscard]] bool isOpen() const { return !m_key.isEmpty(); }
     [[nodiscard]] bool isBusy() const

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/session/sample_data.h"
 
+#include "admin-gui/models/place.h"
 #include "shared/client/api.h"
+#include "shared/text/collection.h"
 
 #include <QRandomGenerator>
 
@@ -12,6 +14,7 @@ namespace {
 
 constexpr int kProducts = 1200;
 constexpr int kOrders = 1800;
+constexpr int kMails = 40;
 constexpr int kSessions = 150;
 constexpr int kSessionSeconds = 1800;
 constexpr std::array kNames{"ada", "grace", "linus", "edsger", "barbara", "alan", "radia"};
@@ -60,6 +63,38 @@ client::Value sessionOf(int number, int items)
             .ttlSeconds = kSessionSeconds};
 }
 
+/// Returns the hashes, sets, sorted sets and lists of the shop, with their names.
+std::vector<std::pair<QByteArray, text::Collection>> sampleCollections()
+{
+    using enum text::Collection::Kind;
+    std::vector<std::pair<QByteArray, text::Collection>> all{
+        {"tags:office", {Set, {{"Chair"}, {"Lamp"}, {"Notebook"}, {"Pen"}}}},
+        {"tags:kitchen", {Set, {{"Mug"}, {"Tea"}}}},
+        {"recent:searches", {List, {{"tea"}, {"desk lamp"}, {"tea"}, {"green mug"}}}}};
+    text::Collection points{SortedSet};
+    for (int i = 0; i < std::ssize(kNames); ++i) {
+        const QByteArray name = wordFor(kNames, i);
+        points.entries.push_back({name, {}, 120.0 + i * 370 % 900});
+        all.push_back(
+            {"user:" + name,
+             {Hash,
+              {{"email", name + "@example.org"},
+               {"logins", QByteArray::number(3 + i * 17 % 40)},
+               {"plan", i % 3 == 0 ? "pro" : "free"},
+               {"settings", R"({"theme":"dark","newsletter":false,"languages":["en"]})"}}}});
+    }
+    text::Collection sales{SortedSet};
+    for (int i = 0; i < kProducts; ++i)
+        sales.entries.push_back({productKey(i), {}, double(i * 7919 % 1500)});
+    text::Collection mails{List};
+    for (int i = 0; i < kMails; ++i)
+        mails.entries.push_back({R"({"to":")" + wordFor(kNames, i) + R"(@example.org","order":)" +
+                                 QByteArray::number(20'000 + i) + '}'});
+    all.insert(all.end(),
+               {{"ranking:points", points}, {"ranking:sales", sales}, {"queue:mail", mails}});
+    return all;
+}
+
 } // namespace
 
 QByteArray sampleLines()
@@ -79,6 +114,11 @@ QByteArray sampleLines()
              (i % 9 == 0 ? "false}" : "true}")});
     for (int i = 0; i < kSessions; ++i)
         add(sessionKey(i), sessionOf(i, i % 4));
+    for (auto &[name, collection] : sampleCollections()) {
+        collection.sort();
+        add(Place::ofDatabase(0).keyOf(name),
+            {collection.toJson(), true, contentTypeOf(collection.kind)});
+    }
     return lines;
 }
 

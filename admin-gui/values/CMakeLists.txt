@@ -1,6 +1,8 @@
 # Whatever shows a value or edits it: recognizing formats, converting them to text, and the widgets.
 dynakv_library(dynakv_admin_values
     SOURCES
+        cell_editor.h cell_editor.cpp
+        collection_table.h collection_table.cpp collection_table_cells.cpp
         difference_view.h difference_view.cpp
         json_folds.h json_folds.cpp
         syntax.h syntax.cpp

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_display.h"
 
+#include "admin-gui/values/collection_table.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/value_find_bar.h"
 #include "admin-gui/values/value_image.h"
@@ -14,12 +15,26 @@
 #include <utility>
 
 namespace dynakv::admin {
+namespace {
+
+/// Returns null unless \a value is a collection.
+SharedCollection collectionIn(const client::Value &value)
+{
+    const auto kind = text::collectionKindOf(value.contentType);
+    if (!kind)
+        return {};
+    auto collection = text::Collection::fromJson(*kind, value.bytes);
+    return collection ? std::make_shared<text::Collection>(*std::move(collection)) : nullptr;
+}
+
+} // namespace
 
 struct ValueDisplay::Prepared
 {
     ValueView view;
     DecodedImage image;
     std::optional<ValueLines> lines; ///< Set if the viewer shows the value.
+    SharedCollection collection;     ///< Set if the table shows the value.
 };
 
 ValueDisplay::ValueDisplay(QWidget *parent)
@@ -29,10 +44,11 @@ ValueDisplay::ValueDisplay(QWidget *parent)
     , m_editor(named(new ValueEditor(this), "valueEditor"))
     , m_viewer(named(new ValueViewer(this), "valueViewer"))
     , m_image(named(new ValueImage(this), "valueImage"))
+    , m_table(new CollectionTable(this))
 {
     m_editor->setAccessibleName(tr("Value"));
     m_viewer->setAccessibleName(tr("Value, read only"));
-    for (QWidget *view : std::initializer_list<QWidget *>{m_editor, m_viewer, m_image})
+    for (QWidget *view : std::initializer_list<QWidget *>{m_editor, m_viewer, m_image, m_table})
         m_views->addWidget(view);
     fillBox(new QVBoxLayout(this), {}, 0, {m_findBar, {m_views, 1}});
     connect(m_editor, &QPlainTextEdit::textChanged, m_findBar, &ValueFindBar::updateAfterEdit);
@@ -48,8 +64,11 @@ ValueDisplay::Prepared ValueDisplay::prepare(const QByteArray &key, const client
                                              bool isForEditing, const ValueChoice &choice,
                                              int columns)
 {
-    Prepared result{viewOf(value, isForEditing, choice), {}, {}};
+    if (auto collection = choice.kind ? nullptr : collectionIn(value))
+        return {{.isCollection = true, .isTable = true}, {}, {}, std::move(collection)};
+    Prepared result{viewOf(value, isForEditing, choice), {}, {}, {}};
     ValueView &view = result.view;
+    view.isCollection = text::collectionKindOf(value.contentType).has_value();
     if (view.kind == ValueKind::Image) {
         result.image = decodeImage(view.text);
         if (!result.image.fault.isEmpty())
@@ -85,6 +104,11 @@ void ValueDisplay::showValue(const QByteArray &key, const client::Value &value, 
 
 void ValueDisplay::showUpdate(const client::Value &value)
 {
+    if (const auto rows = m_view.isTable ? collectionIn(value) : nullptr;
+        rows && rows->kind == m_table->collection()->kind) {
+        m_table->showUpdate(rows);
+        return Q_EMIT shown();
+    }
     const auto returnToSpot = [this, inEditor = m_editor->spot(), inViewer = m_viewer->spot()] {
         m_editor->returnTo(inEditor);
         m_viewer->returnTo(inViewer);
@@ -113,6 +137,10 @@ void ValueDisplay::showPrepared(Prepared prepared)
 /// Shows the value in a suitable widget and returns the widget.
 QWidget *ValueDisplay::fillView(Prepared &prepared, const QByteArray &text)
 {
+    if (m_view.isTable) {
+        m_table->showCollection(m_key, std::move(prepared.collection));
+        return m_table;
+    }
     if (m_view.kind == ValueKind::Image) {
         const QSize size = prepared.image.size;
         m_detail = tr("%1 × %2 px").arg(size.width()).arg(size.height());
@@ -145,6 +173,7 @@ void ValueDisplay::clear()
     m_editor->document()->setModified(false);
     m_viewer->setLines({});
     m_image->setImage({});
+    m_table->showCollection({}, {});
 }
 
 void ValueDisplay::storeAsShown()
@@ -168,7 +197,9 @@ bool ValueDisplay::event(QEvent *event)
 
 void ValueDisplay::keyPressEvent(QKeyEvent *event)
 {
-    if (event->matches(QKeySequence::Find))
+    if (event->matches(QKeySequence::Find) && m_view.isTable)
+        m_table->focusFilter();
+    else if (event->matches(QKeySequence::Find))
         m_findBar->open();
     else if (event->key() == Qt::Key_Escape && m_findBar->isVisible())
         m_findBar->hideBar();

@@ -11,6 +11,7 @@ class QStackedWidget;
 
 namespace dynakv::admin {
 
+class CollectionTable;
 class ValueEditor;
 class ValueFindBar;
 class ValueImage;
@@ -43,6 +44,8 @@ public:
     /// Returns the size of the text shown, before any edit.
     [[nodiscard]] qsizetype shownBytes() const { return m_shownBytes; }
     [[nodiscard]] ValueEditor *editor() const { return m_editor; }
+    /// Returns the table, which is the default form of a collection.
+    [[nodiscard]] CollectionTable &table() const { return *m_table; }
     [[nodiscard]] ValueFindBar &findBar() const { return *m_findBar; }
     /// Makes the next save store the text as it is shown, even if the value was on one line. This
     /// counts as an edit.
@@ -67,6 +70,7 @@ private:
     ValueEditor *m_editor; ///< The editor for JSON of moderate size.
     ValueViewer *m_viewer;
     ValueImage *m_image;
+    CollectionTable *m_table;
     ValueView m_view;
     QByteArray m_key;
     ValueChoice m_choice;

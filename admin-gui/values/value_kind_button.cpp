@@ -46,7 +46,11 @@ void ValueKindButton::setView(const ValueView &view, const ValueChoice &choice)
 {
     const QString kind =
         view.kind == ValueKind::Text ? displaySyntax(view.syntax) : displayKind(view.kind);
-    setText(view.packing.isEmpty() ? kind : tr("%1 → %2").arg(view.packing, kind));
+    if (view.isTable)
+        setText(tr("Table"));
+    else
+        setText(view.packing.isEmpty() ? kind : tr("%1 → %2").arg(view.packing, kind));
+    m_choices.front().first->setText(view.isCollection ? tr("&Table") : tr("&Automatic"));
     setAccessibleName(tr("Format of the value: %1").arg(text()));
     for (const auto &[action, actionChoice] : m_choices)
         action->setChecked(actionChoice == choice);

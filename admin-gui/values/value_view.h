@@ -41,9 +41,11 @@ struct ValueView
     QString fault = {};           ///< Why the value is not shown in its format, as a sentence.
     /// Set if the value is stored on one line with these spaces, but shown on several lines.
     std::optional<text::JsonSpaces> oneLine = {};
-    bool isString = false; ///< The text is stored as a JSON string.
-    bool hasCrLf = false;  ///< The lines of the text end as on Windows.
-    QByteArray text = {};  ///< The JSON, the text, the image file or the raw bytes.
+    bool isString = false;     ///< The text is stored as a JSON string.
+    bool hasCrLf = false;      ///< The lines of the text end as on Windows.
+    bool isCollection = false; ///< The value can be shown as a table.
+    bool isTable = false;
+    QByteArray text = {}; ///< The JSON, the text, the image file or the raw bytes.
 
     [[nodiscard]] bool isEditable() const { return edit == Edit::Now; }
     /// Returns whether the text is short enough for the editor, which can fold JSON.

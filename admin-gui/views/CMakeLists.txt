@@ -15,6 +15,7 @@ dynakv_library(dynakv_admin_views
         key_view.h key_view.cpp
         main_window.h main_window.cpp main_menus.cpp
         place_bar.h place_bar.cpp
+        row_editing.h row_editing.cpp
         value_files.h value_files.cpp
         value_panel.h value_panel.cpp
         value_saver.h value_saver.cpp value_conflicts.cpp

@@ -336,7 +336,7 @@ void BrowserPage::newKey(const QByteArray &prefix)
 {
     if (!m_session.client() || !m_session.mayWrite())
         return;
-    auto *dialog = new NewKeyDialog(prefix, this);
+    auto *dialog = new NewKeyDialog(m_session.place(), prefix, this);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     connect(dialog, &NewKeyDialog::createRequested, this,
             [this, dialog](const QByteArray &key, const client::Value &value) {

@@ -8,6 +8,7 @@
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_find_bar.h"
 #include "admin-gui/values/value_kind_button.h"
+#include "admin-gui/views/row_editing.h"
 #include "admin-gui/views/value_files.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/empty_state.h"
@@ -70,6 +71,8 @@ ValuePanel::ValuePanel(Session &session, QWidget *parent)
     connect(m_editor->document(), &QTextDocument::modificationChanged, this,
             &ValuePanel::updateControls);
     connect(m_display, &ValueDisplay::shown, this, &ValuePanel::refreshDetails);
+    connect(new RowEditing(m_document, m_display->table(), this), &RowEditing::statusMessage, this,
+            &ValuePanel::statusMessage);
     connect(m_kind, &ValueKindButton::chosen, this, [this](const ValueChoice &choice) {
         m_display->showValue(m_document.key(), m_document.value(), false, choice);
     });
@@ -160,6 +163,8 @@ QWidget *ValuePanel::newFooter()
             space::kSmall,
             {m_checkIcon, BoxPart(m_check, 1),
              fillBox(new QHBoxLayout, {}, 0, {m_toFile, fromFile}), m_discard, m_save});
+    connect(m_display, &ValueDisplay::shown, footer,
+            [this, footer] { footer->setVisible(!m_display->view().isTable); });
     return footer;
 }
 
@@ -355,7 +360,7 @@ void ValuePanel::showNotice()
     BannerAction edit;
     if (view.edit == ValueView::Edit::OnRequest)
         edit = {tr("Edit"), [this] { showValue(true); }};
-    if (notice.isEmpty())
+    if (notice.isEmpty() || view.isTable)
         m_notice->hide();
     else
         m_notice->showMessage(view.fault.isEmpty() ? Tone::Muted : Tone::Warning, notice, edit);

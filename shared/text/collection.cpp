@@ -3,8 +3,7 @@
 
 #include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
-
-#include <QLocale>
+#include "shared/text/score_text.h"
 
 #include <rapidjson/memorystream.h>
 #include <rapidjson/reader.h>
@@ -49,11 +48,7 @@ QByteArray stringOfBytes(const QByteArray &bytes)
 
 QByteArray scoreJson(double score)
 {
-    if (std::isinf(score))
-        return score > 0 ? "\"inf\"" : "\"-inf\"";
-    // Scores are often times, which people do not want to read with an exponent.
-    const bool isWhole = std::abs(score) < 1e17 && score == std::trunc(score);
-    return QByteArray::number(score, isWhole ? 'f' : 'g', QLocale::FloatingPointShortest);
+    return std::isinf(score) ? '"' + scoreText(score) + '"' : scoreText(score);
 }
 
 /// Takes the events of RapidJSON's reader. Each function returns false if its event does not fit.

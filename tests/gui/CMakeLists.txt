@@ -47,6 +47,11 @@ dynakv_tests(cluster_setup_tests
     LINK dynakv_window_driver
     LABELS gui
     TIMEOUT 240)
+dynakv_tests(tables_tests
+    TESTS tables/tst_collection_model tables/tst_collection_table
+    LINK dynakv_window_driver
+    LABELS gui
+    TIMEOUT 240)
 # These take longest, so ctest starts them first.
 set_tests_properties(tst_admin_daemons tst_admin_faults tst_admin_jobs tst_admin_memory PROPERTIES COST 1500)
 dynakv_slow_tests(SANITIZED tst_admin_memory tst_folder_model tst_key_model)

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/models/row_change.h"
+
+#include "admin-gui/models/cell_text.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/models/place.h"
+#include "shared/text/score_text.h"
+
+#include <QSet>
+
+#include <algorithm>
+
+namespace dynakv::admin {
+namespace {
+
+using text::Collection;
+
+QByteArray redisNameOf(const RowChange &change)
+{
+    return Place::of(change.key).nameOf(change.key);
+}
+
+const Collection::Entry *findEntry(const Collection &collection, const QByteArray &name)
+{
+    const auto found = std::ranges::find(collection.entries, name, &Collection::Entry::name);
+    return found == collection.entries.end() ? nullptr : &*found;
+}
+
+bool hasSameContent(const Collection::Entry &one, const Collection::Entry &other)
+{
+    return one.value == other.value && one.score == other.score;
+}
+
+RowPlan rowConflict(RowChange forced, const Collection::Entry *stored)
+{
+    const Collection::Kind kind = forced.seen->kind;
+    const RowPart part = kind == Collection::Kind::SortedSet ? RowPart::Score : textPartOf(kind);
+    // The user has agreed to replace one element of a list, and not whatever comes to its place.
+    forced.isForced = kind != Collection::Kind::List;
+    return {.objection = stored ? tr("Another client has changed this row to “%1”.")
+                                      .arg(excerptOf(bytesOf(*stored, part)))
+                                : tr("Another client has deleted this row."),
+            .forced = std::move(forced)};
+}
+
+/// Returns the shortest number that is no element of \a list. A long one might not fit into it.
+QByteArray unusedElementOf(const Collection &list)
+{
+    QSet<QByteArrayView> elements;
+    for (const Collection::Entry &entry : list.entries)
+        elements.insert(entry.name);
+    QByteArray unused;
+    for (int number = 0; elements.contains(unused); ++number)
+        unused = QByteArray::number(number);
+    return unused;
+}
+
+RowPlan planListChange(const RowChange &change, const SharedCollection &stored)
+{
+    const QByteArray key = redisNameOf(change);
+    if (change.row == kNoRow)
+        return {{{change.isAtHead ? "LPUSHX" : "RPUSHX", key, change.entry->name}},
+                RowPlan::Check::Added};
+    const int row = matchRows(*change.seen, *stored)[std::size_t(change.row)];
+    if (row == kNoRow)
+        return {.objection = tr("Another client has changed the list. This row is gone, or cannot "
+                                "be told from an equal one.")};
+    const Collection::Entry &old = stored->entries[std::size_t(row)];
+    if (old == change.entry)
+        return {};
+    if (old != *change.seenEntry())
+        return rowConflict({change.key, stored, row, change.entry}, &old);
+    const QByteArray index = QByteArray::number(row);
+    if (change.entry)
+        return {{{"LSET", key, index, change.entry->name}}, RowPlan::Check::Position};
+    // Redis removes elements only by their content.
+    const QByteArray mark = unusedElementOf(*stored);
+    return {{{"LSET", key, index, mark}, {"LREM", key, "1", mark}}, RowPlan::Check::Position};
+}
+
+/// Replaces the named row \a old by \a entry, or deletes it.
+RowPlan planReplacement(const RowChange &change, const Collection::Entry &old,
+                        const std::optional<Collection::Entry> &entry)
+{
+    const QByteArray key = redisNameOf(change);
+    const auto plan = [&](const char *read, const QByteArrayList &write) {
+        return RowPlan{{{read, key, old.name}, write},
+                       change.isForced ? RowPlan::Check::None : RowPlan::Check::Replaced,
+                       old};
+    };
+    if (old == entry)
+        return {};
+    if (change.seen->kind == Collection::Kind::Set)
+        return {{{"SREM", key, old.name}}};
+    if (change.seen->kind == Collection::Kind::Hash)
+        return entry ? plan("HGET", {"HSET", key, old.name, entry->value})
+                     : plan("HGET", {"HDEL", key, old.name});
+    return entry ? plan("ZSCORE", {"ZADD", key, text::scoreText(entry->score), old.name})
+                 : plan("ZSCORE", {"ZREM", key, old.name});
+}
+
+RowPlan planAddition(const RowChange &change, const Collection::Entry &entry)
+{
+    const QByteArray key = redisNameOf(change);
+    QByteArrayList command{"SADD", key, entry.name};
+    if (change.seen->kind == Collection::Kind::Hash)
+        command = {"HSETNX", key, entry.name, entry.value};
+    else if (change.seen->kind == Collection::Kind::SortedSet)
+        command = {"ZADD", key, "NX", text::scoreText(entry.score), entry.name};
+    return {{command}, RowPlan::Check::Added};
+}
+
+} // namespace
+
+RowPlan planRowChange(const RowChange &change, const SharedCollection &stored)
+{
+    if (stored->kind == Collection::Kind::List)
+        return planListChange(change, stored);
+    const Collection::Entry *const seen = change.seenEntry();
+    const Collection::Entry *const old = seen ? findEntry(*stored, seen->name) : nullptr;
+    std::optional<Collection::Entry> entry = change.entry;
+    if (!old && !entry)
+        return {};
+    if (seen && !old && !change.isForced)
+        return rowConflict(change, nullptr);
+    if (old && entry && hasSameContent(*entry, *seen) && !change.isForced)
+        entry = {entry->name, old->value, old->score};
+    if (old && *old != *seen && !(entry && hasSameContent(*entry, *old)) && !change.isForced)
+        return rowConflict(change, old);
+    if (old && (!entry || entry->name == old->name))
+        return planReplacement(change, *old, entry);
+    if (findEntry(*stored, entry->name))
+        return {.objection = tr("“%1” already exists.").arg(excerptOf(entry->name))};
+    RowPlan plan = planAddition(change, *entry);
+    if (old)
+        plan.next = {change.key, stored, int(old - stored->entries.data()),
+                     {},         false,  change.isForced};
+    return plan;
+}
+
+} // namespace dynakv::admin

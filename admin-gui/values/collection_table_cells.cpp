@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/values/collection_table.h"
+
+#include "admin-gui/values/cell_editor.h"
+#include "admin-gui/widgets/banner.h"
+#include "admin-gui/widgets/row_table.h"
+
+namespace dynakv::admin {
+
+void CollectionTable::editCell(int row, RowPart part)
+{
+    if (m_editor)
+        return m_editor->setFocus();
+    if (!m_whyReadOnly.isEmpty() || part == RowPart::Rank ||
+        !CellEditor::suits(bytesOf(m_model.entryOf(row), part)))
+        return Q_EMIT editorRequested(changeOf(row));
+    m_rows->selectRow(row);
+    m_editedCell = m_model.index(row, m_model.columnOf(part));
+    m_rows->scrollTo(m_editedCell);
+    m_editor = new CellEditor(changeOf(row), part);
+    connect(m_editor, &CellEditor::accepted, this, &CollectionTable::acceptCell);
+    connect(m_editor, &CellEditor::rejected, this, &CollectionTable::closeCellEditor);
+    m_rows->setIndexWidget(m_editedCell, m_editor);
+    m_editor->setFocus();
+}
+
+void CollectionTable::acceptCell()
+{
+    const auto change = m_editor->change();
+    if (!change)
+        return m_fault->showMessage(Tone::Bad, QString::fromUtf8(change.error().message));
+    closeCellEditor();
+    if (change->entry != *change->seenEntry())
+        Q_EMIT cellEdited(*change);
+}
+
+void CollectionTable::closeCellEditor()
+{
+    const QPointer<CellEditor> editor = std::exchange(m_editor, nullptr);
+    if (!editor)
+        return;
+    if (editor->hasFocus())
+        m_rows->setFocus();
+    editor->hide();
+    editor->deleteLater();
+    m_fault->hide();
+    if (m_editedCell.isValid())
+        m_rows->setIndexWidget(m_editedCell, nullptr);
+    m_editedCell = QModelIndex();
+}
+
+void CollectionTable::leaveCellEditor()
+{
+    if (!m_editor)
+        return;
+    const auto change = m_editor->change();
+    closeCellEditor();
+    if (change && change->entry != *change->seenEntry())
+        Q_EMIT editorRequested(*change);
+}
+
+} // namespace dynakv::admin
