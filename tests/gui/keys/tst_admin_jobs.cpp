@@ -128,7 +128,7 @@ void AdminJobsTest::selectAllIncludesKeysWithoutRows()
     QCOMPARE(file.readAll().count("\"key\":"), 701);
     waitForJob();
     QTest::keyClick(&m_driver->keys(), Qt::Key_Delete);
-    confirm("Delete everything (701 keys)?");
+    confirm("Delete everything outside of Redis databases (701 keys)?");
     waitForJob();
     QCOMPARE(m_cluster->rest(0).get("/v1/keys").object()[u"keys"].toArray().size(), 0);
 }
