@@ -145,7 +145,7 @@ void MainWindow::buildMenus()
               [this] { showPage(HeaderBar::ChangesPage); });
     auto *console = new QToolButton(this);
     console->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
-    console->setDefaultAction(addAction(view, "console", tr("Redis conso&le"),
+    console->setDefaultAction(addAction(view, "console", tr("R&edis console"),
                                         QKeySequence(tr("Ctrl+J")), cluster,
                                         [this] { m_console->toggle(); }));
     statusBar()->addPermanentWidget(console);
@@ -213,9 +213,9 @@ void MainWindow::buildMenus()
     QMenu *help = menuBar()->addMenu(tr("&Help"));
     addAction(help, "search", tr("Find a &command or key…"), QKeySequence(tr("Ctrl+K")), {},
               [this] {
-                  openCommandPalette(menuBar(), m_session, [this](const QByteArray &key) {
+                  openCommandPalette(menuBar(), m_session, [this](const QByteArray &found) {
                       showPage(HeaderBar::KeysPage);
-                      m_browser->showKey(key);
+                      m_browser->showKey(found);
                   });
               });
     addAction(help, "info", tr("How &safe are my changes?"), {}, {}, [this] {
