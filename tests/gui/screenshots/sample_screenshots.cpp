@@ -65,6 +65,7 @@ public:
         m_driver.press("page2");
         QTest::qWait(2000);
         savePage("changes");
+        saveRedisData();
     }
 
     /// A node is stopped, the data stays, and a node is added.
@@ -123,6 +124,20 @@ private:
         m_driver.answer(0);
         savePage("preview");
         m_driver.press("previewCancel");
+    }
+
+    void saveRedisData()
+    {
+        m_driver.press("page0");
+        m_driver.window().session().setPlace(admin::Place::ofDatabase(0));
+        m_driver.clickInFolders("redis/0/ranking:");
+        m_driver.clickInFolders("redis/0/ranking:points");
+        savePage("table");
+        m_driver.shortcut(Qt::Key_J);
+        auto &field = m_driver.find<QLineEdit>("consoleField");
+        QTest::keyClicks(&field, QStringLiteral("zrevrange ranking:points 0 2"));
+        QTest::keyClick(&field, Qt::Key_Return);
+        savePage("redis");
     }
 
     bool hasHeadline(const QString &start)
