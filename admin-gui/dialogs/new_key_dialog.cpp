@@ -4,6 +4,7 @@
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/cell_text.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/value_edit.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
@@ -128,9 +129,7 @@ client::Value NewKeyDialog::typedValue() const
         return {typed};
     if (!place().isDatabase())
         return {m_value->isJson() ? typed : text::toJsonString(typed)};
-    // As SET stores it.
-    return text::isStoredAsJson(typed) ? client::Value{typed}
-                                       : client::Value{typed, true, "application/octet-stream"};
+    return redisStringOf(typed);
 }
 
 QString NewKeyDialog::hint() const

@@ -136,7 +136,7 @@ void RowDialog::showRefusal(const QString &why, const std::optional<RowChange> &
 
 void RowDialog::reject()
 {
-    if (!m_isBusy && !m_text->editor()->document()->isModified())
+    if (!m_isBusy && !m_line->isModified() && !m_text->editor()->document()->isModified())
         return QDialog::reject();
     const auto close = [this] { QDialog::reject(); };
     if (m_isBusy)

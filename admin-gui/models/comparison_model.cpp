@@ -83,9 +83,11 @@ ComparisonModel::ComparisonModel(const QByteArray &base, const QByteArray &their
         add({laidOut(base)}, {laidOut(theirs)}, {laidOut(mine)});
 }
 
-/// Adds the three versions of one place. Looks inside if all are objects, or all are arrays.
-void ComparisonModel::add(const Parts &base, const Parts &theirs, const Parts &mine)
+/// Adds the three versions of one place. Looks inside if all are objects, or all are arrays. An
+/// element of an array that both have changed overlaps as a whole, because it may be another one.
+void ComparisonModel::add(const Parts &base, const Parts &theirs, const Parts &mine, bool isElement)
 {
+    const bool isChangedByBoth = theirs != mine && mine != base && theirs != base;
     // Ends with the opening bracket. It is empty unless one side has several lines.
     const QByteArray tree = mine.value(0).contains('\n') ? mine[0] : theirs.value(0);
     const QByteArray head = tree.left(tree.indexOf('\n') + 1).replace('\n', "");
@@ -93,9 +95,10 @@ void ComparisonModel::add(const Parts &base, const Parts &theirs, const Parts &m
         return side.size() == 1 && side[0].startsWith(head);
     };
     if (head.isEmpty() || theirs == mine || !isAlike(theirs) || !isAlike(mine) ||
-        !(base.isEmpty() || isAlike(base))) {
-        if (theirs != mine && mine != base && theirs != base) {
-            const bool isNarrow = theirs.size() <= std::max<qsizetype>(base.size(), 1) &&
+        !(base.isEmpty() || isAlike(base)) || (isElement && isChangedByBoth)) {
+        if (isChangedByBoth) {
+            const bool isNarrow = !isElement &&
+                                  theirs.size() <= std::max<qsizetype>(base.size(), 1) &&
                                   !QSet<QByteArray>(base.begin(), base.end())
                                        .intersects(QSet<QByteArray>(mine.begin(), mine.end()));
             m_conflicts.append(differenceCount());
@@ -173,7 +176,8 @@ void ComparisonModel::addSequence(const Parts &base, const Parts &theirs, const 
             (next->second ? myShift : theirShift) += next->first.rightCount - next->first.leftCount;
         } while (++next != changes.end() &&
                  (next->first.left < end || isSameInsertion(next->first)));
-        add(base.mid(begin, end - begin), theirParts(), mine.mid(myBegin, end + myShift - myBegin));
+        add(base.mid(begin, end - begin), theirParts(), mine.mid(myBegin, end + myShift - myBegin),
+            !m_isText);
     }
     addRows(base.mid(end), base.mid(end));
 }

@@ -57,7 +57,7 @@ private:
     };
 
     using Parts = QByteArrayList; ///< Lines of a text, or members or elements of JSON.
-    void add(const Parts &base, const Parts &theirs, const Parts &mine);
+    void add(const Parts &base, const Parts &theirs, const Parts &mine, bool isElement = false);
     void addMembers(const Parts &base, const Parts &theirs, const Parts &mine);
     void addSequence(const Parts &base, const Parts &theirs, const Parts &mine);
     void addRows(const Parts &theirs, const Parts &mine, Side side = Side::Mine);

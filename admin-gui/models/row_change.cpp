@@ -4,6 +4,7 @@
 #include "admin-gui/models/cell_text.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/place.h"
+#include "admin-gui/models/value_edit.h"
 #include "shared/text/score_text.h"
 
 #include <QSet>
@@ -99,6 +100,26 @@ RowPlan planReplacement(const RowChange &change, const Collection::Entry &old,
                  : plan("ZSCORE", {"ZREM", key, old.name});
 }
 
+/// Applies the user's changes of a field that holds JSON to its \a stored value. They win where
+/// both have changed the same member only if the user has said so.
+std::optional<Collection::Entry> mergedField(const RowChange &change,
+                                             const Collection::Entry &stored)
+{
+    Collection::Entry mine = change.entry.value();
+    const QByteArray &seen = change.seenEntry()->value;
+    if (mine.name != stored.name || !isJsonTree(seen) || !isJsonTree(stored.value) ||
+        !isJsonTree(mine.value))
+        return std::nullopt;
+    const ValueEdit edit{.base = {.bytes = seen, .version = "seen"},
+                         .mine = {mine.value},
+                         .prefersMine = change.isForced};
+    const auto merged = edit.appliedTo({stored.value});
+    if (!merged)
+        return std::nullopt;
+    mine.value = *merged;
+    return mine;
+}
+
 RowPlan planAddition(const RowChange &change, const Collection::Entry &entry)
 {
     const QByteArray key = redisNameOf(change);
@@ -125,6 +146,9 @@ RowPlan planRowChange(const RowChange &change, const SharedCollection &stored)
         return rowConflict(change, nullptr);
     if (old && entry && hasSameContent(*entry, *seen) && !change.isForced)
         entry = {entry->name, old->value, old->score};
+    if (const auto merged =
+            old && entry && *old != *seen ? mergedField(change, *old) : std::nullopt)
+        return planReplacement(change, *old, merged);
     if (old && *old != *seen && !(entry && hasSameContent(*entry, *old)) && !change.isForced)
         return rowConflict(change, old);
     if (old && (!entry || entry->name == old->name))

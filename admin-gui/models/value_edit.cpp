@@ -5,6 +5,7 @@
 #include "shared/text/collection.h"
 #include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
+#include "shared/text/typed_value.h"
 
 #include <QSet>
 
@@ -93,6 +94,12 @@ QByteArray withLayoutOf(const MergeSides &sides, const QByteArray &merged)
 }
 
 } // namespace
+
+client::Value redisStringOf(const QByteArray &typed)
+{
+    return text::isStoredAsJson(typed) ? client::Value{typed}
+                                       : client::Value{typed, true, "application/octet-stream"};
+}
 
 bool isSameContent(const client::Value &one, const client::Value &other)
 {

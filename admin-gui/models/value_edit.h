@@ -38,6 +38,9 @@ struct ValueEdit
 std::vector<QByteArrayList> commandsFor(const QByteArray &name, const client::Value &stored,
                                         const QByteArray &merged);
 
+/// Returns \a typed as the command SET stores it.
+client::Value redisStringOf(const QByteArray &typed);
+
 /// Compares two values. Ignores spaces around JSON, because a node does not store them.
 bool isSameContent(const client::Value &one, const client::Value &other);
 

@@ -34,9 +34,16 @@ public:
     /// \a whyNot says why rows cannot be changed. It is empty if they can.
     void setReadOnly(const QString &whyNot);
     void focusFilter();
+    /// Returns whether a cell editor has text that is not saved.
+    [[nodiscard]] bool hasTypedCell() const;
+    /// Saves the cell that is being edited, as Enter does.
+    void acceptCell();
+    void closeCellEditor();
     [[nodiscard]] const SharedCollection &collection() const { return m_model.collection(); }
 
 Q_SIGNALS:
+    /// hasTypedCell() may have changed.
+    void typed();
     /// The user has pressed Enter in a cell editor.
     void cellEdited(const dynakv::admin::RowChange &change);
     /// A row needs the full editor: a new one, a long one, or one whose cell editor had to close
@@ -58,8 +65,6 @@ private:
     [[nodiscard]] RowPart mainPart() const;
     void copy(RowPart part) const;
     void editCell(int row, RowPart part);
-    void acceptCell();
-    void closeCellEditor();
     /// Closes the cell editor. Its typed text goes on to the full editor.
     void leaveCellEditor();
 

@@ -20,8 +20,14 @@ void CollectionTable::editCell(int row, RowPart part)
     m_editor = new CellEditor(changeOf(row), part);
     connect(m_editor, &CellEditor::accepted, this, &CollectionTable::acceptCell);
     connect(m_editor, &CellEditor::rejected, this, &CollectionTable::closeCellEditor);
+    connect(m_editor, &CellEditor::textEdited, this, &CollectionTable::typed);
     m_rows->setIndexWidget(m_editedCell, m_editor);
     m_editor->setFocus();
+}
+
+bool CollectionTable::hasTypedCell() const
+{
+    return m_editor && m_editor->isModified();
 }
 
 void CollectionTable::acceptCell()
@@ -47,6 +53,7 @@ void CollectionTable::closeCellEditor()
     if (m_editedCell.isValid())
         m_rows->setIndexWidget(m_editedCell, nullptr);
     m_editedCell = QModelIndex();
+    Q_EMIT typed();
 }
 
 void CollectionTable::leaveCellEditor()

@@ -353,7 +353,7 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
         if (answer.hasStatus(kPreconditionFailed) && !answer.failure.outcomeUnknown)
             return dialog->showFailure(
                 tr("“%1” already exists. Choose another name, or edit that key.")
-                    .arg(displayKey(key)));
+                    .arg(displayName(key)));
         if (!answer.ok()) {
             const QString why = displaySentence(answer.failure.message);
             dialog->showFailure(answer.failure.outcomeUnknown
@@ -364,7 +364,7 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
         dialog->finish();
         // A creation cannot be undone, and undo must not reverse an older change.
         setLastChange({});
-        Q_EMIT statusMessage(tr("Created “%1”").arg(displayKey(key)));
+        Q_EMIT statusMessage(tr("Created “%1”").arg(displayName(key)));
         showNewKey(key);
     };
     m_session.client()->create(key, value, dialog, done);

@@ -4,6 +4,7 @@
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/place.h"
 #include "admin-gui/session/heap.h"
+#include "admin-gui/values/collection_table.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_find_bar.h"
@@ -71,6 +72,7 @@ ValuePanel::ValuePanel(Session &session, QWidget *parent)
     connect(m_editor->document(), &QTextDocument::modificationChanged, this,
             &ValuePanel::updateControls);
     connect(m_display, &ValueDisplay::shown, this, &ValuePanel::refreshDetails);
+    connect(&m_display->table(), &CollectionTable::typed, this, &ValuePanel::updateControls);
     connect(new RowEditing(m_document, m_display->table(), this), &RowEditing::statusMessage, this,
             &ValuePanel::statusMessage);
     connect(m_kind, &ValueKindButton::chosen, this, [this](const ValueChoice &choice) {
@@ -347,7 +349,7 @@ void ValuePanel::updateExpiry()
         return;
     m_saver->checkMissedChange();
     showFacts();
-    if (expiry != 0 && expiry <= QDateTime::currentMSecsSinceEpoch() && !isModified() &&
+    if (expiry != 0 && expiry <= QDateTime::currentMSecsSinceEpoch() && !m_saver->isModified() &&
         !m_saver->isAsking())
         m_document.refresh();
 }
@@ -368,10 +370,10 @@ void ValuePanel::showNotice()
 
 void ValuePanel::showOutdated(const std::optional<client::Value> &stored)
 {
-    if (!stored && isModified())
+    if (!stored && m_saver->isModified())
         return m_notice->showMessage(
             Tone::Warning, tr("This key was deleted or has expired. Your text is kept here."));
-    if (!stored || isModified() || m_saver->isAsking())
+    if (!stored || m_saver->isModified() || m_saver->isAsking())
         return m_saver->handleNewerVersion();
     // A large value would leave the editor, which the user has just asked for.
     if (m_display->view().isEditable() && m_document.value().bytes.size() > kAutoEditBytesMax)
@@ -383,12 +385,18 @@ void ValuePanel::showOutdated(const std::optional<client::Value> &stored)
     m_display->showUpdate(*stored);
 }
 
+bool ValuePanel::isModified() const
+{
+    return m_saver->isModified() || m_display->table().hasTypedCell();
+}
+
 void ValuePanel::checkText()
 {
     m_checkTimer.stop();
     const bool canEdit =
         m_display->view().isEditable() && m_document.isOpen() && m_document.mayWrite();
-    const auto fault = canEdit ? m_editor->fault() : std::nullopt;
+    const bool isAnyText = canEdit && m_saver->takesAnyText();
+    const auto fault = canEdit && !isAnyText ? m_editor->fault() : std::nullopt;
     m_hasJsonFault = fault && m_editor->isJson();
     m_editor->markFaultyLine(fault ? fault->line : 0);
     const QString facts = m_display->view().oneLine
@@ -401,6 +409,8 @@ void ValuePanel::checkText()
     const QString language = displaySyntax(m_editor->syntax());
     if (fault)
         show("error", Tone::Bad, QString::fromUtf8(toText(*fault)));
+    else if (isAnyText)
+        show("text", Tone::Muted, tr("Redis string  ·  %1").arg(facts));
     else if (canEdit && isChecked(m_editor->syntax()))
         show("good", Tone::Good, tr("Valid %1  ·  %2").arg(language, facts));
     else if (canEdit)

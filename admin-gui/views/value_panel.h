@@ -33,7 +33,8 @@ public:
     [[nodiscard]] KeyDocument &document() { return m_document; }
     [[nodiscard]] const KeyDocument &document() const { return m_document; }
     [[nodiscard]] ValueSaver &saver() const { return *m_saver; }
-    [[nodiscard]] bool isModified() const { return m_saver->isModified(); }
+    /// Returns whether the editor or a cell of the table has unsaved text.
+    [[nodiscard]] bool isModified() const;
     /// Returns whether the user can type into the value. That goes on during a save.
     [[nodiscard]] bool canType() const;
     void format();

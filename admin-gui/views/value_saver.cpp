@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/value_saver.h"
 
+#include "admin-gui/models/cell_text.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/place.h"
+#include "admin-gui/models/value_edit.h"
+#include "admin-gui/values/collection_table.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/views/value_files.h"
@@ -99,15 +102,31 @@ void ValueSaver::askAboutValue(Question question)
     askAboutKey(std::move(question));
 }
 
+bool ValueSaver::takesAnyText() const
+{
+    const client::Value &stored = m_document.value();
+    return Place::of(m_document.key()).isDatabase() && m_editor.isJson() &&
+           !stored.bytes.startsWith('"') && !isJsonTree(stored.bytes);
+}
+
 client::Value ValueSaver::editedValue() const
 {
     client::Value value = m_document.value();
+    if (takesAnyText()) {
+        const client::Value typed = redisStringOf(m_editor.utf8());
+        value.bytes = typed.bytes;
+        value.isRaw = typed.isRaw;
+        value.contentType = typed.contentType;
+        return value;
+    }
     value.bytes = m_display.view().toStored(m_editor.utf8());
     return value;
 }
 
 void ValueSaver::save()
 {
+    if (m_display.table().hasTypedCell())
+        return m_display.table().acceptCell();
     if (m_document.state() == KeyDocument::State::Saving) {
         if (m_afterSave == AfterSave::Nothing)
             m_afterSave = AfterSave::SaveNewerText;
@@ -115,7 +134,7 @@ void ValueSaver::save()
     }
     if (!isModified() || m_document.state() != KeyDocument::State::Ready)
         return cancelAfterSave();
-    const auto fault = m_editor.fault();
+    const auto fault = takesAnyText() ? std::nullopt : m_editor.fault();
     if (!fault)
         return send(editedValue(), {});
     Q_EMIT faultFound();
@@ -205,6 +224,18 @@ void ValueSaver::dropEdits()
 
 void ValueSaver::finishEditing(std::function<void()> proceed)
 {
+    if (m_display.table().hasTypedCell()) {
+        const auto discardCell = [this, proceed] {
+            m_display.table().closeCellEditor();
+            proceed();
+        };
+        return askAboutKey({Tone::Warning,
+                            tr("Discard your changes?"),
+                            tr("A row of “%1” has unsaved text. Enter saves it.")
+                                .arg(displayNameAndPlace(m_document.key())),
+                            {{tr("Discard changes"), Question::Kind::Destructive, discardCell},
+                             {tr("Keep editing")}}});
+    }
     if (!isModified())
         return proceed();
     const auto discardFirst = [this, proceed] {

@@ -29,6 +29,8 @@ public:
 
     /// Returns whether there is unsaved text.
     [[nodiscard]] bool isModified() const;
+    /// Returns whether the value is a Redis string that only looks like JSON, such as a number.
+    [[nodiscard]] bool takesAnyText() const;
     /// Runs \a proceed once there is no unsaved text. If there is some, asks the user to save or
     /// discard it. If the user cancels, \a proceed does not run.
     void finishEditing(std::function<void()> proceed);

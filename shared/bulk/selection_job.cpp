@@ -129,8 +129,8 @@ void SelectionJob::removeCopied(const std::vector<base::api::KeyEntry> &copied, 
 
 void SelectionJob::setExpiry(qint64 seconds)
 {
-    // A renewal keeps the version, but cannot remove an expiry, and needs a majority.
-    if (seconds > 0 && !m_client.policy().isWaived) {
+    // A renewal leaves the value alone, but needs a majority.
+    if (!m_client.policy().isWaived) {
         return forEachPage(queryForNames(), [=, this](const Listed &page, const Next &next) {
             const auto keys = std::make_shared<QByteArrayList>();
             for (const client::ListedValue &row : page.keys)
@@ -155,8 +155,8 @@ void SelectionJob::renew(const std::shared_ptr<QByteArrayList> &keys, qint64 sec
         return next();
     proceed([=, this] {
         const QByteArray key = keys->takeFirst();
-        m_client.ask(client::renewRequest(key, seconds), this,
-                     [=, this](const client::Response &response) {
+        m_client.ask(seconds > 0 ? client::renewRequest(key, seconds) : client::persistRequest(key),
+                     this, [=, this](const client::Response &response) {
                          const client::Failure &failure = response.failure;
                          if (response.status / 100 == 2) {
                              ++m_report.done;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/values/value_kind_button.h"
 #include "admin-gui/app/theme.h"
 #include "shared/base/file_system.h"
 #include "shared/client/credentials.h"
@@ -105,6 +106,9 @@ void AdminOperationsTest::savingKeepsTheKindOfACollection()
              200);
     connectWindow();
     QVERIFY(m_driver->open("a"));
+    VERIFY_SOON(m_driver->find<QTableView>("collectionRows").isVisible());
+    Q_EMIT m_driver->find<ValueKindButton>("valueKind").chosen({ValueKind::Json});
+    VERIFY_SOON(m_driver->editor().isVisible() && m_driver->editor().utf8().contains("\"b\""));
     m_driver->type(QStringLiteral("[\"b\", \"a\"]"));
     m_driver->shortcut(Qt::Key_S);
     VERIFY_SOON(rest().get("/key/a").body.startsWith("{\"value\":[\"a\",\"b\"],\"kind\":\"set\""));

@@ -104,6 +104,9 @@ private Q_SLOTS:
     void readOnlyConnectionChangesNothing();
     void newKeyOffersCollections();
     void sampleHasEachKind();
+    void jsonInAFieldIsMerged();
+    void typedCellCountsAsUnsaved();
+    void numberOfRedisCanBecomeText();
 
 private:
     void store(Collection::Kind kind, const QByteArray &json, const QByteArray &key = "redis/0/k");
@@ -417,6 +420,50 @@ void CollectionTableTest::largeTableKeepsItsPlace()
     QCOMPARE(QApplication::focusWidget()->pos(), place);
     pressEnter();
     COMPARE_SOON(redis("ZRANK k player:12002"), "2");
+}
+
+void CollectionTableTest::jsonInAFieldIsMerged()
+{
+    store(Collection::Kind::Hash, R"({"doc":"{\"owner\":\"ada\",\"hits\":1}"})");
+    open();
+    pressInRow(0, Qt::Key_Return);
+    waitForDialog();
+    auto &editor = m_driver->find<ValueEditor>("rowText");
+    VERIFY_SOON(editor.utf8().contains("ada"));
+    editor.moveCursor(QTextCursor::Start);
+    QVERIFY(editor.find(QStringLiteral("ada")));
+    editor.insertPlainText(QStringLiteral("bob"));
+    QCOMPARE(redis(R"(HSET k doc {"owner":"ada","hits":2})"), "0");
+    m_driver->press("rowSave");
+    COMPARE_SOON(stored(), R"({"doc":"{\"owner\":\"bob\",\"hits\":2}"})");
+}
+
+void CollectionTableTest::typedCellCountsAsUnsaved()
+{
+    store(Collection::Kind::Hash, R"({"a":"1"})");
+    open();
+    typeInRow(0, "2");
+    QVERIFY(m_driver->window().isWindowModified());
+    m_driver->find<QAction>("disconnectAction").trigger();
+    QCOMPARE(m_driver->questionTitle(), u"Discard your changes?");
+    QVERIFY(m_driver->answer(1));
+    m_driver->shortcut(Qt::Key_S);
+    COMPARE_SOON(stored(), R"({"a":"2"})");
+    QVERIFY(!m_driver->window().isWindowModified());
+}
+
+void CollectionTableTest::numberOfRedisCanBecomeText()
+{
+    QCOMPARE(redis("SET k 12345"), R"({"status":"OK"})");
+    connectWindow();
+    m_driver->window().findChild<BrowserPage *>()->showKey("redis/0/k");
+    QVERIFY(m_driver->waitForValue("12345"));
+    for (const char *const typed : {"12345-A", "7"}) {
+        m_driver->type(QLatin1String(typed));
+        m_driver->shortcut(Qt::Key_S);
+        COMPARE_SOON(stored(), typed);
+        VERIFY_SOON(!m_driver->window().isWindowModified());
+    }
 }
 
 void CollectionTableTest::readOnlyConnectionChangesNothing()

@@ -167,7 +167,8 @@ void ComparisonModelTest::mergeKeepsWhatOnlyOneSideChanged()
     QCOMPARE(merged(R"({"a":1})", R"({"a":1,"b":2})", "{}"), R"({"b":2})");
     QCOMPARE(merged("[1]", "[1,2]", "[1,3]"), "[1,2,3]");
     QCOMPARE(merged("[1]", "[1,2]", "[0,1,2]"), "[0,1,2]");
-    QCOMPARE(merged(R"([{"a":1}])", R"([{"a":1,"b":2}])", R"([{"a":3}])"), R"([{"a":3,"b":2}])");
+    // Their element may be another one, so nothing of it is merged into mine.
+    QCOMPARE(merged(R"([{"a":1}])", R"([{"a":1,"b":2}])", R"([{"a":3}])"), R"([{"a":3}])");
     QCOMPARE(merged("1", "123", "12"), "12");
     QCOMPARE(ComparisonModel("a\nb", "A\nnew\nb", "a\nB", true).result(), "A\nnew\nB");
 }

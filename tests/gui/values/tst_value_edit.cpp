@@ -44,6 +44,12 @@ void ValueEditTest::changesAreMerged_data()
     row("layout",
         {"", "{\n    \"a\": [1, 2],\n    \"b\": 1\n}", "{\n    \"a\": [1, 2],\n    \"b\": 2\n}",
          "{\n    \"a\": [3],\n    \"b\": 1\n}", "{\n    \"a\": [3],\n    \"b\": 2\n}"});
+    row("elements that have changed places",
+        {"", R"([{"id":"a","n":1,"ban":0},{"id":"b","n":0,"ban":0}])",
+         R"([{"id":"b","n":3,"ban":0},{"id":"a","n":2,"ban":0}])",
+         R"([{"id":"a","n":1,"ban":1},{"id":"b","n":0,"ban":0}])", "asks"});
+    row("different elements", {"", R"([{"n":1},{"n":2}])", R"([{"n":1},{"n":3}])",
+                               R"([{"n":0},{"n":2}])", R"([{"n":0},{"n":3}])"});
     row("number", {"", "1", "2", "3", "asks"});
     row("written again", {"", "1", "1", "3", "3"});
     row("lines", {"text", "a\r\nb\r\n", "a\r\nB\r\n", "A\r\nb\r\n", "A\r\nB\r\n"});
