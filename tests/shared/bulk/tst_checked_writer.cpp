@@ -62,7 +62,7 @@ class TestCheckedWriter : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void init() { m_table = {{{QStringLiteral("a"), kSeen}, {QStringLiteral("b"), kSeen}}}; }
+    void init() { m_table = {{{QStringLiteral("a"), m_seen}, {QStringLiteral("b"), m_seen}}}; }
 
     void keyThatChangesBeforeItsDeleteStays()
     {
@@ -128,7 +128,7 @@ private:
         CheckedWriter writer(client, [] { return qint64{0}; });
         m_writer = &writer;
         std::vector<Fate> fates;
-        writer.write({{"a", {}, kSeen.toUtf8()}, {"b", {}, kSeen.toUtf8()}},
+        writer.write({{"a", {}, m_seen.toUtf8()}, {"b", {}, m_seen.toUtf8()}},
                      [&](const auto &writes, const auto &error) {
                          for (const CheckedWriter::Write &each : writes)
                              fates.push_back(each.fate);
@@ -138,7 +138,7 @@ private:
         return fates;
     }
 
-    static inline const QString kSeen = QStringLiteral("seen");
+    const QString m_seen = QStringLiteral("seen");
     DeletingNode m_table;
     QPointer<CheckedWriter> m_writer;
     CheckedWriter::Error m_error;
