@@ -25,7 +25,7 @@ std::expected<ScriptCode, QByteArray> codeOf(const QByteArray &source)
     static const QByteArrayList kFlags{"no-writes", "allow-oom", "allow-stale", "no-cluster",
                                        "allow-cross-slot-keys"};
     const auto refusal = [](const char *why, const QByteArray &word = {}) {
-        return std::unexpected<QByteArray>(why + word);
+        return std::expected<ScriptCode, QByteArray>(std::unexpect, why + word);
     };
     if (source.size() > kScriptBytesMax)
         return refusal("ERR Error compiling script (new function): a script has at most 64 KiB");
