@@ -69,8 +69,9 @@ void TestFencedNode::initTestCase()
             m_cluster->rest(i % 2).put("/key/" + targetOf(i), "{\"value\":[" + value + "]}").status,
             200);
     }
-    // This key is in partition 0, which a new member gets first.
-    QVERIFY(m_cluster->rest(0).putValue("large1134", '"' + QByteArray(1'040'000, 'v') + '"'));
+    // These keys are in partition 0, which a new member gets first. One alone fits its reserve.
+    for (const char *const key : {"large1134", "large1177"})
+        QVERIFY(m_cluster->rest(0).putValue(key, '"' + QByteArray(1'040'000, 'v') + '"'));
     QCOMPARE(m_cluster->rest(0).put("/key/gone", R"({"value":1})").status, 200);
     QCOMPARE(m_cluster->rest(1).del("/key/gone").status, 200);
     QVERIFY(m_cluster->waitForValue("gone", {}));
