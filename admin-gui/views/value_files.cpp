@@ -3,6 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "shared/base/limits.h"
+#include "shared/base/text_decoder.h"
 #include "shared/text/strict_json.h"
 
 #include <QFile>
@@ -43,10 +44,13 @@ base::Result<QByteArray> readValueFile(const QString &path, bool isJson)
     if (bytes.size() > base::limits::kValueBytesMax)
         return fileError(QObject::tr("%1 is too large for a value (%2).")
                              .arg(path, displaySize(base::limits::kValueBytesMax)));
-    if (const auto fault = isJson ? text::findJsonFault(bytes) : std::nullopt)
+    if (!isJson)
+        return bytes;
+    const QByteArray json = base::decodedText(bytes);
+    if (const auto fault = text::findJsonFault(json))
         return fileError(
             QObject::tr("%1 is not valid JSON. %2").arg(path, QString::fromUtf8(toText(*fault))));
-    return bytes;
+    return json;
 }
 
 } // namespace dynakv::admin

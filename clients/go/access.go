@@ -37,7 +37,10 @@ func readAccessFile(path string) (token string, addresses []string, authority *x
 	if err != nil {
 		return "", nil, nil, err
 	}
-	found := regexp.MustCompile(`^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.*\S)`).FindStringSubmatch(string(text))
+	// The file is ASCII, to which Windows can add a byte order mark and zero bytes.
+	text = regexp.MustCompile(`[^\t-~]`).ReplaceAll(text, nil)
+	found := regexp.MustCompile(`(?i)^\s*Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.*\S)`).
+		FindStringSubmatch(string(text))
 	authority = x509.NewCertPool()
 	if found == nil || !authority.AppendCertsFromPEM(text) {
 		return "", nil, nil, fmt.Errorf("%s was not made by `dynakv token`", path)

@@ -261,8 +261,9 @@ class Turns {
 const updateTurns = new Map(); // For each key that this process updates.
 
 async function readAccessFile(path) {
-  const text = await (await loadModule("fs/promises")).readFile(path, "utf8");
-  const [, token, named] = /^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.+)/.exec(text) ?? [];
+  const saved = await (await loadModule("fs/promises")).readFile(path, "latin1");
+  const text = saved.replace(/[^\t-~]/g, ""); // It is ASCII, to which Windows can add a byte order mark and zero bytes.
+  const [, token, named] = /^\s*Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.*\S)/i.exec(text) ?? [];
   if (!token) throw new TypeError(`${path} was not made by \`dynakv token\``);
   return { text, token, addresses: named.split(", ") };
 }

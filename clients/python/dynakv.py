@@ -230,12 +230,13 @@ class _Limit(NamedTuple):
 
 
 def _read_access_file(path):
-    """Returns the token and the addresses of the nodes."""
-    with open(path, encoding="ascii") as file:
-        found = re.match(r"Authorization: Bearer (\S+)\nDynaKV-Nodes: (.+)", file.read())
+    """Returns the token, the addresses of the nodes, and the whole text."""
+    with open(path, "rb") as file:  # It is ASCII, to which Windows can add a byte order mark and zero bytes.
+        text = file.read().decode("ascii", "ignore").replace("\0", "")
+    found = re.match(r"\s*Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.*\S)", text, re.IGNORECASE)
     if not found:
         raise ValueError(f"{path} was not made by `dynakv token`")
-    return found[1], found[2].split(", ")
+    return found[1], found[2].split(", "), text
 
 
 class _Token:
@@ -390,10 +391,10 @@ class Client:
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
         """Takes token, certificate and nodes from a file of `dynakv token`. Reads the token again after a 401."""
-        token, addresses = _read_access_file(path)
+        token, addresses, text = _read_access_file(path)
         # All nodes share this name, so translated addresses work.
         client = cls(nodes or ["https://" + address for address in addresses], token=token,
-                     tls=ssl.create_default_context(cafile=path), tls_name="node.dynakv.internal", **options)
+                     tls=ssl.create_default_context(cadata=text), tls_name="node.dynakv.internal", **options)
         client._token.path = os.path.abspath(path)  # The program may change its directory later.
         return client
 

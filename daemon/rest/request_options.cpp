@@ -5,6 +5,7 @@
 #include "daemon/rest/http_names.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
+#include "shared/base/text_decoder.h"
 #include "shared/text/collection.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
@@ -300,7 +301,7 @@ std::optional<HttpResponse> readPutBody(const HttpRequest &request, const Query 
         if (isNeverJson(type))
             return unsupported("Send {\"value\": <any JSON>} as JSON, or bytes as "
                                "application/octet-stream or with ?raw.");
-        auto envelope = text::parsePutBody(request.body);
+        auto envelope = text::parsePutBody(base::decodedText(request.body));
         if (!envelope)
             return problemResponse(400, "bad_json", envelope.error().message);
         write.value = std::move(envelope->value);
@@ -326,11 +327,11 @@ std::optional<HttpResponse> readMergeBody(const HttpRequest &request, const Quer
     }
     if (auto refused = refusedEncoding(request))
         return refused;
-    if (request.body.size() > valueBytesMax)
+    write.value = base::decodedText(request.body);
+    if (write.value.size() > valueBytesMax)
         return problemResponse(413, "too_large", valueTooLargeText(valueBytesMax));
-    if (const auto fault = text::findJsonFault(request.body))
+    if (const auto fault = text::findJsonFault(write.value))
         return problemResponse(400, "bad_json", "The patch is invalid. " + toText(*fault) + '.');
-    write.value = request.body;
     updates::makeMerge(write, valueBytesMax, valueBytesMax);
     return readTtlParameter(query, write);
 }

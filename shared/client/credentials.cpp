@@ -15,6 +15,16 @@ constexpr QByteArrayView kNodesField = "DynaKV-Nodes: ";
 /// Enough to find one that runs. Nodes refuse header fields above 8 KiB.
 constexpr qsizetype kNodesNamedMax = 16;
 
+/// Returns the rest of the first line of \a text that begins with \a field, in any letter case.
+QByteArray fieldOf(const QByteArray &text, QByteArrayView field)
+{
+    for (const QByteArray &line : text.split('\n')) {
+        if (line.trimmed().left(field.size()).compare(field, Qt::CaseInsensitive) == 0)
+            return line.trimmed().mid(field.size()).trimmed();
+    }
+    return {};
+}
+
 std::shared_ptr<const Credentials> credentialsFrom(const QByteArray &authorities,
                                                    const QByteArray &token, const QByteArray &file)
 {
@@ -49,8 +59,7 @@ base::Result<AccessFile> parseAccessFile(const QString &path, const QByteArray &
     const auto invalid = [&path](const QByteArray &why) {
         return base::Error{base::ErrorCode::Invalid, path.toUtf8() + ' ' + why};
     };
-    if (text.startsWith(kTokenField)) {
-        const QByteArray token = text.split('\n').first().mid(kTokenField.size()).trimmed();
+    if (const QByteArray token = fieldOf(text, kTokenField); !token.isEmpty()) {
         auto credentials = credentialsFrom(text, token, text);
         if (credentials->tls.caCertificates().isEmpty())
             return invalid("has a token but no certificate; make it again with `dynakv token`");
@@ -68,14 +77,10 @@ base::Result<AccessFile> parseAccessFile(const QString &path, const QByteArray &
 std::vector<base::Endpoint> nodesIn(const QByteArray &text)
 {
     std::vector<base::Endpoint> nodes;
-    for (const QByteArray &line : text.split('\n')) {
-        if (!line.startsWith(kNodesField))
-            continue;
-        for (const QByteArray &address : line.mid(kNodesField.size()).split(',')) {
-            const auto node = base::parseEndpoint(address.trimmed(), base::limits::kApiPortDefault);
-            if (node && nodes.size() < base::limits::kMembersMax)
-                nodes.push_back(*node);
-        }
+    for (const QByteArray &address : fieldOf(text, kNodesField).split(',')) {
+        const auto node = base::parseEndpoint(address.trimmed(), base::limits::kApiPortDefault);
+        if (node && nodes.size() < base::limits::kMembersMax)
+            nodes.push_back(*node);
     }
     return nodes;
 }

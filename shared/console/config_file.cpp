@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/console/config_file.h"
 
+#include "shared/base/text_decoder.h"
+
 #include <QList>
 
 #include <algorithm>
@@ -41,13 +43,12 @@ base::Result<std::vector<ConfigEntry>> parseConfig(const QByteArray &path, QByte
     if (text.size() > kConfigBytesMax)
         return {base::ErrorCode::Invalid,
                 path + ": larger than 64 KiB, so this is not a configuration file"};
-    if (text.startsWith("\xef\xbb\xbf"))
-        text = text.sliced(3);
+    QByteArray lines = base::decodedText(text.toByteArray());
+    lines.replace("\r\n", "\n").replace('\r', '\n');
 
     std::vector<ConfigEntry> entries;
-    for (const QByteArray &raw : text.toByteArray().split('\n')) {
+    for (const QByteArray &line : lines.split('\n')) {
         ++number;
-        const QByteArray line = raw.endsWith('\r') ? raw.chopped(1) : raw;
         if (!isText(line))
             return error("not UTF-8 text");
         const QByteArray content = withoutComment(line).trimmed();

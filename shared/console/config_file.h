@@ -20,7 +20,7 @@ struct ConfigEntry
 
 inline constexpr qsizetype kConfigBytesMax = qsizetype{64} << 10;
 
-/// Parses a configuration file. Each line is `name = value` in UTF-8. A `#` at the start of a line
+/// Parses a configuration file. Each line is `name = value`. A `#` at the start of a line
 /// or after white space begins a comment. Double quotes keep spaces and `#` in a value. Does not
 /// check names and values. Errors begin with `PATH:LINE: `.
 base::Result<std::vector<ConfigEntry>> parseConfig(const QByteArray &path, QByteArrayView text);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/security/cluster_secret.h"
 
+#include "shared/base/text_decoder.h"
+
 #include <QCryptographicHash>
 #include <QFile>
 #include <QFileInfo>
@@ -134,9 +136,7 @@ Result<QByteArray> readSmallFile(const QString &path)
     }
     if (!isOpen || file.error() != QFileDevice::NoError)
         return {ErrorCode::Io, path.toUtf8() + " cannot be read: " + file.errorString().toUtf8()};
-    if (text.startsWith("\xEF\xBB\xBF")) // Editors on Windows add this byte order mark.
-        text.remove(0, 3);
-    return text;
+    return base::decodedText(text);
 }
 
 Result<QByteArray> readPrivateFile(const QString &path)

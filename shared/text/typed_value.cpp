@@ -2,6 +2,7 @@
 #include "shared/text/typed_value.h"
 
 #include "shared/base/api/key_text.h"
+#include "shared/base/text_decoder.h"
 #include "shared/text/strict_json.h"
 
 #include <QLocale>
@@ -30,7 +31,7 @@ bool isTyped(const QByteArray &text)
 
 std::optional<QByteArray> jsonFor(const QByteArray &bytes)
 {
-    const QByteArray json = bytes.trimmed();
+    const QByteArray json = base::decodedText(bytes).trimmed();
     return isTyped(json) ? json : jsonStringFor(bytes);
 }
 

@@ -411,6 +411,18 @@ class ClientTests:
         os.remove("app.access")
         self.assertEqual(self.call("get", "app/lock-count")[0], 8)
 
+    def test_access_file_may_be_saved_on_windows(self):
+        self.connect_to_cluster(1)
+        for count, encoding in enumerate(["utf-8-sig", "utf-16"], 1):
+            self.renew_access_file()
+            with open("app.access", encoding="ascii") as file:
+                text = file.read()
+            with open("app.access", "w", encoding=encoding, newline="\r\n") as file:
+                file.write(text)
+            self.assertEqual(self.call("add", "app/k", amount="1"), str(count))
+            with open("app.access", "w", encoding="ascii") as file:
+                file.write(text)
+
     def test_refusal_is_reported_until_access_file_has_valid_token(self):
         self.connect_to_cluster(1)
         self.assertIsNone(self.call("get", "app/k"))

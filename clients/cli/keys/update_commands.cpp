@@ -3,6 +3,7 @@
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
+#include "shared/base/text_decoder.h"
 #include "shared/text/field_text.h"
 
 #include <memory>
@@ -70,11 +71,12 @@ ExitCode runMerge(Session &session, const MergeOptions &options)
     const auto patch = options.patch == "-" ? readWhole(QStringLiteral("-")) : options.patch;
     if (!patch)
         return fail(patch.error());
-    if (const auto fault = text::findJsonFault(*patch))
+    const QByteArray json = base::decodedText(*patch);
+    if (const auto fault = text::findJsonFault(json))
         return fail(ExitCode::Usage, "PATCH is not valid JSON. " + toText(*fault));
     client::Request merge{.method = Method::Patch, .target = client::keyTarget(options.key)};
     merge.contentType = "application/merge-patch+json";
-    merge.body = *patch;
+    merge.body = json;
     return runUpdate(session, std::move(merge), options);
 }
 

@@ -8,6 +8,7 @@
 #include "daemon/rest/request_options.h"
 #include "daemon/table/table.h"
 #include "shared/base/limits.h"
+#include "shared/base/text_decoder.h"
 #include "shared/text/strict_json.h"
 
 #include <algorithm>
@@ -50,7 +51,7 @@ Failure tooMuch()
 
 constexpr const char *kLinesType = "application/x-ndjson";
 
-std::optional<HttpResponse> refusedLines(const HttpRequest &request)
+std::optional<HttpResponse> refusedLines(const HttpRequest &request, const QByteArray &body)
 {
     if (!request.hasBody)
         return lengthRequiredResponse();
@@ -62,8 +63,8 @@ std::optional<HttpResponse> refusedLines(const HttpRequest &request)
         response.headers.emplace_back("Accept", kLinesType);
         return response;
     }
-    const qsizetype ends = request.body.count('\n');
-    const qsizetype lines = request.body.isEmpty() || request.body.endsWith('\n') ? ends : ends + 1;
+    const qsizetype ends = body.count('\n');
+    const qsizetype lines = body.isEmpty() || body.endsWith('\n') ? ends : ends + 1;
     if (lines <= base::limits::kBatchLinesMax)
         return std::nullopt;
     return problemResponse(413, "too_many_lines",
@@ -404,7 +405,8 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
     const auto hasMeta = query.flag("meta");
     if (!hasMeta)
         return problemResponse(400, "bad_parameter", hasMeta.error().message);
-    if (auto refused = refusedLines(request))
+    const QByteArray body = base::decodedText(request.body);
+    if (auto refused = refusedLines(request, body))
         return *std::move(refused);
     core::WriteRequest options;
     if (auto refused = readWriteOptions(request, query, context, options))
@@ -414,7 +416,7 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
         return *std::move(refused);
 
     const auto batch = std::make_shared<Batch>(request.rights->id, *hasMeta);
-    const bool hasForbiddenLines = addLines(*batch, request.body, *request.rights, context);
+    const bool hasForbiddenLines = addLines(*batch, body, *request.rights, context);
     if (*hasMeta && batch->hasWrites())
         return problemResponse(400, "bad_parameter",
                                "With 'meta', a batch has only gets; nothing was changed.");

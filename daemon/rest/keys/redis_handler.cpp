@@ -3,6 +3,7 @@
 #include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/keys/redis_json.h"
 #include "daemon/rest/request_options.h"
+#include "shared/base/text_decoder.h"
 
 namespace dynakv::rest {
 namespace {
@@ -71,13 +72,14 @@ HandlerResult postRedis(const HttpRequest &request, const Query &query, const Ap
     if (auto refused = refusedRedisBody(request))
         return *std::move(refused);
 
-    const qsizetype words = countSeparators(request.body);
+    const QByteArray body = base::decodedText(request.body);
+    const qsizetype words = countSeparators(body);
     if (words > kRedisWordsMax)
         return problemResponse(413, "too_large", "A request has at most 100000 words.");
     base::Reservation parsing(context.memory, request.rights->id);
-    if (!parsing.take(request.body.size() + words * kParsedWordBytes))
+    if (!parsing.take(body.size() + words * kParsedWordBytes))
         return unavailableResponse("overload", base::Reservation::kRefusal);
-    auto commands = redisRequestFrom(request.body);
+    auto commands = redisRequestFrom(body);
     if (!commands)
         return problemResponse(400, "bad_json", commands.error().message);
     commands->ifMatch = condition->ifMatch;
