@@ -181,13 +181,18 @@ ExportRecord readPlain(MemberReader &reader)
     return record;
 }
 
-/// Reads an entry of a store whose values are only bytes.
-ExportRecord readUntyped(MemberReader &reader, const QByteArray &key)
+/// Returns the record for an entry of a store whose values are only bytes.
+ExportRecord untypedRecord(const QByteArray &key, const QByteArray &bytes)
 {
-    // etcd leaves out empty values.
-    const QByteArray bytes = reader.has("value") ? reader.bytes("value") : QByteArray();
     const auto json = text::jsonFor(bytes);
     return {key, json.value_or(bytes), json ? "" : "application/octet-stream"};
+}
+
+/// Decodes the member \a name. For an empty value, etcd omits it and Consul can print null.
+QByteArray base64Value(MemberReader &reader, QByteArrayView name)
+{
+    return reader.has(name) && reader.source(name) != QByteArrayView("null") ? reader.bytes(name)
+                                                                             : QByteArray();
 }
 
 /// Returns whether etcd has printed a number other than 0 for \a name. Its HTTP gateway quotes
@@ -199,7 +204,7 @@ bool hasNumber(const MemberReader &reader, QByteArrayView name)
 
 OtherRecord readEtcd(MemberReader &reader)
 {
-    return {.record = readUntyped(reader, reader.bytes("key")),
+    return {.record = untypedRecord(reader.bytes("key"), base64Value(reader, "value")),
             .whyLeftOut = hasNumber(reader, "lease")
                               ? "it has a lease in etcd, and would never expire here"
                               : "",
@@ -207,17 +212,52 @@ OtherRecord readEtcd(MemberReader &reader)
             .hasValue = reader.has("value")};
 }
 
-/// An export of Consul has no sessions. But its clients mark locks and semaphores with these flags.
-OtherRecord readConsul(MemberReader &reader, quint64 flags)
+/// Reads an entry of `consul kv export`, or of Consul's HTTP API, whose names have capitals. Only
+/// the API has sessions. But the clients of Consul also mark locks and semaphores with flags.
+OtherRecord readConsul(MemberReader &reader)
 {
     constexpr quint64 kLockFlags = 0x2ddc'cbc0'58a5'0c18;
     constexpr quint64 kSemaphoreFlags = 0xe0f6'9a2b'aa41'4de0;
+    const bool isOfApi = reader.has("Key");
+    const quint64 flags = reader.source(isOfApi ? "Flags" : "flags").toULongLong();
     const bool isLock = flags == kLockFlags || flags == kSemaphoreFlags;
-    return {.record = readUntyped(reader, reader.text("key")),
+    const bool hasSession = !text::fromJsonString(reader.source("Session")).value_or("").isEmpty();
+    return {.record = untypedRecord(reader.text(isOfApi ? "Key" : "key"),
+                                    base64Value(reader, isOfApi ? "Value" : "value")),
             .whyLeftOut = isLock ? "its flags mark it as a lock or a semaphore of Consul, which "
                                    "would never be released here"
-                                 : "",
+                          : hasSession ? "a session of Consul holds it, and would never end here"
+                                       : "",
             .hasFlags = flags != 0 && !isLock};
+}
+
+/// Adds the keys below a \a node of etcd's API v2 to \a records.
+base::Result<void> addEtcdNodes(const JsonMember &node, std::vector<OtherRecord> &records)
+{
+    if (const JsonMember *const children = text::findMember(node.parts, "nodes")) {
+        for (const JsonMember &child : children->parts) {
+            if (auto added = addEtcdNodes(child, records); !added)
+                return added;
+        }
+    }
+    MemberReader reader(node.parts);
+    if (reader.has("dir"))
+        return {};
+    records.push_back(
+        {.record = untypedRecord(reader.text("key"), reader.text("value")),
+         .whyLeftOut = reader.has("ttl") ? "it has a TTL in etcd, which its owner renews" : ""});
+    return reader.ok() ? Result<void>() : reader.error();
+}
+
+Result<std::vector<OtherRecord>> readEtcdTree(QByteArrayView object)
+{
+    const auto members = text::parseJsonObject(object, text::kJsonDepthMax);
+    if (!members)
+        return invalid(members.error().message);
+    std::vector<OtherRecord> records;
+    if (const auto added = addEtcdNodes(*text::findMember(*members, "node"), records); !added)
+        return added.error();
+    return records;
 }
 
 QByteArray textOf(const ExportHeader &header)
@@ -346,14 +386,16 @@ Result<ExportLine> parseExportLine(QByteArrayView line)
     return parsed;
 }
 
-Result<std::optional<OtherRecord>> parseOtherRecord(QByteArrayView object, bool isConsul)
+Result<std::vector<OtherRecord>> parseOtherRecords(QByteArrayView object, bool isConsul)
 {
     const auto members = text::parseJsonObject(object);
     if (!members)
         return invalid(members.error().message);
     MemberReader reader(*members);
+    if (reader.has("action") && reader.source("node").startsWith('{'))
+        return readEtcdTree(object);
     bool isConsulFlags = false; // Consul's flags are a number of 64 bits.
-    const quint64 flags = reader.source("flags").toULongLong(&isConsulFlags);
+    (void)reader.source(reader.has("Key") ? "Flags" : "flags").toULongLong(&isConsulFlags);
     OtherRecord parsed;
     if (reader.has("mod_revision")) {
         parsed = readEtcd(reader);
@@ -361,9 +403,9 @@ Result<std::optional<OtherRecord>> parseOtherRecord(QByteArrayView object, bool 
         if (hasNumber(reader, "count"))
             return invalid("it is incomplete, because etcd has only counted the keys; remove "
                            "--count-only");
-        return std::optional<OtherRecord>();
+        return std::vector<OtherRecord>();
     } else if (isConsul || isConsulFlags) {
-        parsed = readConsul(reader, flags);
+        parsed = readConsul(reader);
     } else {
         if (!reader.has("key") && !reader.has("key_b64"))
             return invalid("it has no 'key'; use --format object for an object of keys and values, "
@@ -372,7 +414,7 @@ Result<std::optional<OtherRecord>> parseOtherRecord(QByteArrayView object, bool 
     }
     if (!reader.ok())
         return reader.error();
-    return std::optional(std::move(parsed));
+    return std::vector{std::move(parsed)};
 }
 
 } // namespace dynakv::transfer

@@ -109,11 +109,11 @@ QByteArray toLine(const ExportLine &line);
 base::Result<ExportLine> parseExportLine(QByteArrayView line);
 
 /// Parses an object with the members of a record, of which only the key and the value are needed,
-/// or an entry that `consul kv export` or `etcdctl get -w json` has printed. The key of such an
-/// entry can have any length, because those stores have other limits.
-/// With \a isConsul, each object is an entry of Consul, also without `flags`. Returns nothing for
-/// the answer of etcd that it has found no key.
-base::Result<std::optional<OtherRecord>> parseOtherRecord(QByteArrayView object,
-                                                          bool isConsul = false);
+/// or an entry that Consul or etcd has printed. The key of such an entry can have any length,
+/// because those stores have other limits. With \a isConsul, each object is an entry of Consul,
+/// also without `flags`. An answer of etcd has no record if it has found no key, and many in API
+/// v2.
+base::Result<std::vector<OtherRecord>> parseOtherRecords(QByteArrayView object,
+                                                         bool isConsul = false);
 
 } // namespace dynakv::transfer

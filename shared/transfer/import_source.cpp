@@ -2,11 +2,11 @@
 #include "shared/transfer/import_source.h"
 
 #include "shared/base/api/hidden_keys.h"
+#include "shared/base/text_decoder.h"
 #include "shared/text/strict_json.h"
 #include "shared/transfer/gzip_source.h"
 
 #include <QFileInfo>
-#include <QStringDecoder>
 
 namespace dynakv::transfer {
 
@@ -23,53 +23,30 @@ QByteArray place(qint64 line)
     return "line " + QByteArray::number(line) + ": ";
 }
 
-/// Converts a source to UTF-8 if it begins with the byte order mark of UTF-16, as the files of
-/// Windows PowerShell do.
-class Utf8Source
+/// Returns \a source as UTF-8.
+JsonObjects::Source decoded(JsonObjects::Source source)
 {
-public:
-    explicit Utf8Source(JsonObjects::Source source)
-        : m_source(std::move(source))
-    {
-    }
-
-    Result<QByteArray> operator()(qint64 bytesMax)
-    {
-        auto piece = m_source(bytesMax);
-        if (!piece || piece->isEmpty())
-            return piece;
-        // UTF-8 has neither of these bytes.
-        if (std::exchange(m_isFirst, false) &&
-            (piece->front() == '\xFF' || piece->front() == '\xFE'))
-            m_utf16 = std::make_shared<QStringDecoder>(QStringDecoder::Utf16);
-        if (!m_utf16)
-            return piece;
-        m_odd += *piece;
-        const qsizetype even = m_odd.size() / 2 * 2;
-        m_text += m_utf16->decode(m_odd.first(even));
-        m_odd.remove(0, even);
-        const bool isHalf = !m_text.isEmpty() && m_text.back().isHighSurrogate();
-        const QStringView whole = QStringView(m_text).chopped(isHalf ? 1 : 0);
-        if (!whole.isValidUtf16())
-            return {ErrorCode::Invalid, "the file is not valid UTF-16"};
-        const QByteArray bytes = whole.toUtf8();
-        m_text.remove(0, whole.size());
-        return bytes.isEmpty() ? (*this)(bytesMax) : bytes; // No bytes would mean the end.
-    }
-
-private:
-    JsonObjects::Source m_source;
-    std::shared_ptr<QStringDecoder> m_utf16;
-    QByteArray m_odd; ///< Half of a code unit.
-    QString m_text;   ///< Half of a surrogate pair.
-    bool m_isFirst = true;
-};
+    return [source = std::move(source), decoder = std::make_shared<base::TextDecoder>()](
+               qint64 bytesMax) -> Result<QByteArray> {
+        while (true) {
+            auto piece = source(bytesMax);
+            if (!piece)
+                return piece;
+            auto text = decoder->decode(*piece, piece->isEmpty());
+            if (!text)
+                return {ErrorCode::Invalid,
+                        "the file is not valid UTF-16 or UTF-8, which its byte order mark names"};
+            if (!text->isEmpty() || piece->isEmpty()) // No bytes would mean the end.
+                return *std::move(text);
+        }
+    };
+}
 
 } // namespace
 
 ImportSource::ImportSource(JsonObjects::Source source, ImportFormat format)
     : m_format(format)
-    , m_objects(Utf8Source(decompressed(std::move(source))), kExportLineBytesMax,
+    , m_objects(decoded(decompressed(std::move(source))), kExportLineBytesMax,
                 format == ImportFormat::Records)
 {
 }
@@ -120,7 +97,7 @@ Result<std::optional<ExportRecord>> ImportSource::next()
         ++m_records;
         return record;
     }
-    std::optional record = std::move(m_members.front());
+    std::optional record = take(std::move(m_members.front()));
     m_members.pop_front();
     m_hash.add(text::toJsonString(record->key) + record->value);
     ++m_records;
@@ -136,7 +113,7 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
             return {ErrorCode::Invalid, place(line()) + members.error().message};
         for (const text::JsonMember &member : *members) {
             const QByteArray key(member.name.constData(), member.name.size()); // A deep copy.
-            m_members.push_back({key, member.text.toByteArray()});
+            m_members.push_back({{key, member.text.toByteArray()}});
         }
         return std::optional<ExportRecord>();
     }
@@ -147,17 +124,23 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
         auto *const record = std::get_if<ExportRecord>(&*taken);
         return record ? std::optional(std::move(*record)) : std::nullopt;
     }
-    auto other = parseOtherRecord(object, m_format == ImportFormat::Consul);
-    if (!other)
-        return {other.error().code, place(line()) + other.error().message};
-    if (!*other)
-        return std::optional<ExportRecord>();
-    OtherRecord &found = **other;
+    auto others = parseOtherRecords(object, m_format == ImportFormat::Consul);
+    if (!others)
+        return {others.error().code, place(line()) + others.error().message};
+    if (others->size() == 1)
+        return std::optional(take(std::move(others->front())));
+    std::ranges::move(*others, std::back_inserter(m_members));
+    return std::optional<ExportRecord>();
+}
+
+/// Notes what \a found says besides its record, which is the next one to return.
+ExportRecord ImportSource::take(OtherRecord found)
+{
     m_whyLeftOut = found.whyLeftOut;
     m_flagged += found.hasFlags ? 1 : 0;
     m_isOfEtcd |= found.isOfEtcd;
     m_hasValue |= found.hasValue;
-    return std::optional(std::move(found.record));
+    return std::move(found.record);
 }
 
 bool isExportFile(const QString &path)

@@ -26,7 +26,7 @@ class ImportSource
 public:
     static base::Result<std::unique_ptr<ImportSource>>
     open(base::FileSystem &files, const QString &path, ImportFormat format = ImportFormat::Records);
-    /// The bytes are UTF-8, or UTF-16 with a byte order mark. They can be compressed with gzip.
+    /// The bytes are text for base::TextDecoder. They can be compressed with gzip.
     explicit ImportSource(JsonObjects::Source source, ImportFormat format = ImportFormat::Records);
 
     /// Returns the next record, or nothing at the end. Invalid if the file is cut or a record is
@@ -53,11 +53,12 @@ public:
 
 private:
     base::Result<std::optional<ExportRecord>> parse(QByteArrayView object);
+    ExportRecord take(OtherRecord found);
 
     ImportFormat m_format;
     JsonObjects m_objects;
-    std::deque<ExportRecord> m_members = {}; ///< The rest of the last object, for Object.
-    ExportSequence m_export = {};            ///< Only used if the file is an export.
+    std::deque<OtherRecord> m_members = {}; ///< The rest of an object that has many records.
+    ExportSequence m_export = {};           ///< Only used if the file is an export.
     Sha256 m_hash;
     qint64 m_records = 0;
     QByteArray m_whyLeftOut = {};

@@ -5,12 +5,6 @@
 #include <utility>
 
 namespace dynakv::transfer {
-namespace {
-
-/// Some editors and shells of Windows put it at the start of a file.
-constexpr QByteArrayView kByteOrderMark("\xEF\xBB\xBF");
-
-} // namespace
 
 base::Result<std::optional<QByteArrayView>> JsonObjects::next()
 {
@@ -75,8 +69,6 @@ bool JsonObjects::scan()
 void JsonObjects::take(char c)
 {
     constexpr qsizetype kAfterKeysBytesMax = 256;
-    if (m_isEmpty && kByteOrderMark.contains(c))
-        return;
     m_line += c == '\n';
     if (m_objectDepth < 0 && c > ' ' && m_afterKeys.size() < kAfterKeysBytesMax)
         m_afterKeys += c;
@@ -91,9 +83,12 @@ void JsonObjects::take(char c)
         close();
     } else if (m_begin < 0 && m_depth == m_objectDepth && !QByteArrayView(" \t\r\n,").contains(c)) {
         refuse(c > ' ' && c < 0x7f
-                   ? "there is text that is not part of a JSON object"
-                   : "this is not JSON in UTF-8; unpack a compressed file first, and "
-                     "convert a data file with `dynakvd export`");
+                   ? "there is text that is not part of a JSON object. From etcd, use `etcdctl get "
+                     "--prefix '' -w json`, from Consul `consul kv export`, and for a file of "
+                     "settings `dynakv apply`"
+                   : "this is not JSON in UTF-8; unpack a compressed file first, and convert a "
+                     "data file with `dynakvd export`. Restore a snapshot of etcd or Consul there, "
+                     "and export its keys");
     } else {
         m_isInString = c == '"';
     }

@@ -203,11 +203,11 @@ void TestChangeWriter::expiryIsSentUnlessItHasPassed()
 
 void TestChangeWriter::ttlOfPlainLineIsSent()
 {
-    const auto line = transfer::parseOtherRecord(R"({"key":"k","value":1,"ttl":5})");
+    const auto line = transfer::parseOtherRecords(R"({"key":"k","value":1,"ttl":5})");
     QVERIFY(line);
     FakeNode node(takenWhole);
     const auto writer = makeWriter(node.endpoint());
-    writer->add(bulk::changeOf(line->value().record, 0));
+    writer->add(bulk::changeOf(line->at(0).record, 0));
     QVERIFY(idles(*writer));
     QVERIFY(node.seen().at(0).body.contains("\"ttl\":5,"));
 }

@@ -75,6 +75,13 @@ void TestImportSource::recordsAreFound_data()
     row("lines", "{\"key\":\"a\",\"value\":1}\n{\"key\":\"b\",\"value\":\"two\"}\n",
         "a=1 b=\"two\"");
     row("no last line feed", R"({"key":"a","value":1})", "a=1");
+    row("the HTTP API of Consul",
+        R"([{"LockIndex":0,"Key":"a/","Flags":0,"Value":null},{"Key":"a/b","Flags":0,"Value":"MQ=="}])",
+        R"(a/="" a/b=1)");
+    row("the API v2 of etcd",
+        R"({"action":"get","node":{"dir":true,"nodes":[{"key":"/a","dir":true,"nodes":[)"
+        R"({"key":"/a/b","value":"db1"}]},{"key":"/c","value":"2"},{"key":"/d","dir":true}]}})",
+        R"(/a/b="db1" /c=2)");
     row("Windows, with a byte order mark and empty lines",
         "\xEF\xBB\xBF\r\n{\"key\":\"a\",\"value\":1}\r\n\r\n{\"key\":\"b\",\"value\":2}\r\n\r\n",
         "a=1 b=2");
