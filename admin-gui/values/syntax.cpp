@@ -2,7 +2,7 @@
 #include "admin-gui/values/syntax.h"
 
 #include "admin-gui/models/display_text.h"
-#include "shared/bulk/yaml_fault.h"
+#include "shared/bulk/yaml_reader.h"
 
 #include <QRegularExpression>
 

@@ -27,8 +27,12 @@ dynakv_library(dynakv_cli
         cluster/use_command.cpp
         config/apply_command.cpp
         config/exec_command.cpp
+        config/file_replacer.h config/file_replacer.cpp
+        config/last_good_files.h config/last_good_files.cpp
         config/pull_command.cpp
         config/pulled_folder.h config/pulled_folder.cpp
+        config/shell_command.h config/shell_command.cpp
+        config/way_back.h config/way_back.cpp
         keys/delete_command.cpp
         keys/history_commands.cpp
         keys/key_commands.cpp
@@ -48,10 +52,13 @@ dynakv_library(dynakv_cli
         redis/redis_source.h redis/redis_source.cpp
         redis/redis_url.h redis/redis_url.cpp
         transfer/export_command.cpp
+        transfer/file_importer.h transfer/file_importer.cpp
         transfer/import_command.cpp
+        transfer/import_input.h transfer/import_input.cpp
         transfer/import_progress.h transfer/import_progress.cpp
         transfer/importer.h transfer/importer.cpp
         transfer/plan_output.h transfer/plan_output.cpp
+        transfer/restorer.h transfer/restorer.cpp
         transfer/transfer_command.h transfer/transfer_command.cpp
         transfer/transfer_pace.h transfer/transfer_pace.cpp
     LINK dynakv_bulk dynakv_client dynakv_console dynakv_transfer dynakv_security dynakv_text dynakv_base dynakv_commit

@@ -82,6 +82,11 @@ public:
     /// The nodes that the user named, or the default.
     [[nodiscard]] const std::vector<base::Endpoint> &nodes() const { return m_access.nodes; }
     [[nodiscard]] const Access &access() const { return m_access; }
+    /// Returns what the token says that it allows. Everything, if the cluster is not protected.
+    [[nodiscard]] std::shared_ptr<const security::Rights> rights() const
+    {
+        return m_access.credentials ? m_access.credentials->rights : security::unlimitedRights();
+    }
     /// Returns \a requested, or the only prefix that the token allows to read if the user named
     /// none.
     [[nodiscard]] QByteArray prefixToRead(const QByteArray &requested) const;

@@ -24,6 +24,9 @@ bool inheritsAccess(const QString &path);
 bool isDeleted(int handle);
 bool isAt(int handle, const QString &path);
 Result<void> syncDirectory(const QString &directory);
+/// Whether syncFileSystem() works. It syncs all files of the file system that has \a directory.
+bool canSyncFileSystem();
+Result<void> syncFileSystem(const QString &directory);
 bool canReplaceOpenFiles();
 Result<void> replaceFile(const QString &from, const QString &to);
 Result<std::unique_ptr<FileLock>> lockFile(const QString &path);

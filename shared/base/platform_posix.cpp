@@ -133,6 +133,32 @@ Result<void> syncDirectory(const QString &directory)
     return systemError(number, "sync", directory);
 }
 
+bool canSyncFileSystem()
+{
+#ifdef Q_OS_LINUX
+    return true;
+#else
+    return false;
+#endif
+}
+
+Result<void> syncFileSystem([[maybe_unused]] const QString &directory)
+{
+#ifdef Q_OS_LINUX
+    const QByteArray name = QFile::encodeName(directory);
+    const int handle =
+        retried([&name] { return ::open(name.constData(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+    if (handle == -1)
+        return systemError(errno, "open", directory);
+    const int result = ::syncfs(handle);
+    const int number = errno;
+    ::close(handle);
+    return result == 0 ? Result<void>() : systemError(number, "sync", directory);
+#else
+    return {ErrorCode::Unsupported, "this system syncs only single files"};
+#endif
+}
+
 bool canReplaceOpenFiles()
 {
     return true;

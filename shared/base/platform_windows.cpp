@@ -116,6 +116,16 @@ Result<void> syncDirectory(const QString &directory)
     return {};
 }
 
+bool canSyncFileSystem()
+{
+    return false;
+}
+
+Result<void> syncFileSystem(const QString & /*directory*/)
+{
+    return {ErrorCode::Unsupported, "this system syncs only single files"};
+}
+
 bool canReplaceOpenFiles()
 {
     return false; // QFile opens without FILE_SHARE_DELETE.

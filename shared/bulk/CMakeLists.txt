@@ -6,13 +6,17 @@ dynakv_library(dynakv_bulk
         checked_writer.h checked_writer.cpp
         cluster_source.h cluster_source.cpp
         file_source.h file_source.cpp
+        file_value.h file_value.cpp
         folder_source.h folder_source.cpp
+        ignore_rules.h ignore_rules.cpp
         matches.h matches.cpp
+        obstacles.h obstacles.cpp
         planner.h planner.cpp
         retry_pause.h retry_pause.cpp
         revert_plan.h revert_plan.cpp
         selection_job.h selection_job.cpp
-        yaml_fault.h yaml_fault.cpp
+        settings_file.h settings_file.cpp settings_lines.cpp settings_yaml.cpp
+        yaml_reader.h yaml_reader.cpp
     LINK dynakv_client dynakv_transfer dynakv_text dynakv_base Qt6::Core)
 
 find_path(YAML_INCLUDE_DIR yaml.h REQUIRED)

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/bulk/folder_source.h"
 
+#include "shared/base/api/amount_text.h"
 #include "shared/base/file_system.h"
-#include "shared/bulk/yaml_fault.h"
-#include "shared/text/typed_value.h"
+#include "shared/base/text_decoder.h"
+#include "shared/bulk/file_value.h"
+#include "shared/bulk/yaml_reader.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -15,100 +17,153 @@ namespace {
 
 using base::ErrorCode;
 
-/// Adds the files below \a folder to \a files, each with \a start before its name. \a parents are
-/// the real paths of the folders above.
-base::Result<void> addFiles(const QString &folder, const QString &start, QStringList parents,
-                            std::vector<QString> &files)
+constexpr QLatin1String kIgnoreFile(".dynakvignore");
+
+/// Collects the files of one folder.
+struct FolderWalk
 {
-    const QString real = QFileInfo(folder).canonicalFilePath();
-    if (parents.contains(real))
-        return {ErrorCode::Invalid, folder.toUtf8() + " is a link to a folder that contains it"};
-    parents += real;
-    auto names = base::realFileSystem().list(QFileInfo(folder).absoluteFilePath());
-    if (!names)
-        return names.error();
-    std::ranges::sort(*names);
-    for (const QString &name : *names) {
-        const QFileInfo file(folder + u'/' + name);
-        if (name.startsWith(u'.'))
-            continue;
-        if (file.isFile())
-            files.push_back(start + name);
-        else if (!file.isDir())
-            return {ErrorCode::Invalid, file.filePath().toUtf8() +
-                                            " is neither a file nor a folder, nor a link to one"};
-        else if (auto added = addFiles(file.filePath(), start + name + u'/', parents, files);
-                 !added)
-            return added;
-    }
+    FolderListing listing;
+    bool followsAllLinks;
+    QStringList parents = {}; ///< The real paths of the open folders, the outermost first.
+
+    base::Result<void> addFolder(const QString &start);
+    base::Result<void> addIgnoreFile(const QString &start);
+    [[nodiscard]] base::Result<void> checkLink(const QFileInfo &file) const;
+};
+
+base::Result<void> FolderWalk::checkLink(const QFileInfo &file) const
+{
+    // Hidden files such as .git/config hold secrets. A ConfigMap has its files in `..DATE`.
+    static const QRegularExpression hidden(QStringLiteral(R"(/\.(?!\.|dynakvignore$))"));
+    if (followsAllLinks || (!file.isSymbolicLink() && !file.isJunction()) || !file.exists())
+        return {};
+    const QString root = parents.first().chopped(parents.first().endsWith(u'/') ? 1 : 0);
+    const QString target = file.canonicalFilePath();
+    const bool isInside = target == root || target.startsWith(root + u'/');
+    if (isInside && !target.sliced(root.size()).contains(hidden))
+        return {};
+    return {ErrorCode::Invalid,
+            file.filePath().toUtf8() + " is a link " +
+                (isInside ? "to a hidden file" : "that leads out of the folder") +
+                "; add --follow-links if you trust it, or list it in .dynakvignore"};
+}
+
+base::Result<void> FolderWalk::addIgnoreFile(const QString &start)
+{
+    const QFileInfo file(listing.folder + u'/' + start + kIgnoreFile);
+    if (const auto checked = checkLink(file); !checked)
+        return checked;
+    if (!file.isFile())
+        return {ErrorCode::Invalid, file.filePath().toUtf8() + " is not a file"};
+    const auto bytes = readValueFile(file.filePath());
+    if (!bytes)
+        return bytes.error();
+    const QByteArray lines = base::decodedText(*bytes);
+    if (!lines.isValidUtf8() || lines.contains('\0'))
+        return {ErrorCode::Invalid, file.filePath().toUtf8() + " is not text; save it as UTF-8"};
+    listing.ignored.add(start, QString::fromUtf8(lines));
     return {};
 }
 
-base::Result<client::Value> readValueFile(const QString &path)
+/// Adds the files of the subfolder \a start, which is empty or ends with `/`.
+base::Result<void> FolderWalk::addFolder(const QString &start)
 {
-    const auto file = base::realFileSystem().open(QFileInfo(path).absoluteFilePath(),
-                                                  base::FileSystem::OpenMode::Read);
-    const auto size = file ? (*file)->size() : file.error();
-    if (size && *size > base::limits::kValueBytesMax)
+    const QFileInfo folder(QDir::cleanPath(listing.folder + u'/' + start));
+    if (parents.contains(folder.canonicalFilePath()))
         return {ErrorCode::Invalid,
-                path.toUtf8() + " has more than 16 MiB, the largest possible value"};
-    const auto bytes = size ? (*file)->readAt(0, *size) : size.error();
-    if (!bytes)
-        return bytes.error();
-    const QString ending = QFileInfo(path).suffix().toLower();
-    const bool isJson = ending == u"json";
-    const auto fault = isJson                                  ? text::findJsonFault(*bytes)
-                       : ending == u"yaml" || ending == u"yml" ? findYamlFault(*bytes)
-                                                               : std::nullopt;
+                folder.filePath().toUtf8() + " is a link to a folder that contains it"};
+    parents += folder.canonicalFilePath();
+    auto names = base::realFileSystem().list(folder.absoluteFilePath());
+    if (!names)
+        return names.error();
+    std::ranges::sort(*names);
+    if (std::ranges::binary_search(*names, QString(kIgnoreFile))) {
+        if (auto added = addIgnoreFile(start); !added)
+            return added;
+    }
+    for (const QString &name : *names) {
+        const QFileInfo file(folder.filePath() + u'/' + name);
+        if (name.startsWith(u'.') || listing.ignored.matches(start + name, file.isDir()))
+            continue;
+        if (const auto checked = checkLink(file); !checked)
+            return checked;
+        if (file.isFile())
+            listing.files.push_back(start + name);
+        else if (!file.isDir())
+            return {ErrorCode::Invalid, file.filePath().toUtf8() +
+                                            " is neither a file nor a folder, nor a link to one"};
+        else if (auto added = addFolder(start + name + u'/'); !added)
+            return added;
+    }
+    parents.removeLast();
+    return {};
+}
+
+/// Returns the value of the file \a path with these \a bytes, unless its format forbids them.
+base::Result<client::Value> checkedValue(const QByteArray &path, const QByteArray &bytes,
+                                         const std::function<void(const QByteArray &)> &report)
+{
+    const QByteArray name = path.toLower();
+    const bool isJson = name.endsWith(".json");
+    if (!isJson && !name.endsWith(".yaml") && !name.endsWith(".yml"))
+        return valueOfFile(bytes);
+    const QByteArray decoded = base::decodedText(bytes);
+    auto fault = isJson ? text::findJsonFault(decoded) : findYamlFault(decoded);
+    if (fault && isJson) {
+        const text::JsonFault strict = *std::exchange(fault, text::findJsonSyntaxFault(decoded));
+        if (!fault)
+            report(path + " keeps its bytes, and is no JSON value for clients. " + toText(strict));
+    }
     if (fault)
-        return {ErrorCode::Invalid, path.toUtf8() + " is not valid " + (isJson ? "JSON" : "YAML") +
-                                        ". " + toText(*fault)};
-    return valueOfFile(*bytes);
+        return {ErrorCode::Invalid,
+                path + " is not valid " + (isJson ? "JSON" : "YAML") + ". " + toText(*fault)};
+    return valueOfFile(bytes);
 }
 
 } // namespace
-
-client::Value valueOfFile(const QByteArray &bytes)
-{
-    const auto json = bytes.trimmed() == "null" ? text::jsonStringFor(bytes) : text::jsonFor(bytes);
-    return json ? client::Value{.bytes = *json} : client::Value{.bytes = bytes, .isRaw = true};
-}
-
-QByteArray fileOfValue(const client::Value &value)
-{
-    if (value.isRaw)
-        return value.bytes;
-    return value.bytes.startsWith('"') ? text::fromJsonString(value.bytes).value_or(QByteArray())
-                                       : value.bytes + '\n';
-}
 
 bool isHiddenPath(const QByteArray &path)
 {
     return path.startsWith('.') || path.contains("/.");
 }
 
-base::Result<std::vector<QString>> filesIn(const QString &folder)
+base::Result<FolderListing> listFolder(const QString &folder, bool followsAllLinks)
 {
     if (!QFileInfo(folder).isDir())
-        return {ErrorCode::NotFound, folder.toUtf8() + " is not a folder"};
-    std::vector<QString> files;
-    if (const auto added = addFiles(QDir::cleanPath(folder), {}, {}, files); !added)
+        return {ErrorCode::NotFound, folder.toUtf8() + " is neither a folder nor a file"};
+    FolderWalk walk{{QDir::cleanPath(folder)}, followsAllLinks};
+    if (const auto added = walk.addFolder({}); !added)
         return added.error();
-    return files;
+    return std::move(walk.listing);
 }
 
-Source folderSource(const QString &folder, std::vector<QString> files, const QByteArray &prefix)
+Source folderSource(FolderListing listing, const QByteArray &prefix, IgnoreRules asText,
+                    std::function<void(const QByteArray &)> report)
 {
-    return [folder = QDir(folder), files = std::move(files), prefix,
-            next = std::size_t{0}](const client::Callback<Page> &done) mutable {
+    return [listing = std::move(listing), prefix, asText = std::move(asText),
+            report = std::move(report), next = std::size_t{0}](const auto &done) mutable {
         Page page;
-        for (; next < files.size() && !page.isFull(); ++next) {
-            auto value = readValueFile(folder.filePath(files[next]));
-            if (!value)
-                return done(failedPage(value.error().message));
-            page.add({prefix + files[next].toUtf8(), *std::move(value)});
+        qint64 faults = 0;
+        for (; next < listing.files.size() && !page.isFull(); ++next) {
+            const QString &file = listing.files[next];
+            const QString path = listing.folder + u'/' + file;
+            const auto bytes = readValueFile(path);
+            auto value = !bytes                ? bytes.error()
+                         : asText.covers(file) ? exactValueOf(*bytes)
+                                               : checkedValue(path.toUtf8(), *bytes, report);
+            if (!value) {
+                report(value.error().message);
+                ++faults;
+            } else if (faults == 0) { // Otherwise only the other faults are of interest.
+                page.add({prefix + file.toUtf8(), *std::move(value)});
+            }
         }
-        page.isLast = next == files.size();
+        if (faults > 0)
+            return done(
+                failedPage(base::api::countText(faults, "file") +
+                           " cannot be applied. --as-text PATTERN stores templates and "
+                           "JSON with comments as text, and .dynakvignore leaves files out"));
+        page.isLast = next == listing.files.size();
         done({std::move(page)});
     };
 }

@@ -212,28 +212,47 @@ struct Parsed
     std::optional<Fault> fault = {};
 };
 
-/// Parses one value and keeps what is in its outer \a levels.
-Parsed parse(QByteArrayView text, int levels, bool keepsElements = true)
+/// Passes one value to \a handler, and returns the first fault of its syntax.
+template <unsigned extraFlags, typename Events>
+std::optional<Fault> read(QByteArrayView text, rapidjson::MemoryStream &stream, Events &handler)
 {
-    rapidjson::MemoryStream stream(text.data(), static_cast<size_t>(text.size()));
-    Handler handler(text, stream, levels, keepsElements);
     rapidjson::Reader reader;
-    constexpr unsigned flags = rapidjson::kParseNumbersAsStringsFlag;
+    constexpr unsigned flags = rapidjson::kParseNumbersAsStringsFlag | extraFlags;
     constexpr unsigned slowFlags = flags | rapidjson::kParseValidateEncodingFlag;
     const bool isUtf8 = text.isValidUtf8();
     rapidjson::ParseResult result =
         isUtf8 ? reader.Parse<flags>(stream, handler) : reader.Parse<slowFlags>(stream, handler);
-    if (handler.fault())
-        return {{}, handler.fault()};
     // The reader stops at a NUL byte as if it were the end.
     if (!result.IsError() && stream.Tell() != static_cast<size_t>(text.size()))
         result.Set(rapidjson::kParseErrorDocumentRootNotSingular, stream.Tell());
     if (!result.IsError() && !isUtf8)
         result.Set(rapidjson::kParseErrorStringInvalidEncoding, 0);
     if (!result.IsError())
-        return {handler.takeRoot(), {}};
+        return std::nullopt;
     const auto offset = static_cast<qsizetype>(result.Offset());
-    return {{}, Fault{offset, explain(result.Code(), text, offset)}};
+    return Fault{offset, explain(result.Code(), text, offset)};
+}
+
+/// Parses one value and keeps what is in its outer \a levels.
+Parsed parse(QByteArrayView text, int levels, bool keepsElements = true)
+{
+    rapidjson::MemoryStream stream(text.data(), static_cast<size_t>(text.size()));
+    Handler handler(text, stream, levels, keepsElements);
+    auto fault = read<0>(text, stream, handler);
+    if (fault)
+        return {{}, handler.fault() ? handler.fault() : std::move(fault)};
+    return {handler.takeRoot(), {}};
+}
+
+std::optional<JsonFault> located(QByteArrayView text, const std::optional<Fault> &fault)
+{
+    if (!fault)
+        return std::nullopt;
+    const QByteArrayView before = text.first(fault->offset);
+    const QByteArrayView inLine = before.sliced(before.lastIndexOf('\n') + 1);
+    const auto isFirstByte = [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; };
+    return JsonFault{fault->what, static_cast<int>(before.count('\n')) + 1,
+                     static_cast<int>(std::ranges::count_if(inLine, isFirstByte)) + 1};
 }
 
 base::Result<JsonMember> objectOf(Parsed parsed)
@@ -258,14 +277,24 @@ base::Error invalidBody(const QByteArray &why)
 
 std::optional<JsonFault> findJsonFault(QByteArrayView text)
 {
-    const Parsed parsed = parse(text, 0);
-    if (!parsed.fault)
-        return std::nullopt;
-    const QByteArrayView before = text.first(parsed.fault->offset);
-    const QByteArrayView inLine = before.sliced(before.lastIndexOf('\n') + 1);
-    const auto isFirstByte = [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; };
-    return JsonFault{parsed.fault->what, static_cast<int>(before.count('\n')) + 1,
-                     static_cast<int>(std::ranges::count_if(inLine, isFirstByte)) + 1};
+    return located(text, parse(text, 0).fault);
+}
+
+std::optional<JsonFault> findJsonSyntaxFault(QByteArrayView text)
+{
+    // RapidJSON refuses lone surrogates and large exponents, so it gets zeros in their place.
+    QByteArray tame = text.toByteArray();
+    bool isInExponent = false;
+    for (char last = 0; char &c : tame) {
+        const bool isDigit = c >= '0' && c <= '9';
+        isInExponent = c == 'e' || c == 'E' || (isInExponent && (isDigit || c == '+' || c == '-'));
+        if ((isInExponent && isDigit) || (last == 'u' && (c == 'd' || c == 'D')))
+            c = '0';
+        last = c;
+    }
+    rapidjson::MemoryStream stream(tame.constData(), static_cast<size_t>(tame.size()));
+    rapidjson::BaseReaderHandler<> anything;
+    return located(text, read<rapidjson::kParseIterativeFlag>(tame, stream, anything));
 }
 
 QByteArray toText(const JsonFault &fault)

@@ -46,8 +46,12 @@ QByteArray toText(const JsonFault &fault);
 /// make them infinite.
 std::optional<JsonFault> findJsonFault(QByteArrayView text);
 
-/// Parses one object as strictly. Returns its members and, with more \a levels, also the parts of
-/// the members and so on. The values in the last level may have kJsonDepthMax levels themselves.
+/// Returns only a fault that RFC 8259 itself forbids.
+std::optional<JsonFault> findJsonSyntaxFault(QByteArrayView text);
+
+/// Parses one object as strictly as findJsonFault(). Returns its members and, with more \a levels,
+/// also the parts of the members and so on. The values in the last level may have kJsonDepthMax
+/// levels themselves.
 base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text, int levels = 1);
 /// Like parseJsonObject(), but returns the object itself, and keeps no elements of arrays.
 base::Result<JsonMember> parseJsonMembers(QByteArrayView text, int levels);

@@ -23,6 +23,7 @@ PAGES = {
     "README.md": {"curl": "nodes_of_run_sh"},
     "docs/tutorial.md": {},
     "docs/recipes.md": {"": "open_node"},
+    "docs/configuration.md": {"": "open_node"},
     "docs/history.md": {"": "open_node"},
     "docs/rest-api.md": {"": "open_node; echo picture >logo.png"},
     "docs/locks.md": {

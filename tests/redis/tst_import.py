@@ -214,10 +214,23 @@ class Import(real_nodes.NodeTest):
         run_all(self.redis, [["CONFIG", "SET", "tls-auth-clients", "no", "requirepass", PASSWORD]])
         self.assertIn("--cacert", self.run_import(7, url, "--dry-run"))
         self.run_import(7, url, "--dry-run", "--cacert", "other.pem")
-        self.assertIn("host name", self.run_import(7, "rediss://10.0.0.3:6380", *trust))
+        # The certificate does not name this address, but it is exactly the one of the option.
+        self.run_import(10, "valkeys://10.0.0.3:6380?db=0", *trust, password=PASSWORD)
+        self.run_import(10, url, "--dry-run", "--insecure", password=PASSWORD)
+        self.run_import(7, url, "--dry-run", "--insecure", "--cacert", "other.pem", password=PASSWORD)
         self.assertIn("rediss://", self.run_import(7, f"redis://{REDIS}:6380", "--dry-run"))
         self.run_import(0, url, "--overwrite", "--cacert", "redis.pem", password=PASSWORD)
         self.assert_same(0)
+
+    def test_certificate_of_a_ca_needs_the_name(self):
+        for name, *issuer in ["ca"], ["redis", "-CA", "ca.pem", "-CAkey", "ca.key"]:
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", f"/CN={name}", *issuer,
+                            "-keyout", f"{name}.key", "-out", f"{name}.pem"], check=True, capture_output=True)
+        self.start_servers("--tls-port", "6380", "--tls-cert-file", "redis.pem", "--tls-key-file", "redis.key",
+                           "--tls-auth-clients", "no")
+        command = [f"rediss://{REDIS}:6380", "--dry-run", "--cacert", "ca.pem"]
+        self.assertIn("--insecure", self.run_import(7, *command))
+        self.run_import(0, *command, "--insecure")
 
     def test_server_without_newer_commands(self):
         self.start_servers("--rename-command", "PEXPIRETIME", "", "--rename-command", "MEMORY", "")

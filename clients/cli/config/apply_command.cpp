@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/command.h"
 
+#include "clients/cli/config/way_back.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/plan_output.h"
+#include "shared/bulk/file_value.h"
 #include "shared/bulk/folder_source.h"
+#include "shared/bulk/settings_file.h"
+
+#include <QFileInfo>
 
 #include <memory>
 
@@ -14,44 +19,100 @@ namespace {
 
 struct ApplyOptions
 {
-    QString folder = {};
+    QString source = {};
     QByteArray prefix = {};
     bool prunes = false;
     PlanOptions plan = {};
+    std::vector<QString> asText = {};
+    bool followsLinks = false;
+    std::optional<bulk::SettingsFormat> format = {};
 };
 
-ExitCode runApply(Session &session, const ApplyOptions &options)
+base::Result<bulk::SettingsFormat> parseSettingsFormat(const QByteArray &text)
 {
-    const auto files = bulk::filesIn(options.folder);
-    if (!files)
-        return fail(files.error());
-    if (files->empty())
-        return fail(ExitCode::NotFound,
-                    options.folder.toUtf8() + " has no files, so nothing was changed");
+    if (const auto format = bulk::settingsFormatOf(QString::fromUtf8('.' + text)))
+        return *format;
+    return {base::ErrorCode::Invalid, "the format is json, yaml, env or properties"};
+}
+
+/// Makes the keys equal to \a source. The keys that \a ignored covers are not pruned.
+ExitCode deploy(Session &session, const ApplyOptions &options, bulk::Source source,
+                const bulk::IgnoreRules &ignored = {})
+{
     bool hasBadFile = false;
-    const auto source = [&hasBadFile, read = bulk::folderSource(options.folder, *files,
-                                                                options.prefix)](const auto &done) {
-        read([&](const client::Result<bulk::Page> &page) {
+    const auto read = [&](const client::Callback<bulk::Page> &done) {
+        source([&](const client::Result<bulk::Page> &page) {
             hasBadFile = !page.ok();
             done(page);
         });
     };
-    const ExitCode code = carryOut(session, options.plan, [&](QObject *context, const auto &done) {
+    const auto isLeftAlone = [&](const bulk::Change &change) {
+        if (change.before && isCollection(*change.before)) {
+            printNote("skipped " + change.key + ": it is " + kindOf(*change.before));
+            return true;
+        }
+        const QByteArray path = change.key.mid(options.prefix.size());
+        return !change.after &&
+               (bulk::isHiddenPath(path) || ignored.covers(QString::fromUtf8(path)));
+    };
+    PlanOptions planOptions = options.plan;
+    planOptions.written = [&](const std::vector<bulk::Change> &changes) {
+        if (const QByteArray command = wayBack(session, options.prefix, changes);
+            !command.isEmpty())
+            print("To take this back: " + oneLine(command) + '\n');
+    };
+    const ExitCode code = carryOut(session, planOptions, [&](QObject *context, const auto &done) {
         auto *const planner =
-            new bulk::Planner(session.client(), {options.prefix, options.prunes}, source, context);
-        planner->planAll(0, [&options, done](client::Result<bulk::Plan> plan) {
-            if (plan.ok()) // The keys of hidden files are not pruned either.
-                std::erase_if(plan.value->changes, [&](const bulk::Change &each) {
-                    if (each.before && isCollection(*each.before)) {
-                        printNote("skipped " + each.key + ": it is " + kindOf(*each.before));
-                        return true;
-                    }
-                    return bulk::isHiddenPath(each.key.mid(options.prefix.size()));
-                });
+            new bulk::Planner(session.client(), {options.prefix, options.prunes}, read, context);
+        planner->planAll(0, [&isLeftAlone, done](client::Result<bulk::Plan> plan) {
+            if (plan.ok())
+                std::erase_if(plan.value->changes, isLeftAlone);
             done(plan);
         });
     });
     return hasBadFile ? ExitCode::BadData : code;
+}
+
+ExitCode applyFolder(Session &session, const ApplyOptions &options)
+{
+    if (options.format)
+        return fail(ExitCode::Usage, "--format is only for one file of settings");
+    const auto listing = bulk::listFolder(options.source, options.followsLinks);
+    if (!listing)
+        return fail(listing.error());
+    if (listing->files.empty())
+        return fail(ExitCode::NotFound,
+                    options.source.toUtf8() + " has no files, so nothing was changed");
+    bulk::IgnoreRules asText;
+    for (const QString &pattern : options.asText)
+        asText.add({}, pattern);
+    return deploy(session, options, bulk::folderSource(*listing, options.prefix, asText, printNote),
+                  listing->ignored);
+}
+
+ExitCode applyFile(Session &session, const ApplyOptions &options)
+{
+    const QByteArray name = options.source.toUtf8();
+    if (!options.asText.empty())
+        return fail(ExitCode::Usage, "--as-text is only for a folder; `dynakv put KEY --file FILE` "
+                                     "stores one file as it is");
+    const auto format = options.format ? options.format : bulk::settingsFormatOf(options.source);
+    if (!format)
+        return fail(ExitCode::Usage, "the name of " + name +
+                                         " does not tell its format; add "
+                                         "--format with json, yaml, env or properties");
+    const auto bytes = bulk::readValueFile(options.source);
+    if (!bytes)
+        return fail(bytes.error());
+    auto settings = bulk::readSettings(*bytes, *format);
+    if (!settings)
+        return fail(ExitCode::BadData,
+                    name + ": " + settings.error().message + "; nothing was changed");
+    if (settings->values.empty())
+        return fail(ExitCode::NotFound, name + " has no settings, so nothing was changed");
+    for (const QByteArray &remark : settings->remarks)
+        printNote(name + ": " + remark);
+    return deploy(session, options, bulk::settingsSource(*std::move(settings), options.prefix));
 }
 
 } // namespace
@@ -61,27 +122,43 @@ Command applyCommand()
     const auto options = std::make_shared<ApplyOptions>();
     return {
         .name = "apply",
-        .summary = "make the keys of a prefix equal to the files of a folder",
+        .summary = "make the keys of a prefix equal to a folder, or to a file of settings",
         .details =
-            "A key is the prefix and the path of a file. A file with a JSON object, array, number "
-            "or boolean\nbecomes that value, and any other file text or bytes. Hidden files are "
-            "skipped. Invalid JSON or\nYAML in a file with that ending stops the command before it "
-            "writes.\nIt prints the differences, and asks in a terminal. To delete keys, a script "
+            "In a folder, a key is the prefix and the path of a file. A file with a JSON object, "
+            "array, number\nor boolean becomes that value, and any other file text or bytes. "
+            "Hidden files are skipped, and so\nare those that a .dynakvignore names. In one file "
+            "of JSON, YAML, .env or .properties, each\nsetting becomes a key.\n"
+            "Nothing is written if a file is invalid, or if a node would refuse a key.\n"
+            "It prints the differences, and asks in a terminal. To delete keys, a script "
             "needs --yes.\nA key that another client "
             "changes meanwhile is left alone, and the exit code is 3.",
         .options = {{.name = "dir",
                      .form = Option::Word,
-                     .store = into(options->folder, console::asPath),
+                     .store = into(options->source, console::asPath),
                      .isRequired = true,
-                     .help = "the folder with the files"},
+                     .help = "the folder with the files, or one file of settings"},
                     folderOption(options->prefix),
                     dryRunOption(options->plan.isDryRun),
-                    toggle("prune", options->prunes, "also delete the keys that have no file"),
-                    yesOption(options->plan.isConfirmed)},
+                    toggle("prune", options->prunes, "also delete the keys that the source lacks"),
+                    yesOption(options->plan.isConfirmed),
+                    {.name = "as-text",
+                     .form = Option::List,
+                     .store = into(options->asText, console::asPath),
+                     .value = "PATTERN",
+                     .help = "store these files as text without a check, such as templates. The "
+                             "pattern is as in .gitignore"},
+                    toggle("follow-links", options->followsLinks,
+                           "also follow links that leave the folder or lead to hidden files"),
+                    option("format", "FORMAT", into(options->format, parseSettingsFormat),
+                           "json, yaml, env or properties, if the name of the file does not tell")},
         .examples = {{"apply ./config config/ --dry-run", "show what would change"},
-                     {"apply ./config config/ --prune", "make the keys equal to the files"}},
+                     {"apply ./config config/ --prune", "make the keys equal to the files"},
+                     {"apply settings.yaml shop/", "make a key of each setting"}},
         .synonyms = {"push", "deploy"},
-        .run = [options](Session &session) { return runApply(session, *options); }};
+        .run = [options](Session &session) {
+            return QFileInfo(options->source).isFile() ? applyFile(session, *options)
+                                                       : applyFolder(session, *options);
+        }};
 }
 
 } // namespace dynakv::cli

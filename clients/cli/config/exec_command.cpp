@@ -5,7 +5,11 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/locks/process_group.h"
 #include "clients/cli/output.h"
+#include "shared/base/text_decoder.h"
 
+#include <QRegularExpression>
+
+#include <algorithm>
 #include <memory>
 
 namespace dynakv::cli {
@@ -22,32 +26,94 @@ QByteArray variableOf(const QByteArray &name)
     return variable;
 }
 
-ExitCode runExec(Session &session, const QByteArray &prefix, const QStringList &words)
+/// Whether the system, a shell or a common interpreter finds or loads code through \a variable.
+bool choosesCode(const QByteArray &variable)
 {
-    std::map<QByteArray, client::Value> values;
-    const Response response = session.askValues(prefix, values);
-    if (!isDone(response))
-        return fail(response);
-    if (values.empty())
-        return fail(ExitCode::NotFound, "no key begins with " + prefix + "; nothing was started");
+    static const QRegularExpression names(QRegularExpression::anchoredPattern(QStringLiteral(
+        "PATH|PATHEXT|CDPATH|COMSPEC|SYSTEMROOT|PSMODULEPATH|HOME|USERPROFILE|APPDATA|"
+        "XDG_(CONFIG|DATA)_(HOME|DIRS)|SHELL|SHELLOPTS|BASHOPTS|BASH_ENV|ZDOTDIR|IFS|PS4|"
+        "PROMPT_COMMAND|EDITOR|VISUAL|PAGER|LESSOPEN|SSH_ASKPASS|SUDO_ASKPASS|"
+        "LD_(PRELOAD|LIBRARY_PATH|AUDIT|ORIGIN_PATH|PROFILE.*|DEBUG.*)|DYLD_.*|GCONV_PATH|"
+        "GLIBC_TUNABLES|LOCPATH|NLSPATH|OPENSSL_(CONF.*|MODULES|ENGINES)|"
+        "QT_(QPA_PLATFORM_)?PLUGIN_PATH|GTK_(MODULES|PATH)|GIO_(EXTRA_MODULES|MODULE_DIR)|"
+        "GIT_(SSH.*|EXEC_PATH|CONFIG.*|ASKPASS|PAGER|EDITOR|EXTERNAL_DIFF|PROXY_COMMAND)|"
+        "PYTHON(PATH|HOME|STARTUP|USERBASE|WARNINGS|BREAKPOINT|INSPECT|PLATLIBDIR|PYCACHEPREFIX)|"
+        "NODE_(OPTIONS|PATH)|NPM_CONFIG_.*|PERL(LIB|5LIB|5OPT|5DB)|RUBY(LIB|OPT)|"
+        "GEM_(HOME|PATH)|BUNDLE_GEMFILE|CLASSPATH|JAVA_(HOME|OPTS|TOOL_OPTIONS)|"
+        "(_|JDK_)JAVA_OPTIONS|PHPRC|PHP_INI_SCAN_DIR|LUA_(C?PATH|INIT).*|ERL_(LIBS|[AZ]?FLAGS)|"
+        "DOTNET_(STARTUP_HOOKS|ROOT.*|ADDITIONAL_DEPS)|(COR|CORECLR)_PROFILER.*")));
+    return names.match(QString::fromLatin1(variable)).hasMatch();
+}
+
+struct ExecOptions
+{
+    QByteArray firstPrefix = {};
+    std::shared_ptr<QStringList> words = std::make_shared<QStringList>();
+    QByteArray namePrefix = {};
+    std::vector<QByteArray> allowed = {};
+};
+
+using Variables = std::map<QByteArray, QByteArray>;
+
+/// Sets a variable for each of the \a values of \a prefix. Returns the exit code of a failure.
+std::optional<ExitCode> setVariables(const ExecOptions &options, const QByteArray &prefix,
+                                     const std::map<QByteArray, client::Value> &values,
+                                     Variables &variables)
+{
     std::map<QByteArray, QByteArray> names;
-    std::map<QByteArray, QByteArray> variables;
     for (const auto &[name, value] : values) {
-        QByteArray text = plainBytes(value);
+        if (isFolderMark(prefix + name, value))
+            continue;
+        const QByteArray variable = variableOf(options.namePrefix + name);
+        if (choosesCode(variable) && std::ranges::count(options.allowed, variable) == 0) {
+            printNote("skipped " + prefix + name + ", because " + variable +
+                      " chooses which code runs; add --name-prefix APP_, or --allow " + variable);
+            continue;
+        }
+        const bool isNull = !value.isRaw && value.bytes == "null";
+        QByteArray text = isNull ? QByteArray("") : base::decodedText(plainBytes(value));
         // A file ends with a line break that is no part of its value. A shell drops it too.
         while (text.endsWith('\n'))
             text.chop(text.endsWith("\r\n") ? 2 : 1);
-        const auto [known, isNew] = names.try_emplace(variableOf(name), name);
+        const auto [known, isNew] = names.try_emplace(variable, name);
         if (!isNew)
             return fail(ExitCode::Conflict, prefix + known->second + " and " + prefix + name +
-                                                " would both be " + known->first +
+                                                " would both be " + variable +
                                                 "; nothing was started");
         if (name.isEmpty() || text.contains('\0'))
             return fail(ExitCode::BadData, prefix + name + " cannot be a variable, because " +
                                                (name.isEmpty() ? "it has no name after the prefix"
                                                                : "its value has a zero byte"));
-        variables[known->first] = text;
+        variables[variable] = text;
     }
+    return std::nullopt;
+}
+
+ExitCode runExec(Session &session, const ExecOptions &options)
+{
+    // The name of a program never ends like a prefix.
+    QByteArrayList prefixes{options.firstPrefix};
+    QStringList words = *options.words;
+    while (!words.isEmpty() && (words.first().endsWith(u'/') || words.first().endsWith(u':')))
+        prefixes += words.takeFirst().toUtf8();
+    if (words.isEmpty())
+        return fail(ExitCode::Usage, "COMMAND is missing; write it after --");
+    Variables variables;
+    QByteArrayList empty;
+    for (const QByteArray &prefix : prefixes) {
+        std::map<QByteArray, client::Value> values;
+        if (const Response response = session.askValues(prefix, values); !isDone(response))
+            return fail(response);
+        if (values.empty())
+            empty += prefix;
+        if (const auto failed = setVariables(options, prefix, values, variables))
+            return *failed;
+    }
+    if (empty == prefixes)
+        return fail(ExitCode::NotFound,
+                    "no key begins with " + empty.join(" or ") + "; nothing was started");
+    if (!empty.isEmpty())
+        printNote("no key begins with " + empty.join(" or "));
     const auto ended = becomeProgram(words, variables);
     return ended ? static_cast<ExitCode>(*ended)
                  : fail(ExitCode::CannotRun,
@@ -58,20 +124,32 @@ ExitCode runExec(Session &session, const QByteArray &prefix, const QStringList &
 
 Command execCommand()
 {
-    const auto prefix = std::make_shared<QByteArray>();
-    const auto words = std::make_shared<QStringList>();
-    return {.name = "exec",
-            .summary = "run a program with the keys of a prefix as environment variables",
-            .usage = "PREFIX [OPTIONS] -- COMMAND...",
-            .details =
-                "The key db/host below the prefix becomes DB_HOST: letters become capitals, and "
-                "all other\ncharacters except digits become _. Line breaks at the end of a value "
-                "are dropped. The keys replace\nvariables with the same name, even PATH. Signals "
-                "and the exit code are those of the program.",
-            .options = {folderOption(*prefix), commandOption(words)},
-            .examples = {{"exec config/shop/ -- ./shop", "start a program with its settings"}},
-            .synonyms = {"run", "env"},
-            .run = [prefix, words](Session &session) { return runExec(session, *prefix, *words); }};
+    const auto options = std::make_shared<ExecOptions>();
+    const auto asVariable = [](const QByteArray &text) { return base::Result(variableOf(text)); };
+    return {
+        .name = "exec",
+        .summary = "run a program with the keys of a prefix as environment variables",
+        .usage = "PREFIX... [OPTIONS] -- COMMAND...",
+        .details =
+            "The key db/host below the prefix becomes DB_HOST: letters become capitals, and "
+            "all other\ncharacters except digits become _. Line breaks at the end of a value "
+            "are dropped. A later prefix\nwins over an earlier one, and both over the "
+            "environment. A key is skipped if its variable chooses\nwhich code runs, such as "
+            "PATH or LD_PRELOAD. Signals and the exit code are those of the program.",
+        .options = {folderOption(options->firstPrefix),
+                    option("name-prefix", "TEXT", into(options->namePrefix, console::asBytes),
+                           "begin the name of each variable with TEXT, such as SHOP_"),
+                    {.name = "allow",
+                     .form = Option::List,
+                     .store = into(options->allowed, asVariable),
+                     .value = "NAME",
+                     .help = "let a key set this variable, although it chooses which code runs"},
+                    commandOption(options->words)},
+        .examples = {{"exec config/shop/ -- ./shop", "start a program with its settings"},
+                     {"exec common/ shop/ --name-prefix SHOP_ -- ./shop",
+                      "let shop/ override common/"}},
+        .synonyms = {"run", "env"},
+        .run = [options](Session &session) { return runExec(session, *options); }};
 }
 
 } // namespace dynakv::cli

@@ -2,11 +2,11 @@
 #include "clients/cli/command.h"
 
 #include "clients/cli/config/pulled_folder.h"
+#include "clients/cli/config/shell_command.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/keys/value_text.h"
-#include "clients/cli/locks/process_group.h"
 #include "clients/cli/output.h"
-#include "shared/bulk/folder_source.h"
+#include "shared/bulk/file_value.h"
 #include "shared/client/result_reader.h"
 #include "shared/client/watch.h"
 
@@ -31,8 +31,30 @@ struct PullOptions
     QByteArray prefix = {};
     QString folder = {};
     bool watches = false;
+    QString check = {};
     QString command = {};
+    qint64 timeoutSeconds = 30;
+    PulledFolder::Options files = {};
 };
+
+base::Result<QFileDevice::Permissions> parseMode(const QByteArray &text)
+{
+    bool isOctal = false;
+    const uint mode = text.toUInt(&isOctal, 8);
+    if (!isOctal || mode > 0777 || (mode & 0400) == 0)
+        return {base::ErrorCode::Invalid, "'" + text + "' is not a mode such as 640 or 644"};
+    // Qt has four bits for each digit, and one more digit for the current user.
+    return QFileDevice::Permissions::fromInt((mode & 0700) << 6 | (mode & 070) << 1 | (mode & 07));
+}
+
+PulledFolder::Options fileOptionsOf(const Session &session, const PullOptions &options)
+{
+    PulledFolder::Options files = options.files;
+    if (!files.mode && session.access().credentials)
+        files.mode = QFile::ReadOwner | QFile::WriteOwner;
+    files.keepsLastGood = !options.check.isEmpty();
+    return files;
+}
 
 /// Runs `dynakv pull`.
 class Puller
@@ -41,22 +63,24 @@ public:
     Puller(Session &session, const PullOptions &options)
         : m_session(session)
         , m_options(options)
-        , m_folder(options.folder, options.prefix)
+        , m_folder(options.folder, options.prefix, fileOptionsOf(session, options))
         , m_hasChanged(m_folder.isPending())
     {
     }
 
-    ExitCode runOnce();
-    ExitCode keepCurrent();
+    ExitCode run();
 
 private:
     using Paths = PulledFolder::Paths;
     using Values = std::map<QByteArray, client::Value>;
 
+    ExitCode runOnce();
+    ExitCode keepCurrent();
     std::optional<Values> readSome(const Paths &paths);
     ExitCode pull();
     ExitCode write(const Values &values, const std::optional<Paths> &only);
     void note(const client::Event &event);
+    ExitCode runCheck();
     ExitCode runCommand();
     void waitForGroup();
     /// Prints \a text unless the last attempt has failed too, and returns \a code.
@@ -72,6 +96,8 @@ private:
     std::optional<Paths> m_changed = {}; ///< Those keys, without the prefix. Nothing: any of them.
     Paths m_wanted = {};                 ///< The keys that should have a file, without the prefix.
     bool m_hasFailed = false;
+    bool m_isRejected = false; ///< The check has failed for the keys as they were read last.
+    bool m_isStopped = false;  ///< A signal has come while a command ran.
     PulledFolder::Faults m_faults = {};  ///< Those of the last pull.
     std::set<QByteArray> m_skipped = {}; ///< The collections, which have no files.
     QElapsedTimer m_sinceEvent;
@@ -141,19 +167,30 @@ ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
         m_wanted.erase(path);
     PulledFolder::Files files;
     for (const auto &[path, value] : values) {
+        if (isFolderMark(m_options.prefix + path, value))
+            continue;
         if (!isCollection(value))
             files[*m_wanted.insert(path).first] = bulk::fileOfValue(value);
         else if (m_skipped.insert(path).second)
             printNote("skipped " + path + ": it is " + kindOf(value));
     }
     const auto outcome = m_folder.update(files, only);
-    if (!outcome)
+    if (!outcome) {
+        (void)m_folder.takeBack(); // Files may be deleted already.
         return warnOnce(console::fileExitCode(outcome.error().code), outcome.error().message);
+    }
     if (std::exchange(m_faults, outcome->faults) != outcome->faults) {
         for (const auto &[path, why] : m_faults)
             printNote(why);
     }
     const bool hasChanged = outcome->written + outcome->deleted > 0;
+    const ExitCode checked = hasChanged ? runCheck() : ExitCode::Done;
+    m_isRejected = checked != ExitCode::Done;
+    if (m_isRejected) {
+        m_hasFailed = false;
+        return checked;
+    }
+    m_folder.confirm();
     if (hasChanged || !m_hasPulled || m_hasFailed)
         printNote(m_options.folder.toUtf8() + ": " + QByteArray::number(outcome->written) +
                   " written, " + QByteArray::number(outcome->deleted) + " deleted, for " +
@@ -164,16 +201,43 @@ ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
     return m_faults.empty() ? ExitCode::Done : ExitCode::SomeRefused;
 }
 
+/// Runs the command of --check, and takes the changes back if it fails.
+ExitCode Puller::runCheck()
+{
+    if (m_options.check.isEmpty())
+        return ExitCode::Done;
+    const ShellResult result = runInShell(m_options.check, m_options.timeoutSeconds);
+    m_isStopped = result.isStopped;
+    if (result.fault.isEmpty())
+        return ExitCode::Done;
+    const auto restored = m_folder.takeBack();
+    printNote("the command of --check " + result.fault +
+              (restored
+                   ? "; the last good files are back"
+                   : ", and the last good files are not all back: " + restored.error().message));
+    return static_cast<ExitCode>(result.exitCode);
+}
+
 ExitCode Puller::runCommand()
 {
-    if (!m_hasPulled || !std::exchange(m_hasChanged, false) || m_options.command.isEmpty())
+    if (!m_hasPulled || m_isRejected || !std::exchange(m_hasChanged, false) ||
+        m_options.command.isEmpty())
         return ExitCode::Done;
     m_folder.setPending(true);
-    const int code = runInShell(m_options.command);
-    m_folder.setPending(code != 0);
-    if (code != 0)
-        printNote("the command of --exec has ended with the exit code " + QByteArray::number(code));
-    return static_cast<ExitCode>(code);
+    const ShellResult result = runInShell(m_options.command, m_options.timeoutSeconds);
+    m_isStopped = result.isStopped;
+    m_folder.setPending(!result.fault.isEmpty());
+    if (!result.fault.isEmpty())
+        printNote("the command of --exec " + result.fault);
+    return static_cast<ExitCode>(result.exitCode);
+}
+
+ExitCode Puller::run()
+{
+    // An earlier process may have been killed before its check had ended.
+    if (const auto restored = m_folder.takeBack(); !restored)
+        return fail(restored.error());
+    return m_options.watches ? keepCurrent() : runOnce();
 }
 
 ExitCode Puller::runOnce()
@@ -225,7 +289,7 @@ ExitCode Puller::keepCurrent()
     QElapsedTimer sinceCheck;
     QObject::connect(&check, &QTimer::timeout, &m_loop, &QEventLoop::quit);
     check.start(kPullCheckMs / 3);
-    while (true) {
+    while (!m_isStopped) {
         const Response &refusal = watch.refusal();
         if (refusal.status != 0 && refusal.status != client::kOtherCluster)
             return fail(refusal);
@@ -239,7 +303,7 @@ ExitCode Puller::keepCurrent()
             if (!isDone(status))
                 warnOnce(ExitCode::Refused, status.failure.message);
             sinceCheck.start();
-            m_isOutdated |= m_hasFailed || !m_faults.empty();
+            m_isOutdated |= m_hasFailed || (!m_faults.empty() && !m_isRejected);
         }
         if (!m_isOutdated) {
             m_loop.exec();
@@ -250,6 +314,7 @@ ExitCode Puller::keepCurrent()
         pull();
         runCommand();
     }
+    return ExitCode::Interrupted;
 }
 
 } // namespace
@@ -261,9 +326,13 @@ Command pullCommand()
         .name = "pull",
         .summary = "write the keys of a prefix as files, and keep them current",
         .details =
-            "Each file is replaced atomically, and only if it differs. The command deletes only "
-            "files that it\nhas written, and lists them in a hidden file. During an outage the "
-            "files stay as they are.\nA key that would be a hidden file or leave DIR is skipped.",
+            "Each file is replaced atomically, and only if it differs. It keeps its owner and its "
+            "mode, and is\nexecutable if it begins with #!. The command replaces only files that "
+            "it "
+            "has written or found\nequal, deletes only those that it has written, and lists them "
+            "in "
+            "a hidden file. During an outage\nthe files stay as they are. A key that would be a "
+            "hidden file or leave DIR is skipped.",
         .options = {folderOption(options->prefix),
                     {.name = "dir",
                      .form = Option::Word,
@@ -271,16 +340,23 @@ Command pullCommand()
                      .isRequired = true,
                      .help = "the folder for the files; it is created if necessary"},
                     toggle("watch", options->watches, "keep the files current until Ctrl-C"),
+                    option("check", "COMMAND", into(options->check, console::asPath),
+                           "let the shell run this on the new files; if it fails, the last good "
+                           "ones are back"),
                     option("exec", "COMMAND", into(options->command, console::asPath),
-                           "let the shell run this once after each group of changes")},
+                           "let the shell run this once after each group of changes"),
+                    option("timeout", "TIME", into(options->timeoutSeconds, parseDuration),
+                           "kill a command that runs longer (default: 30s)"),
+                    option("mode", "MODE", into(options->files.mode, parseMode),
+                           "the mode of new files, such as 640 (default: 600 for a protected "
+                           "cluster, else by the umask)"),
+                    toggle("overwrite", options->files.overwrites,
+                           "also replace files that this command has not written")},
         .examples = {{"pull config/ ./config", "write the files once"},
-                     {"pull nginx/ ./nginx --watch --exec 'nginx -s reload'",
+                     {"pull nginx/ ./nginx --watch --check 'nginx -t' --exec 'nginx -s reload'",
                       "follow all changes"}},
         .synonyms = {"template", "render", "checkout"},
-        .run = [options](Session &session) {
-            Puller puller(session, *options);
-            return options->watches ? puller.keepCurrent() : puller.runOnce();
-        }};
+        .run = [options](Session &session) { return Puller(session, *options).run(); }};
 }
 
 } // namespace dynakv::cli

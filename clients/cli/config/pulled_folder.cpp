@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/config/pulled_folder.h"
 
-#include "shared/base/start_thread.h"
+#include "clients/cli/config/file_replacer.h"
 #include "shared/bulk/folder_source.h"
 
 #include <QCryptographicHash>
 #include <QRegularExpression>
-#include <QSaveFile>
 
-#include <algorithm>
-#include <mutex>
 #include <vector>
 
 namespace dynakv::cli {
@@ -22,15 +19,17 @@ QByteArray listNameOf(const QByteArray &prefix)
            QCryptographicHash::hash(prefix, QCryptographicHash::Sha256).toHex().left(16);
 }
 
-base::Result<void> saveFile(const QString &path, const QByteArray &bytes)
+/// A line of the list begins with it if its file was only found equal. No path begins so.
+constexpr char kEqualMark = '/';
+
+/// Whether a folder of \a path is one of \a files.
+bool isBelowFile(const QByteArray &path, const PulledFolder::Files &files)
 {
-    QSaveFile file(path);
-    if (!QDir().mkpath(QFileInfo(path).path()))
-        return {base::ErrorCode::Denied, "cannot create the folder of " + path.toUtf8()};
-    if (!file.open(QIODevice::WriteOnly) || file.write(bytes) != bytes.size() || !file.commit())
-        return {base::ErrorCode::Denied,
-                "cannot write " + path.toUtf8() + ": " + file.errorString().toUtf8()};
-    return {};
+    for (qsizetype end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
+        if (files.contains(path.first(end)))
+            return true;
+    }
+    return false;
 }
 
 bool hasContent(const QString &path, const QByteArray &bytes)
@@ -41,28 +40,6 @@ bool hasContent(const QString &path, const QByteArray &bytes)
     QFile file(path);
     return file.open(QIODevice::ReadOnly | QIODevice::Unbuffered) &&
            file.read(bytes.size() + 1) == bytes;
-}
-
-/// Calls \a work for all \a paths, on many threads: syncs that wait at the same time share the
-/// work of the disk.
-void inParallel(const std::vector<QByteArray> &paths,
-                const std::function<void(const QByteArray &)> &work)
-{
-    constexpr std::size_t kThreadsMax = 32;
-    const std::size_t shares = std::min(paths.size(), kThreadsMax);
-    std::vector<std::thread> threads;
-    for (std::size_t share = 0; share < shares; ++share) {
-        const auto doShare = [&, share] {
-            for (std::size_t i = paths.size() * share / shares;
-                 i < paths.size() * (share + 1) / shares; ++i)
-                work(paths[i]);
-        };
-        if (auto thread = base::startThread(doShare))
-            threads.push_back(std::move(*thread));
-        else
-            doShare();
-    }
-    std::ranges::for_each(threads, &std::thread::join);
 }
 
 /// Whether the system takes \a name as the name of an ordinary file.
@@ -80,9 +57,20 @@ bool isFileName(const QString &name)
 
 } // namespace
 
-PulledFolder::PulledFolder(const QString &path, const QByteArray &prefix)
+/// The steps of one update.
+struct PulledFolder::Work
+{
+    Paths unwanted = {};
+    std::vector<QByteArray> differing = {};
+    bool isListOutdated = false;
+    Outcome outcome = {};
+};
+
+PulledFolder::PulledFolder(const QString &path, const QByteArray &prefix, Options options)
     : m_folder(QDir(path).absolutePath())
     , m_list(fileAt(listNameOf(prefix)))
+    , m_options(options)
+    , m_lastGood(m_folder.path(), m_list + QLatin1String(".good"))
 {
 }
 
@@ -94,7 +82,7 @@ bool PulledFolder::isPending() const
 void PulledFolder::setPending(bool isPending) const
 {
     if (isPending)
-        (void)saveFile(m_list + QLatin1String(".pending"), {});
+        (void)replaceAllFiles({{m_list + QLatin1String(".pending")}}, m_options.mode);
     else
         QFile::remove(m_list + QLatin1String(".pending"));
 }
@@ -102,6 +90,16 @@ void PulledFolder::setPending(bool isPending) const
 QString PulledFolder::fileAt(const QByteArray &path) const
 {
     return m_folder.path() + u'/' + QString::fromUtf8(path);
+}
+
+/// Returns the file that gets the content of \a path, so that a symbolic link stays one.
+QString PulledFolder::targetOf(const QByteArray &path) const
+{
+    const QFileInfo file(fileAt(path));
+    if (!file.isSymbolicLink())
+        return file.filePath();
+    return m_folder.filePath(
+        QDir(m_folder.canonicalPath()).relativeFilePath(file.canonicalFilePath()));
 }
 
 /// Returns why \a path must not be written or deleted. Empty: it may be.
@@ -131,15 +129,17 @@ bool PulledFolder::isKnown() const
 
 base::Result<void> PulledFolder::readList()
 {
-    m_own.clear();
     QFile file(m_list);
-    if (!file.exists())
+    if (!file.exists()) // If it was deleted, this process still knows its files.
         return {};
+    m_own.clear();
     if (!file.open(QIODevice::ReadOnly))
         return {base::ErrorCode::Denied,
                 "cannot read " + file.fileName().toUtf8() + ": " + file.errorString().toUtf8()};
-    const QByteArrayList lines = file.readAll().split('\n');
-    m_own.insert(lines.begin(), lines.end());
+    for (const QByteArray &line : file.readAll().split('\n')) {
+        const bool isEqual = line.startsWith(kEqualMark);
+        m_own[line.mid(isEqual ? 1 : 0)] = isEqual ? Claim::Equal : Claim::Written;
+    }
     m_own.erase(QByteArray());
     return {};
 }
@@ -147,57 +147,106 @@ base::Result<void> PulledFolder::readList()
 base::Result<void> PulledFolder::writeList() const
 {
     QByteArray lines;
-    for (const QByteArray &path : m_own)
-        lines.append(path).append('\n');
-    return hasContent(m_list, lines) ? base::Result<void>() : saveFile(m_list, lines);
+    for (const auto &[path, claim] : m_own)
+        lines.append(claim == Claim::Equal ? 1 : 0, kEqualMark).append(path).append('\n');
+    if (hasContent(m_list, lines))
+        return {};
+    return replaceAllFiles({{m_list, lines}}, m_options.mode);
 }
 
-/// Deletes a file, and the folders that are empty without it. Returns false if there was no file.
-bool PulledFolder::remove(const QByteArray &path) const
+void PulledFolder::findUnwanted(const Files &files, const std::optional<Paths> &only, Work &work)
 {
-    if (!whyUnsafe(path).isEmpty() || !QFileInfo(fileAt(path)).isFile() ||
-        !QFile::remove(fileAt(path)))
-        return false;
-    for (QByteArray parent = path; parent.contains('/');) {
-        parent.truncate(parent.lastIndexOf('/'));
-        m_folder.rmdir(fileAt(parent));
+    Paths paths = only.value_or(Paths());
+    if (!only) {
+        for (const auto &[path, claim] : m_own)
+            paths.insert(paths.end(), path);
     }
-    return true;
+    for (const QByteArray &path : paths) {
+        const auto own = m_own.find(path);
+        if (files.contains(path) || own == m_own.end())
+            continue;
+        if (own->second == Claim::Written && whyUnsafe(path).isEmpty() &&
+            QFileInfo(fileAt(path)).isFile())
+            work.unwanted.insert(path);
+        else
+            m_own.erase(own);
+        work.isListOutdated = true;
+    }
 }
 
-/// Deletes the own files among \a paths that are not in \a files.
-void PulledFolder::removeUnwanted(const Files &files, const Paths &paths, Outcome &outcome)
+void PulledFolder::findDiffering(const Files &files, Work &work)
 {
-    for (const QByteArray &path : paths) {
-        if (files.contains(path) || !m_own.contains(path))
+    for (const auto &[path, bytes] : files) {
+        QByteArray why = whyUnsafe(path);
+        if (why.isEmpty() && isBelowFile(path, files))
+            why = "cannot create the folder, because another key has its name";
+        if (why.isEmpty() && hasContent(fileAt(path), bytes)) {
+            work.isListOutdated |= m_own.try_emplace(path, Claim::Equal).second;
             continue;
-        if (remove(path))
-            ++outcome.deleted;
-        if (QFileInfo(fileAt(path)).isFile() && whyUnsafe(path).isEmpty())
-            outcome.faults[path] = "cannot delete " + fileAt(path).toUtf8();
+        }
+        if (why.isEmpty() && !m_options.overwrites && !m_own.contains(path) &&
+            QFileInfo(fileAt(path)).isFile())
+            why = "another file has this name; move it away, or add --overwrite";
+        if (why.isEmpty())
+            work.differing.push_back(path);
+        else
+            work.outcome.faults[path] = "skipped " + path + ": " + why;
+    }
+}
+
+base::Result<void> PulledFolder::saveLastGood(const Work &work) const
+{
+    if (!m_options.keepsLastGood || (work.unwanted.empty() && work.differing.empty()))
+        return {};
+    QStringList paths{m_folder.relativeFilePath(m_list)};
+    for (const QByteArray &path : work.unwanted)
+        paths += QString::fromUtf8(path);
+    for (const QByteArray &path : work.differing)
+        paths += m_folder.relativeFilePath(targetOf(path));
+    return m_lastGood.save(paths);
+}
+
+void PulledFolder::removeUnwanted(Work &work)
+{
+    for (const QByteArray &path : work.unwanted) {
+        if (removeWithFolders(m_folder.path(), QString::fromUtf8(path)))
+            work.outcome.deleted += static_cast<qint64>(m_own.erase(path));
+        else
+            work.outcome.faults[path] = "cannot delete " + fileAt(path).toUtf8();
+    }
+}
+
+base::Result<void> PulledFolder::writeDiffering(const Files &files, Work &work)
+{
+    std::vector<NewFile> newFiles;
+    std::vector<std::optional<Claim>> oldClaims;
+    for (const QByteArray &path : work.differing) {
+        const QString target = targetOf(path);
+        const QByteArray &bytes = files.at(path);
+        newFiles.push_back({target, bytes, target, bytes.startsWith("#!")});
+        const auto [own, isNew] = m_own.try_emplace(path, Claim::Written);
+        const Claim old = std::exchange(own->second, Claim::Written);
+        oldClaims.push_back(isNew ? std::nullopt : std::optional(old));
+        work.isListOutdated |= oldClaims.back() != Claim::Written;
+    }
+    // The list comes first, so that no file is forgotten if the process ends in between.
+    if (const auto written = work.isListOutdated ? writeList() : base::Result<void>(); !written)
+        return written;
+    const auto faults = replaceFiles(newFiles, m_options.mode);
+    work.outcome.written = std::ssize(newFiles) - std::ssize(faults);
+    for (const auto &[index, why] : faults) {
+        const QByteArray &path = work.differing[index];
+        work.outcome.faults[path] = why;
+        if (oldClaims[index])
+            m_own[path] = *oldClaims[index];
         else
             m_own.erase(path);
     }
-}
-
-PulledFolder::Faults PulledFolder::saveAll(const Files &files, const Paths &paths) const
-{
-    // Depth by depth, so that it is always the file that gets a name which a folder needs too.
-    std::map<qsizetype, std::vector<QByteArray>> byDepth;
-    for (const QByteArray &path : paths)
-        byDepth[path.count('/')].push_back(path);
-    Faults faults;
-    std::mutex mutex;
-    const QString folder = fileAt({}); // QDir must not be used by several threads.
-    for (const auto &[depth, group] : byDepth) {
-        inParallel(group, [&](const QByteArray &path) {
-            const auto saved = saveFile(folder + QString::fromUtf8(path), files.at(path));
-            const std::scoped_lock lock(mutex);
-            if (!saved)
-                faults[path] = saved.error().message;
-        });
-    }
-    return faults;
+    if (const auto written = faults.empty() ? base::Result<void>() : writeList(); !written)
+        work.outcome.faults[QFileInfo(m_list).fileName().toUtf8()] = written.error().message;
+    else
+        m_listTime = QFileInfo(m_list).lastModified();
+    return {};
 }
 
 base::Result<PulledFolder::Outcome> PulledFolder::update(const Files &files,
@@ -208,39 +257,25 @@ base::Result<PulledFolder::Outcome> PulledFolder::update(const Files &files,
         return {base::ErrorCode::Denied, "cannot create the folder " + m_folder.path().toUtf8()};
     if (const auto read = only ? base::Result<void>() : readList(); !read)
         return read.error();
-    Outcome outcome;
-    const std::size_t listed = m_own.size();
+    Work work{.isListOutdated = !only};
+    findUnwanted(files, only, work);
+    findDiffering(files, work);
+    if (const auto saved = saveLastGood(work); !saved)
+        return saved.error();
     // Files are deleted first, because a folder may take the name of one.
-    removeUnwanted(files, only ? *only : Paths(m_own), outcome);
-    const bool hasShrunk = m_own.size() < listed;
-    Paths differing;
-    Paths added;
-    for (const auto &[path, bytes] : files) {
-        if (const QByteArray why = whyUnsafe(path); !why.isEmpty()) {
-            outcome.faults[path] = "skipped " + path + ": " + why;
-        } else if (!hasContent(fileAt(path), bytes)) {
-            differing.insert(path);
-            if (m_own.insert(path).second)
-                added.insert(path);
-        }
-    }
-    // The list comes first, so that no file is forgotten if the process ends in between.
-    if (!only || hasShrunk || !added.empty()) {
-        if (const auto written = writeList(); !written)
-            return written.error();
-    }
-    const Faults unsaved = saveAll(files, differing);
-    outcome.written = std::ssize(differing) - std::ssize(unsaved);
-    std::size_t notAdded = 0;
-    for (const auto &[path, why] : unsaved) {
-        outcome.faults[path] = why;
-        notAdded += added.contains(path) ? m_own.erase(path) : 0;
-    }
-    if (const auto written = notAdded > 0 ? writeList() : base::Result<void>(); !written)
-        outcome.faults[QFileInfo(m_list).fileName().toUtf8()] = written.error().message;
-    else
-        m_listTime = QFileInfo(m_list).lastModified();
-    return outcome;
+    removeUnwanted(work);
+    if (const auto written = writeDiffering(files, work); !written)
+        return written.error();
+    return std::move(work.outcome);
+}
+
+base::Result<void> PulledFolder::takeBack()
+{
+    m_listTime = {};
+    m_own.clear();
+    return m_lastGood.restore([this](const QString &path) {
+        return fileAt(path.toUtf8()) == m_list || whyUnsafe(path.toUtf8()).isEmpty();
+    });
 }
 
 } // namespace dynakv::cli

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/result.h"
+#include "clients/cli/config/last_good_files.h"
 
 #include <QDateTime>
 #include <QDir>
@@ -12,8 +12,8 @@
 
 namespace dynakv::cli {
 
-/// The folder that `dynakv pull` writes. A hidden file lists the files that were written there for
-/// one prefix, so that no other file is ever deleted. Nothing outside of the folder is touched,
+/// The folder that `dynakv pull` writes. A hidden file lists the files that belong to one prefix
+/// there, so that no other file is replaced or deleted. Nothing outside of the folder is touched,
 /// also not through a symbolic link.
 class PulledFolder
 {
@@ -23,6 +23,12 @@ public:
     using Paths = std::set<QByteArray>;
     /// Why some files were skipped, for people, by their paths.
     using Faults = std::map<QByteArray, QByteArray>;
+    struct Options
+    {
+        std::optional<QFileDevice::Permissions> mode = {}; ///< For new files. Nothing: the default.
+        bool overwrites = false;                           ///< It may replace any file.
+        bool keepsLastGood = false; ///< An update counts only after confirm().
+    };
     struct Outcome
     {
         qint64 written = 0;
@@ -30,12 +36,15 @@ public:
         Faults faults = {};
     };
 
-    PulledFolder(const QString &path, const QByteArray &prefix);
+    PulledFolder(const QString &path, const QByteArray &prefix, Options options);
 
     /// Writes the \a files that differ, each one atomically. Deletes the files that an earlier call
     /// has written, and that are no longer wanted. Fails if the folder or its list cannot be used.
     /// With \a only, which needs isKnown(), it deletes none but these.
     base::Result<Outcome> update(const Files &files, const std::optional<Paths> &only = {});
+    void confirm() const { m_lastGood.discard(); }
+    /// Takes an update back that was not confirmed, also that of another process.
+    base::Result<void> takeBack();
     /// Whether the list is still as the last update() has left it.
     [[nodiscard]] bool isKnown() const;
     /// Whether files have changed, and the command for that has not succeeded yet. This outlasts
@@ -44,17 +53,29 @@ public:
     void setPending(bool isPending) const;
 
 private:
+    /// How a file has got into the list.
+    enum class Claim : quint8 {
+        Equal,   ///< It was there, and equal to its key. It may be replaced, but not deleted.
+        Written, ///< It may be deleted too.
+    };
+    struct Work;
+
     [[nodiscard]] base::Result<void> readList();
     [[nodiscard]] base::Result<void> writeList() const;
-    void removeUnwanted(const Files &files, const Paths &paths, Outcome &outcome);
-    [[nodiscard]] Faults saveAll(const Files &files, const Paths &paths) const;
+    void findUnwanted(const Files &files, const std::optional<Paths> &only, Work &work);
+    void findDiffering(const Files &files, Work &work);
+    [[nodiscard]] base::Result<void> saveLastGood(const Work &work) const;
+    void removeUnwanted(Work &work);
+    base::Result<void> writeDiffering(const Files &files, Work &work);
     [[nodiscard]] QString fileAt(const QByteArray &path) const;
+    [[nodiscard]] QString targetOf(const QByteArray &path) const;
     [[nodiscard]] QByteArray whyUnsafe(const QByteArray &path) const;
-    [[nodiscard]] bool remove(const QByteArray &path) const;
 
     const QDir m_folder;
-    const QString m_list;      ///< The path of the list.
-    Paths m_own = {};          ///< The files in the list.
+    const QString m_list; ///< The path of the list.
+    const Options m_options;
+    const LastGoodFiles m_lastGood;
+    std::map<QByteArray, Claim> m_own = {}; ///< The files in the list.
     QDateTime m_listTime = {}; ///< When the list was changed last. Invalid if update() has failed.
 };
 

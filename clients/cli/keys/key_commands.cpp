@@ -8,6 +8,8 @@
 #include "shared/base/api/problem.h"
 #include "shared/base/file_system.h"
 #include "shared/base/limits.h"
+#include "shared/base/text_decoder.h"
+#include "shared/bulk/file_value.h"
 #include "shared/client/result_reader.h"
 
 #include <QProcess>
@@ -107,9 +109,11 @@ base::Result<client::Value> valueOf(const PutOptions &options)
     auto value = valueFrom(*bytes, options.type);
     if (!isFile || !options.type.isEmpty() || !value || plainBytes(*value) == *bytes)
         return value;
-    printNote("storing the file as text, to keep all its bytes; --type json stores it as JSON, "
-              "without the white space around it");
-    return valueFrom(*bytes, "text");
+    const client::Value exact = bulk::exactValueOf(*bytes);
+    printNote("storing the file as " + kindOf(exact) +
+              ", to keep all its bytes; --type json stores it as JSON, without the white space "
+              "around it");
+    return exact;
 }
 
 base::Result<int> parseTimeoutMs(const QByteArray &text)
@@ -202,6 +206,8 @@ ExitCode runEdit(Session &session, const QByteArray &key)
     const QByteArray before = plainBytes(old);
     QTemporaryFile file;
     auto after = edited(file, before);
+    if (after && !old.isRaw)
+        after = base::decodedText(*after);
     // Editors end the last line. The value had no line end, so it shall not get one.
     if (after && after->endsWith('\n') && !before.endsWith('\n'))
         after->chop(1);

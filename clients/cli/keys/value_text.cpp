@@ -2,6 +2,7 @@
 #include "clients/cli/keys/value_text.h"
 
 #include "shared/base/limits.h"
+#include "shared/base/text_decoder.h"
 #include "shared/text/collection.h"
 #include "shared/text/field_text.h"
 #include "shared/text/typed_value.h"
@@ -17,16 +18,17 @@ Result<client::Value> valueFrom(const QByteArray &bytes, const QByteArray &type)
 {
     if (type.contains('/') && text::isMediaType(type))
         return client::Value{.bytes = bytes, .isRaw = true, .contentType = type};
+    const QByteArray decoded = base::decodedText(bytes);
     if (type == "json") {
-        if (const auto fault = text::findJsonFault(bytes))
+        if (const auto fault = text::findJsonFault(decoded))
             return {ErrorCode::Invalid,
                     "the value is not JSON; without --type json it is stored as text. " +
                         toText(*fault)};
-        return client::Value{.bytes = bytes.trimmed()};
+        return client::Value{.bytes = decoded.trimmed()};
     }
     if (!type.isEmpty() && type != "text")
         return {ErrorCode::Invalid, "--type is text, json or a media type such as image/png"};
-    const auto json = type.isEmpty() ? text::jsonFor(bytes) : text::jsonStringFor(bytes);
+    const auto json = type.isEmpty() ? text::jsonFor(bytes) : text::jsonStringFor(decoded);
     if (!json && type == "text")
         return {ErrorCode::Invalid,
                 "the value is not UTF-8 text; without --type text it is stored as bytes"};
@@ -36,6 +38,11 @@ Result<client::Value> valueFrom(const QByteArray &bytes, const QByteArray &type)
 bool isCollection(const client::Value &value)
 {
     return text::collectionKindOf(value.contentType).has_value();
+}
+
+bool isFolderMark(const QByteArray &key, const client::Value &value)
+{
+    return key.endsWith('/') && plainBytes(value).isEmpty();
 }
 
 QByteArray kindOf(const client::Value &value)

@@ -20,6 +20,9 @@ base::Result<client::Value> valueFrom(const QByteArray &bytes, const QByteArray 
 /// Whether \a value is a hash, a set, a sorted set or a list of Redis clients.
 bool isCollection(const client::Value &value);
 
+/// Whether \a key with \a value only marks a folder, as the web page of Consul writes it.
+bool isFolderMark(const QByteArray &key, const client::Value &value);
+
 /// Returns how \a value is stored, to end the sentence "stored as ...".
 QByteArray kindOf(const client::Value &value);
 

@@ -28,6 +28,8 @@ public:
     /// Sends SIGTERM to all processes. Does nothing on Windows, which has no such signal.
     void terminate();
     void kill();
+    /// Lets the processes that are left outlive this one, such as a server in the background.
+    void release();
     [[nodiscard]] bool isEmpty() const;
     /// Continues all processes if Ctrl-Z has stopped the command. Call it often. Does nothing on
     /// Windows.
@@ -51,8 +53,8 @@ int exitCodeOf(const QProcess &command);
 /// cannot do that, so there it waits for the program and returns its exit code.
 base::Result<int> becomeProgram(const QStringList &words,
                                 const std::map<QByteArray, QByteArray> &variables);
-/// Lets the shell of the system run \a line. Returns its exit code, or 127 if there is no shell.
-int runInShell(const QString &line);
+/// Sets \a command to the shell of the system, which runs \a line.
+void setShellLine(QProcess &command, const QString &line);
 
 /// Returns the time of a monotonic clock that also runs while the machine is suspended.
 qint64 sinceBootMs();

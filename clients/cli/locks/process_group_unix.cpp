@@ -170,6 +170,12 @@ void ProcessGroup::kill()
         ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
 }
 
+void ProcessGroup::release()
+{
+    m_impl->id = 0;
+    kill();
+}
+
 void ProcessGroup::undoSuspend() const
 {
     siginfo_t stop = {};
@@ -224,15 +230,10 @@ base::Result<int> becomeProgram(const QStringList &words,
     return {base::ErrorCode::Io, qt_error_string(errno).toUtf8()};
 }
 
-int runInShell(const QString &line)
+void setShellLine(QProcess &command, const QString &line)
 {
-    restoreEnvironment();
-    QProcess shell;
-    shell.setProcessChannelMode(QProcess::ForwardedChannels);
-    shell.setStandardInputFile(QProcess::nullDevice());
-    shell.setChildProcessModifier(console::restoreCoreDumps);
-    shell.start(QStringLiteral("/bin/sh"), {QStringLiteral("-c"), line});
-    return shell.waitForFinished(-1) ? exitCodeOf(shell) : 127;
+    command.setProgram(QStringLiteral("/bin/sh"));
+    command.setArguments({QStringLiteral("-c"), line});
 }
 
 qint64 sinceBootMs()

@@ -55,6 +55,13 @@ void ProcessGroup::kill()
     ::TerminateJobObject(m_impl->job, 1);
 }
 
+void ProcessGroup::release()
+{
+    JOBOBJECT_EXTENDED_LIMIT_INFORMATION limits = {};
+    ::SetInformationJobObject(m_impl->job, JobObjectExtendedLimitInformation, &limits,
+                              sizeof(limits));
+}
+
 bool ProcessGroup::isEmpty() const
 {
     JOBOBJECT_BASIC_ACCOUNTING_INFORMATION counts = {};
@@ -96,15 +103,10 @@ base::Result<int> becomeProgram(const QStringList &words,
     return exitCodeOf(program);
 }
 
-int runInShell(const QString &line)
+void setShellLine(QProcess &command, const QString &line)
 {
-    restoreEnvironment();
-    QProcess shell;
-    shell.setProcessChannelMode(QProcess::ForwardedChannels);
-    shell.setStandardInputFile(QProcess::nullDevice());
-    shell.setNativeArguments(QStringLiteral("/d /s /c \"%1\"").arg(line));
-    shell.start(qEnvironmentVariable("ComSpec", QStringLiteral("cmd.exe")), {});
-    return shell.waitForFinished(-1) ? exitCodeOf(shell) : 127;
+    command.setProgram(qEnvironmentVariable("ComSpec", QStringLiteral("cmd.exe")));
+    command.setNativeArguments(QStringLiteral("/d /s /c \"%1\"").arg(line));
 }
 
 qint64 sinceBootMs()

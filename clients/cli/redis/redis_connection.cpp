@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/redis/redis_connection.h"
 
+#include "shared/base/text_decoder.h"
+
 #include <QEventLoop>
 #include <QFile>
 #include <QNetworkProxy>
 #include <QSslConfiguration>
 #include <QSslKey>
 #include <QTimer>
+
+#include <algorithm>
 
 namespace dynakv::cli {
 namespace {
@@ -19,8 +23,9 @@ QByteArray readPemFile(const QString &path)
 {
     constexpr qint64 kPemBytesMax = qint64{4} << 20;
     QFile file(path);
-    return !path.isEmpty() && file.open(QIODevice::ReadOnly) ? file.read(kPemBytesMax)
-                                                             : QByteArray();
+    return !path.isEmpty() && file.open(QIODevice::ReadOnly)
+               ? base::decodedText(file.read(kPemBytesMax))
+               : QByteArray();
 }
 
 Result<QSslConfiguration> redisTlsConfiguration(const RedisTlsFiles &files)
@@ -43,6 +48,15 @@ Result<QSslConfiguration> redisTlsConfiguration(const RedisTlsFiles &files)
         return {ErrorCode::Invalid,
                 "--cert and --key need a PEM certificate and its unencrypted RSA or EC key"};
     return tls;
+}
+
+/// Whether \a error is only about the name of a server that the user trusts in another way.
+bool isAccepted(const QSslError &error, const RedisTlsFiles &files, const QSslConfiguration &tls)
+{
+    if (files.authority.isEmpty())
+        return files.isInsecure;
+    return error.error() == QSslError::HostNameMismatch &&
+           (files.isInsecure || tls.caCertificates().contains(error.certificate()));
 }
 
 QByteArray encodePipeline(const std::vector<QByteArrayList> &commands)
@@ -69,6 +83,13 @@ Result<void> RedisConnection::open(const RedisUrl &url, const RedisTlsFiles &fil
         if (!tls)
             return tls.error();
         m_socket.setSslConfiguration(*tls);
+        QObject::connect(&m_socket, &QSslSocket::sslErrors, &m_socket,
+                         [this, files, tls = *tls](const QList<QSslError> &errors) {
+                             if (std::ranges::all_of(errors, [&](const QSslError &each) {
+                                     return isAccepted(each, files, tls);
+                                 }))
+                                 m_socket.ignoreSslErrors();
+                         });
         m_socket.connectToHostEncrypted(host, url.server.port);
     } else {
         m_socket.connectToHost(host, url.server.port);
@@ -77,11 +98,13 @@ Result<void> RedisConnection::open(const RedisUrl &url, const RedisTlsFiles &fil
                        : m_socket.state() != QAbstractSocket::ConnectedState) {
         if (const auto waited = wait(); !waited) {
             const bool isUntrusted = !m_socket.sslHandshakeErrors().isEmpty();
-            return {ErrorCode::Unavailable,
-                    waited.error().message +
-                        (isUntrusted ? "; use the host name in its certificate, and name the "
-                                       "certificate of its CA with --cacert"
-                                     : "")};
+            return {
+                ErrorCode::Unavailable,
+                waited.error().message +
+                    (isUntrusted
+                         ? "; name its certificate or that of its CA with --cacert. "
+                           "--insecure accepts any name in it, and without --cacert any certificate"
+                         : "")};
         }
     }
     m_socket.setSocketOption(QAbstractSocket::LowDelayOption, 1);

@@ -14,8 +14,13 @@ struct RedisTlsFiles
     QString authority = {}; ///< Replaces the CA certificates of the system.
     QString certificate = {};
     QString key = {}; ///< Empty if the file of the certificate also has its key.
+    /// Accepts any name in the server's certificate. Without `authority`, accepts any certificate.
+    bool isInsecure = false;
 
-    [[nodiscard]] bool isEmpty() const { return (authority + certificate + key).isEmpty(); }
+    [[nodiscard]] bool isEmpty() const
+    {
+        return (authority + certificate + key).isEmpty() && !isInsecure;
+    }
 };
 
 /// A connection to a Redis server. Its functions wait in an event loop of their own, so timers and

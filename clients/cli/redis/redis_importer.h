@@ -3,10 +3,8 @@
 
 #include "clients/cli/redis/redis_connection.h"
 #include "clients/cli/redis/redis_source.h"
-#include "clients/cli/transfer/plan_output.h"
-#include "clients/cli/transfer/transfer_command.h"
+#include "clients/cli/transfer/importer.h"
 
-#include <deque>
 #include <map>
 
 namespace dynakv::cli {
@@ -15,12 +13,12 @@ namespace dynakv::cli {
 struct RedisImportOptions
 {
     RedisTlsFiles tlsFiles = {};
-    std::optional<qint64> valueBytesMax = {}; ///< Nothing: the default of the nodes.
+    std::optional<qint64> valueBytesMax = {}; ///< Nothing: the limit of the node.
 };
 
 /// Runs `dynakv import redis://HOST`: writes the keys of a running Redis that differ in the
 /// cluster. It saves no progress, because a second run skips the keys that are already there.
-class RedisImporter final : public TransferCommand
+class RedisImporter final : public Importer
 {
 public:
     RedisImporter(Session &session, const TransferOptions &options, RedisUrl url,
@@ -30,37 +28,27 @@ public:
 
 private:
     [[nodiscard]] QByteArray withServer(const QByteArray &text) const;
-    bool askCluster();
     bool openSource();
-    void pump();
-    void planMore();
     void readPage(const client::Callback<bulk::Page> &done);
-    /// Counts what the writer would do with \a change.
-    void preview(const bulk::Change &change);
     void leaveBehind(const QByteArray &key, const QByteArray &why);
     /// Returns a line for each reason why keys cannot be copied.
     [[nodiscard]] QByteArrayList leftBehindLines() const;
     /// Returns a sentence about the commands that the source has run and the cluster lacks.
     [[nodiscard]] QByteArray compareCommands();
-    void finishDryRun();
-    void finish();
 
-    Session &m_session;
+    [[nodiscard]] bool skips(const bulk::Change &change) const override;
+    void show(const bulk::Change &change) override;
+    void noteRefusal(qint64 line, const QByteArray &key, const QByteArray &why) override;
+    void noteProgress() override { showProgress(m_keysRead, 0); }
+    void finishDryRun() override;
+    void finish() override;
+
     const RedisUrl m_url;
-    const RedisTlsFiles m_tlsFiles;
+    const RedisImportOptions m_redisOptions;
     RedisConnection m_connection;
-    RedisSource m_source;
-    bulk::Planner m_planner;
-    qint64 m_clusterBootMs = 0; ///< The Unix time of the cluster minus sinceBootMs().
-    bulk::ChangeWriter m_writer;
-    std::optional<qint64> m_freeBytes;  ///< Nothing if a member has no memory limit.
-    std::deque<bulk::Change> m_planned; ///< The changes that the writer has not got yet.
-    bool m_isPlanning = false;
-    bool m_isRead = false; ///< The planner has yielded its last page.
+    std::optional<RedisSource> m_source;
     qint64 m_keysRead = 0;
-    PlanCounts m_previewed = {};
-    qint64 m_neededBytes = 0; ///< The memory that the previewed changes add.
-    qint64 m_leftBehind = 0;  ///< The number of keys that cannot be copied.
+    qint64 m_leftBehind = 0; ///< The number of keys that cannot be copied.
     std::map<QByteArray, qint64> m_leftByReason = {};
     QByteArray m_commandsText = {}; ///< The result of compareCommands() in a dry run.
 };

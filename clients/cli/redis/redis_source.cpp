@@ -154,12 +154,13 @@ base::Result<void> RedisSource::open(const std::function<qint64()> &clusterTime)
     constexpr qint64 kClockSlackMs = 5000;
     if (const auto found = findDatabases(); !found)
         return found;
+    m_clusterTime = clusterTime;
+    // Some hosted services refuse TIME. Their keys then keep the time that they have left.
     const auto time = call({"TIME"});
-    if (!time)
-        return time.error();
-    const qint64 offsetMs = clusterTime() - redisTimeMs(*time);
+    m_hasTime = time.ok();
+    const qint64 offsetMs = time ? clusterTime() - redisTimeMs(*time) : 0;
     m_clockShiftMs = qAbs(offsetMs) > kClockSlackMs ? offsetMs : 0;
-    m_hasExpireTime = call({"PEXPIRETIME", "dynakv"}).ok();
+    m_hasExpireTime = m_hasTime && call({"PEXPIRETIME", "dynakv"}).ok();
     const auto probe =
         m_ask({{"HTTL", "dynakv", "FIELDS", "1", "a"}}, RedisReplyReader::kLineBytesMax);
     if (!probe)
@@ -245,10 +246,14 @@ base::Result<void> RedisSource::scan()
     if (!m_cursor) {
         if (m_databases.empty())
             return {};
-        m_database = m_databases.front();
+        // A connection begins in database 0. Services that have only that one may refuse SELECT.
+        const bool isSelected =
+            std::exchange(m_database, m_databases.front()) == m_databases.front();
         m_databases.pop_front();
-        if (const auto selected = call({"SELECT", QByteArray::number(m_database)}); !selected)
-            return selected.error();
+        if (!isSelected) {
+            if (const auto selected = call({"SELECT", QByteArray::number(m_database)}); !selected)
+                return selected.error();
+        }
     }
     const auto scanned = call({"SCAN", m_cursor.value_or("0"), "COUNT", "900"});
     if (!scanned)
@@ -363,7 +368,7 @@ base::Result<bulk::Page> RedisSource::readValues()
         bytes += key.bytes;
         commands.push_back(QByteArrayList{key.type->readCommand, key.name} + key.type->readOptions);
         commands.push_back({m_hasExpireTime ? "PEXPIRETIME" : "PTTL", key.name});
-        if (!m_hasExpireTime)
+        if (!m_hasExpireTime && m_hasTime)
             commands.push_back({"TIME"});
     }
     // A reply can be longer than the JSON, because Redis writes the score 0.1 with 17 digits.
@@ -424,7 +429,9 @@ std::optional<client::Value> RedisSource::valueOf(const Key &key,
     if (value.isRaw)
         value.contentType = kind ? text::contentTypeOf(*kind) : "application/octet-stream";
     if (expiry >= 0) {
-        const qint64 atMs = expiry + (m_hasExpireTime ? 0 : redisTimeMs(replies[2]));
+        const qint64 atMs = expiry + (m_hasExpireTime ? 0
+                                      : m_hasTime     ? redisTimeMs(replies[2])
+                                                      : m_clusterTime());
         value.expiresAtMs = std::clamp<qint64>(atMs + m_clockShiftMs, 1, kLatestExpiryMs);
     }
     return value;

@@ -94,9 +94,11 @@ private:
     int m_database = 0;                 ///< The selected database.
     std::optional<QByteArray> m_cursor; ///< Nothing between two databases.
     Keys m_pending;                     ///< The scanned keys whose values are not read yet.
-    bool m_hasExpireTime = false;       ///< The server knows PEXPIRETIME, which came in Redis 7.
-    bool m_hasFieldExpiry = false;      ///< The server knows HTTL, which came in Redis 7.4.
-    QByteArray m_origin;                ///< Says whose data the server had at the start.
+    std::function<qint64()> m_clusterTime;
+    bool m_hasTime = false;        ///< The server answers TIME.
+    bool m_hasExpireTime = false;  ///< The server knows PEXPIRETIME, which came in Redis 7.
+    bool m_hasFieldExpiry = false; ///< The server knows HTTL, which came in Redis 7.4.
+    QByteArray m_origin;           ///< Says whose data the server had at the start.
     qint64 m_clockShiftMs = 0;
 };
 

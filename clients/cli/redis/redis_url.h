@@ -8,7 +8,8 @@
 
 namespace dynakv::cli {
 
-/// The parts of `redis[s]://[USER][:PASSWORD]@HOST[:PORT][/DATABASE]`.
+/// The parts of `redis[s]://[USER][:PASSWORD]@HOST[:PORT][/DATABASE][?QUERY]`, or of
+/// `valkey[s]://`.
 struct RedisUrl
 {
     base::Endpoint server = {};

@@ -5,7 +5,7 @@
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
 #include "clients/cli/redis/redis_importer.h"
-#include "clients/cli/transfer/importer.h"
+#include "clients/cli/transfer/restorer.h"
 
 #include <QFileInfo>
 
@@ -73,7 +73,7 @@ ExitCode importRedis(Session &session, const TransferOptions &options,
         return fail(ExitCode::Usage, "--resume, --force and --format are only for files; to "
                                      "continue an import from Redis, run it again");
     if (!url->usesTls && !redisOptions.tlsFiles.isEmpty())
-        return fail(ExitCode::Usage, "--cacert, --cert and --key need rediss://");
+        return fail(ExitCode::Usage, "--cacert, --insecure, --cert and --key need rediss://");
     const QByteArray keys = url->database ? RedisSource::prefixOf(*url->database) : "redis/";
     if (!RedisSource::overlap(keys, options.prefix))
         return fail(ExitCode::Usage, "no key can match --prefix; the key NAME of database 0 is "
@@ -138,9 +138,9 @@ Command restoreCommand()
             chosen.mode = options->isOverwrite || (chosen.isDryRun && !chosen.isModeNamed)
                               ? WriteMode::Overwrite
                               : WriteMode::OnlyMissing;
-            Importer importer(session, chosen);
-            importer.start();
-            return importer.run();
+            Restorer restorer(session, chosen);
+            restorer.start();
+            return restorer.run();
         }};
 }
 
@@ -193,13 +193,17 @@ Command importCommand()
              toggle("force", transfer.isForced,
                     "import the records before the first error or the missing end"),
              option("cacert", "FILE", into(tls.authority, console::asPath),
-                    "rediss://: trust this CA certificate instead of those of the system"),
+                    "rediss://: trust this CA, or exactly this server certificate, instead of the "
+                    "system's CAs"),
+             toggle("insecure", tls.isInsecure,
+                    "rediss://: accept any name in the certificate, and without --cacert any "
+                    "certificate"),
              option("cert", "FILE", into(tls.certificate, console::asPath),
                     "rediss://: the client certificate, if Redis needs one"),
              option("key", "FILE", into(tls.key, console::asPath),
                     "rediss://: the private key of that certificate"),
              option("max-value-bytes", "SIZE", into(options->redis.valueBytesMax, parseValueLimit),
-                    "Redis: the --max-value-bytes of the nodes, if it is not 1M"),
+                    "Redis: leave larger values behind (default: the limit of the node)"),
              progressOption(transfer.showsProgress)},
         .examples = {{"import keys.ndjson --only-missing", "add keys that do not exist"},
                      {"import keys.ndjson --overwrite", "replace values that differ too"},
@@ -222,9 +226,9 @@ Command importCommand()
             if (hasUrlScheme(chosen.file.toUtf8()))
                 return importRedis(session, chosen, options->redis);
             if (!options->redis.tlsFiles.isEmpty() || options->redis.valueBytesMax)
-                return fail(ExitCode::Usage,
-                            "--cacert, --cert, --key and --max-value-bytes are only for a Redis");
-            Importer importer(session, chosen);
+                return fail(ExitCode::Usage, "--cacert, --insecure, --cert, --key and "
+                                             "--max-value-bytes are only for a Redis");
+            FileImporter importer(session, chosen);
             importer.start();
             return importer.run();
         }};

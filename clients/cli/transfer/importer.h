@@ -3,90 +3,69 @@
 
 #include "clients/cli/transfer/plan_output.h"
 #include "clients/cli/transfer/transfer_command.h"
-#include "shared/transfer/future_entries.h"
-#include "shared/transfer/spool.h"
+#include "shared/bulk/obstacles.h"
 
 #include <deque>
 
 namespace dynakv::cli {
 
-/// Runs `dynakv import` and `restore`: checks the whole file, then writes the records that differ
-/// as new versions. Saves its progress in a file next to it, for --resume. `import` checks standard
-/// input while it writes, unless only its end says whether it is complete. Such input, and that of
-/// `restore`, is checked first, and then written from a temporary copy.
-class Importer final : public TransferCommand
+/// The loop of every import and restore: reads a page of the source, compares it with the cluster,
+/// and writes what differs. It compares the next page while the last one is written. A dry run
+/// counts the changes instead. A subclass supplies the source and the texts.
+class Importer : public TransferCommand
 {
-public:
-    Importer(Session &session, const TransferOptions &options);
+protected:
+    Importer(Session &session, const TransferOptions &options, QByteArray verb);
 
-    void start();
+    // Call these three in this order. Those that return false have ended the command.
+
+    /// Learns the status and the clock of the cluster.
+    bool askCluster();
+    /// Creates the planner and the writer. \a done and \a counts are those of an earlier run.
+    void prepare(const QByteArray &prefix, bulk::Source source, qint64 done = 0,
+                 const WriteCounts &counts = {});
+    void startLoop() { pump(); }
+    /// Returns whether \a response is a success.
+    bool succeeded(const Response &response);
+
+    /// Whether \a change is only counted as done.
+    [[nodiscard]] virtual bool skips(const bulk::Change &change) const = 0;
+    /// Whether the next page must wait until the writer is idle.
+    [[nodiscard]] virtual bool mustWait() const { return false; }
+    /// Called in a dry run for each key that would change.
+    virtual void show(const bulk::Change &change) = 0;
+    /// Called for each key that a node has refused, or would refuse.
+    virtual void noteRefusal(qint64 line, const QByteArray &key, const QByteArray &why) = 0;
+    virtual void noteProgress() = 0;
+    /// One of these ends the command, also after a stop.
+    virtual void finishDryRun() = 0;
+    virtual void finish() = 0;
+
+    [[nodiscard]] Session &session() const { return m_session; }
+    [[nodiscard]] const base::api::ClusterStatus &status() const { return m_status; }
+    /// Returns the Unix time of the cluster, by which values expire.
+    [[nodiscard]] qint64 clusterTimeMs() const;
+    [[nodiscard]] bulk::Planner &planner() const { return *m_planner; }
+    [[nodiscard]] bulk::ChangeWriter &writer() const { return *m_writer; }
+    /// These two have what a dry run has found.
+    [[nodiscard]] const PlanCounts &previewed() const { return m_previewed; }
+    [[nodiscard]] const bulk::Obstacles &obstacles() const { return *m_obstacles; }
 
 private:
-    [[nodiscard]] bool isStandardInput() const { return options().file == QLatin1String("-"); }
-    /// Returns whether the records are written while they arrive.
-    [[nodiscard]] bool isStream() const { return isStandardInput() && !m_checksFirst; }
-    /// Returns \a text with the name of the file in front.
-    [[nodiscard]] QByteArray withFileName(const QByteArray &text) const;
-    [[nodiscard]] QByteArray verb() const { return options().isBackup ? "restored" : "imported"; }
-    [[nodiscard]] bool writesHistory() const;
-    /// The writer also counts the keys that it prunes.
-    [[nodiscard]] qint64 recordsDone() const
-    {
-        return std::min(m_writer->done(), m_source->records());
-    }
-    [[nodiscard]] bool isWanted(const QByteArray &key) const;
-    /// Opens the input from its start. A stream cannot be opened a second time.
-    base::Result<std::unique_ptr<transfer::ImportSource>> openSource();
-    bool check();
-    /// Reads the start of a stream, and leaves it for the next reader.
-    bool isStreamJudgedByEnd();
-    /// Reports \a key, which the source has just returned, if it must not be imported.
-    bool leavesOut(const QByteArray &key);
-    QByteArray checkCoverage(const transfer::Coverage &coverage);
-    bool mayWrite();
-    bool mayPrune();
-    bool restoreSettings(const base::api::ClusterStatus &status);
-    bool restoreHistoryRules();
-    bool succeeded(const Response &response);
-    void begin(const base::api::ClusterStatus &status);
-    /// Returns the progress to start from. Conflict if the saved progress is of another import.
-    base::Result<ImportProgress> startingPoint(const QByteArray &clusterId);
-    base::Result<void> openAfter(qint64 records);
-
     void pump();
-    [[nodiscard]] client::Result<bulk::Page> readPage();
-    void supplyPage(const client::Callback<bulk::Page> &done);
     void planMore();
-    void show(const bulk::Change &change);
-    void finishDryRun();
-    void saveProgress();
-    void noteEndOfRestore();
-    void finish();
-    void finishStopped();
+    void preview(const bulk::Change &change);
 
     Session &m_session;
-    transfer::JsonObjects::Source m_input;      ///< What is left of standard input.
-    bool m_checksFirst;                         ///< Standard input is checked before it is written.
-    std::optional<transfer::ImportPlan> m_plan; ///< Nothing for a stream.
-    std::optional<transfer::Spool> m_spool; ///< The copy of standard input, if it is checked first.
-    std::unique_ptr<transfer::ImportSource> m_source;
-    transfer::FutureEntries m_futureEntries;
-    QByteArray m_readError = {}; ///< It follows the records of the last page.
+    base::api::ClusterStatus m_status = {};
+    qint64 m_clusterBootMs = 0; ///< The Unix time of the cluster minus sinceBootMs().
     std::unique_ptr<bulk::Planner> m_planner;
-    std::deque<bulk::Change> m_planned; ///< The changes that the writer has not got yet.
-    std::optional<client::Result<bulk::Page>> m_nextPage = {}; ///< It was read ahead.
-    bool m_isPlanning = false;
     std::unique_ptr<bulk::ChangeWriter> m_writer;
-    std::function<qint64()> m_nodeTime;                 ///< The Unix time of the cluster.
-    PlanCounts m_shown = {};                            ///< What a dry run has found.
-    std::map<QByteArray, qint64> m_historyRules = {};   ///< The settings to apply after the keys.
-    std::unique_ptr<ImportProgressFile> m_progressFile; ///< Null if it cannot be written.
-    ImportProgress m_progress = {};                     ///< The progress that was saved last.
-    qint64 m_savedAtMs = 0;
-    ExitCode m_stopCode = ExitCode::Stopped;
+    std::optional<bulk::Obstacles> m_obstacles = {};
+    std::deque<bulk::Change> m_planned; ///< The changes that the writer has not got yet.
+    bool m_isPlanning = false;
     bool m_isRead = false; ///< The planner has yielded its last page.
-    qint64 m_refusals = 0;
-    qint64 m_leftOut = 0; ///< The records that would change their meaning here.
+    PlanCounts m_previewed = {};
 };
 
 } // namespace dynakv::cli

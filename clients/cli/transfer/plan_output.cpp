@@ -5,8 +5,11 @@
 #include "clients/cli/keys/key_history.h"
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
+#include "shared/client/result_reader.h"
 
 #include <QEventLoop>
+
+#include <algorithm>
 
 namespace dynakv::cli {
 namespace {
@@ -64,6 +67,40 @@ ExitCode writeChanges(Session &session, std::vector<bulk::Change> changes)
     return print("Changed " + countText(done, "key") + ".\n");
 }
 
+/// Whether a node refuses to store \a key, because its history entries would have too long a name.
+bool isTooLongForHistory(Session &session, const QByteArray &key)
+{
+    if (key.size() <= base::limits::kHistoryKeyBytesMax)
+        return false;
+    const client::HistoryQuery query{key.first(base::limits::kHistoryKeyBytesMax)};
+    const auto page =
+        client::resultOf(session.ask(client::historyRequest(query)), client::readHistoryPage);
+    return page.ok() && page.value->keep > 0;
+}
+
+/// Prints each of the \a changes, or why a node would refuse it. Returns whether all can be
+/// written.
+bool showChanges(Session &session, const base::api::ClusterStatus &status,
+                 const std::vector<bulk::Change> &changes)
+{
+    bulk::Obstacles obstacles(status, *session.rights());
+    QByteArrayList refusals;
+    for (const bulk::Change &change : changes) {
+        QByteArray why = obstacles.add(change);
+        if (why.isEmpty() || !session.rights()->mayWrite(change.key))
+            print(changeText(change));
+        if (change.after && isTooLongForHistory(session, change.key))
+            why = "a key with a history has at most 950 bytes";
+        if (!why.isEmpty())
+            refusals += change.key + " would be refused: " + why;
+    }
+    // The keys of a cache make way for others.
+    if (!obstacles.fitsIntoMemory() && status.caches.isEmpty())
+        refusals += lackOfMemoryText(obstacles);
+    std::ranges::for_each(refusals, printNote);
+    return refusals.isEmpty();
+}
+
 } // namespace
 
 void PlanCounts::add(Kind kind)
@@ -99,6 +136,13 @@ QByteArray conflictText(const QByteArray &key)
     return key + " was changed by another client meanwhile, so it was left alone";
 }
 
+QByteArray lackOfMemoryText(const bulk::Obstacles &obstacles)
+{
+    return "the changes need about " + sizeText(obstacles.neededBytes()) +
+           " of memory, and the cluster has " + sizeText(obstacles.freeBytes().value_or(0)) +
+           " free";
+}
+
 ExitCode exitCodeOf(const bulk::WriteCounts &counts)
 {
     return counts.failed > 0      ? ExitCode::SomeRefused
@@ -109,8 +153,12 @@ ExitCode exitCodeOf(const bulk::WriteCounts &counts)
 ExitCode carryOut(Session &session, const PlanOptions &options,
                   const std::function<void(QObject *, client::Callback<bulk::Plan>)> &makePlan)
 {
-    if (const Response found = session.askCluster(true); !isDone(found))
+    const Response found = session.askCluster(true);
+    if (!isDone(found))
         return fail(found);
+    const auto status = client::readCluster(found);
+    if (!status)
+        return failToRead(found, status.error());
     QEventLoop loop;
     client::Result<bulk::Plan> result;
     makePlan(&loop, [&](const client::Result<bulk::Plan> &made) {
@@ -125,13 +173,14 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
     }
     bulk::Plan &plan = *result.value;
     PlanCounts counts{.same = plan.same};
-    for (const bulk::Change &change : plan.changes) {
+    for (const bulk::Change &change : plan.changes)
         counts.add(change.kind);
-        print(changeText(change));
-    }
+    const bool isPossible = showChanges(session, *status, plan.changes);
     for (const auto &[key, why] : plan.leftAlone)
         printNote(key + " is left alone, because " + why);
     print(counts.text());
+    if (!isPossible)
+        return fail(ExitCode::Refused, "the nodes would refuse these changes; nothing was changed");
     const ExitCode complete = plan.leftAlone.empty() ? ExitCode::Done : ExitCode::SomeRefused;
     if (counts.isEmpty() || options.isDryRun)
         return counts.isEmpty() ? complete : ExitCode::Differs;
@@ -141,7 +190,9 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
         (deletes ? ", and delete " + countText(counts.deleted, "key") : QByteArray()) + '?';
     if (!isConfirmed(deletes ? Effect::Loss : Effect::Change, question, options.isConfirmed))
         return ExitCode::Usage;
-    const ExitCode written = writeChanges(session, std::move(plan.changes));
+    const ExitCode written = writeChanges(session, plan.changes);
+    if (written == ExitCode::Done && options.written)
+        options.written(plan.changes);
     return written == ExitCode::Done ? complete : written;
 }
 

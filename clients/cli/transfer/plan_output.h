@@ -3,6 +3,7 @@
 
 #include "clients/cli/session.h"
 #include "shared/bulk/change_writer.h"
+#include "shared/bulk/obstacles.h"
 #include "shared/bulk/planner.h"
 
 /// Shows and carries out the plans of `apply`, `revert`, `import` and `restore`.
@@ -26,16 +27,21 @@ struct PlanCounts
 QByteArray changeText(const bulk::Change &change);
 /// Says that another client has changed \a key since it was compared.
 QByteArray conflictText(const QByteArray &key);
+/// Says that the changes which \a obstacles has seen do not fit into the memory.
+QByteArray lackOfMemoryText(const bulk::Obstacles &obstacles);
 ExitCode exitCodeOf(const bulk::WriteCounts &counts);
 
 struct PlanOptions
 {
     bool isDryRun = false;
     bool isConfirmed = false;
+    /// Gets the changes after all of them were written.
+    std::function<void(const std::vector<bulk::Change> &)> written = {};
 };
 
-/// Waits for the plan that \a makePlan passes to its callback, and prints it. Then asks for
-/// a confirmation, and writes each key with a condition.
+/// Waits for the plan that \a makePlan passes to its callback, and prints it. Fails if a
+/// node would refuse a part of it. Then asks for a confirmation, and writes each key with a
+/// condition.
 ExitCode carryOut(Session &session, const PlanOptions &options,
                   const std::function<void(QObject *, client::Callback<bulk::Plan>)> &makePlan);
 

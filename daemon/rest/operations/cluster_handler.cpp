@@ -173,6 +173,7 @@ base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContex
 {
     base::api::ClusterStatus status = toStatus(view);
     status.timeMs = context.wallMs();
+    status.valueBytesMax = context.settings.valueBytesMax;
     // The view is up to a second old. A client that has just written a key expects it here.
     const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
     if (self != status.members.end()) {

@@ -276,6 +276,8 @@ QByteArray toJson(const ClusterStatus &status)
         json.text("detail", status.detail);
     json.flag("takes_writes", status.takesWrites);
     json.integer("feature_level", status.featureLevel);
+    if (status.valueBytesMax)
+        json.integer("max_value_bytes", *status.valueBytesMax);
     json.beginArray("members");
     for (const MemberStatus &member : status.members)
         writeMember(json, member);
@@ -306,6 +308,7 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
     status.detail = reader.optionalText("detail");
     status.takesWrites = reader.optionalFlag("takes_writes");
     status.featureLevel = reader.optionalInteger("feature_level").value_or(1);
+    status.valueBytesMax = reader.optionalInteger("max_value_bytes");
     status.purgedUpToMs = reader.optionalTimestamp("purged_up_to");
     const QJsonArray members = reader.array("members");
     if (!reader.ok())

@@ -129,6 +129,7 @@ struct ClusterStatus
     qint64 featureLevel = 1; ///< The level of the cluster. A node of level 1 may not tell it.
     /// The prefixes that are caches, if the client may read them or monitor the cluster.
     QByteArrayList caches = {};
+    std::optional<qint64> valueBytesMax = {}; ///< The limit of the answering node. 0.1.0 omits it.
 
     /// Returns the entry of the answering node. It is empty if the response has none.
     [[nodiscard]] MemberStatus self() const;

@@ -82,6 +82,7 @@ private Q_SLOTS:
     void serverWithoutFieldExpiryIsNotAsked();
     void hugeValueIsNotRequested();
     void expiryFollowsTheClockOfTheCluster();
+    void serverWithoutTimeAndSelectIsRead();
 };
 
 void TestRedisImport::urlIsParsed_data()
@@ -95,6 +96,8 @@ void TestRedisImport::urlIsParsed_data()
     row("redis://host", "", "||host:6379|-1");
     row("rediss://[::1]:7/3", "secret", "|secret|[::1]:7|3");
     row("redis://ada@host/", "secret", "ada|secret|host:6379|-1");
+    row("valkeys://:a@host?ssl_cert_reqs=none&db=2", "", "|a|host:6379|2");
+    row("REDIS://host/1?username=ada&password=a%26b@c", "", "ada|a&b@c|host:6379|1");
     row("redis://word@host", "", "|word|host:6379|-1");
     row("redis://ada:a%20b@/:#@host", "secret", "ada|a b@/:#|host:6379|-1");
 }
@@ -113,8 +116,8 @@ void TestRedisImport::urlIsParsed()
 
 void TestRedisImport::badUrlIsRefusedWithoutItsPassword()
 {
-    for (const char *text : {"valkey://:secret@host", "redis://:secret@", "redis://ada:secret",
-                             "redis://:secret@host/x", "redis://host?password=secret"}) {
+    for (const char *text : {"http://:secret@host", "redis://:secret@", "redis://ada:secret",
+                             "redis://:secret@host/x", "redis://host?password=secret&db=x"}) {
         QVERIFY(cli::hasUrlScheme(text));
         const auto url = cli::parseRedisUrl(text, {});
         QVERIFY2(!url && !url.error().message.contains("secret"), text);
@@ -250,6 +253,13 @@ void TestRedisImport::expiryFollowsTheClockOfTheCluster()
         QCOMPARE(redis.readPage(1'002'000).at(0).after->expiresAtMs, 1'060'000);
         QCOMPARE(redis.readPage(5'000'000).at(0).after->expiresAtMs, 5'060'000);
     }
+}
+
+void TestRedisImport::serverWithoutTimeAndSelectIsRead()
+{
+    ScriptedRedis redis;
+    redis.replies["TIME"] = redis.replies["SELECT"] = "-ERR unknown command\r\n";
+    QCOMPARE(redis.readPage(5'000'000).at(0).after->expiresAtMs, 5'060'000);
 }
 
 QTEST_APPLESS_MAIN(TestRedisImport)

@@ -32,10 +32,10 @@ def write(files, folder="."):
 def read(folder):
     """Returns the bytes of each file that is not hidden, by its path."""
     return {str(path.relative_to(folder)): path.read_bytes() for path in pathlib.Path(folder).rglob("[!.]*")
-            if path.is_file()}
+            if path.is_file() and "/." not in str(path)}
 
 
-class ConfigFromGit(real_nodes.NodeTest):
+class CommandTest(real_nodes.NodeTest):
     def expect(self, code, command, *arguments, **options):
         """Runs a command once, checks its exit code, and returns all that it has printed."""
         options.setdefault("input", "")
@@ -47,6 +47,8 @@ class ConfigFromGit(real_nodes.NodeTest):
         rows = map(json.loads, self.dynakv("list", prefix, "--values", "--json").splitlines())
         return {row["key"].removeprefix(prefix): row["value"] for row in rows}
 
+
+class ConfigFromGit(CommandTest):
     def time_of(self, key):
         """Returns when a key was written, and waits until later writes get a later time."""
         text = json.loads(self.dynakv("get", key, "--json"))["updated_at"]
@@ -85,7 +87,7 @@ class ConfigFromGit(real_nodes.NodeTest):
             write({f"{number}": "1" for number in range(1500)} | {name: content}, name + ".d")
             self.assertIn(f"{name} is not valid", self.expect(65, "apply", name + ".d", "config/", "--prune"))
         write({"renamed": "x" * (2 << 20)}, "large")
-        self.assertIn("no key was deleted", self.expect(4, "apply", "large", "config/", "--prune", "--yes"))
+        self.assertIn("nothing was changed", self.expect(4, "apply", "large", "config/", "--prune", "--yes"))
         self.assertEqual(self.values("config/"), {"kept": 1})
 
     def test_key_that_changes_after_the_preview_is_left_alone(self):

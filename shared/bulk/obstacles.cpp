@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/bulk/obstacles.h"
+
+#include "shared/base/api/amount_text.h"
+#include "shared/base/limits.h"
+
+namespace dynakv::bulk {
+namespace {
+
+/// Estimates the memory that a node needs for \a key with \a value.
+qint64 estimateMemory(const QByteArray &key, const std::optional<client::Value> &value)
+{
+    constexpr qint64 kBytesPerKey = 100;
+    return value ? key.size() + value->bytes.size() + value->contentType.size() + kBytesPerKey : 0;
+}
+
+} // namespace
+
+Obstacles::Obstacles(const base::api::ClusterStatus &status, security::Rights rights)
+    : m_rights(std::move(rights))
+    , m_valueBytesMax(status.valueBytesMax.value_or(base::limits::kValueBytesMax))
+{
+    if (const auto &capacity = status.placement.capacity)
+        m_freeBytes = qMax<qint64>(capacity->maxBytes - capacity->usedBytes, 0);
+}
+
+QByteArray Obstacles::add(const Change &change)
+{
+    if (!m_rights.mayWrite(change.key))
+        return "the token may not write it";
+    if (!change.after)
+        return {};
+    if (change.after->bytes.size() > m_valueBytesMax)
+        return "its value has " + base::api::countText(change.after->bytes.size(), "byte") +
+               ", and the limit of the nodes is " + base::api::sizeText(m_valueBytesMax) +
+               " (--max-value-bytes)";
+    m_neededBytes +=
+        estimateMemory(change.key, change.after) - estimateMemory(change.key, change.before);
+    return {};
+}
+
+} // namespace dynakv::bulk
