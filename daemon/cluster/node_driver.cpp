@@ -3,7 +3,7 @@
 
 #include "daemon/cluster/node_clock.h"
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/core/replication/acceptor.h"
+#include "daemon/core/replication/replica/acceptor.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/table/table.h"
 

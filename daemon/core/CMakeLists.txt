@@ -54,32 +54,32 @@ dynakv_library(dynakv_core
         membership/replacement.h membership/replacement.cpp
         membership/revocations.h membership/revocations.cpp
 
-        replication/acceptor.h replication/acceptor.cpp
-        replication/client_reads.cpp
+        replication/replica/acceptor.h replication/replica/acceptor.cpp
+        replication/reads/client_reads.cpp
         replication/client_requests.h replication/client_requests.cpp
-        replication/client_routes.cpp
-        replication/client_updates.cpp
-        replication/client_writes.cpp
-        replication/clock_round.h replication/clock_round.cpp
-        replication/homes.h replication/homes.cpp
-        replication/joined_writes.h replication/joined_writes.cpp
-        replication/cluster_memory.h replication/cluster_memory.cpp
-        replication/compaction_inquiry.h replication/compaction_inquiry.cpp
-        replication/forwarder.h replication/forwarder.cpp
-        replication/hinted_handoff.h replication/hinted_handoff.cpp
-        replication/history_writer.h replication/history_writer.cpp
-        replication/leases.h replication/leases.cpp
-        replication/listing_reader.h replication/listing_reader.cpp
-        replication/majority_lister.h replication/majority_lister.cpp
-        replication/outbox.h
-        replication/quorum_reader.h replication/quorum_reader.cpp
-        replication/replica_inquiry.h replication/replica_inquiry.cpp
-        replication/replicator.h replication/replicator.cpp
-        replication/turn_line.h
-        replication/update_judge.h replication/update_judge.cpp
-        replication/update_lanes.cpp
-        replication/update_round.h replication/update_round.cpp
-        replication/write_waits.h replication/write_waits.cpp
+        replication/routing/client_routes.cpp
+        replication/updates/client_updates.cpp
+        replication/writes/client_writes.cpp
+        replication/writes/clock_round.h replication/writes/clock_round.cpp
+        replication/routing/homes.h replication/routing/homes.cpp
+        replication/writes/joined_writes.h replication/writes/joined_writes.cpp
+        replication/writes/cluster_memory.h replication/writes/cluster_memory.cpp
+        replication/replica/compaction_inquiry.h replication/replica/compaction_inquiry.cpp
+        replication/routing/forwarder.h replication/routing/forwarder.cpp
+        replication/writes/hinted_handoff.h replication/writes/hinted_handoff.cpp
+        replication/writes/history_writer.h replication/writes/history_writer.cpp
+        replication/reads/leases.h replication/reads/leases.cpp
+        replication/lists/listing_reader.h replication/lists/listing_reader.cpp
+        replication/lists/majority_lister.h replication/lists/majority_lister.cpp
+        replication/replica/outbox.h
+        replication/reads/quorum_reader.h replication/reads/quorum_reader.cpp
+        replication/replica/replica_inquiry.h replication/replica/replica_inquiry.cpp
+        replication/writes/replicator.h replication/writes/replicator.cpp
+        replication/updates/turn_line.h
+        replication/updates/update_judge.h replication/updates/update_judge.cpp
+        replication/updates/update_lanes.cpp
+        replication/updates/update_round.h replication/updates/update_round.cpp
+        replication/lists/write_waits.h replication/lists/write_waits.cpp
 
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp

@@ -16,7 +16,7 @@
 #include "daemon/core/repair/purger.h"
 #include "daemon/core/repair/retiring.h"
 #include "daemon/core/repair/sync_responder.h"
-#include "daemon/core/replication/compaction_inquiry.h"
+#include "daemon/core/replication/replica/compaction_inquiry.h"
 #include "shared/base/limits.h"
 
 #include <map>

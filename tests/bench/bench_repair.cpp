@@ -2,7 +2,7 @@
 #include "daemon/cluster/message_codec.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "daemon/core/repair/sync_session.h"
-#include "daemon/core/replication/hinted_handoff.h"
+#include "daemon/core/replication/writes/hinted_handoff.h"
 #include "daemon/table/table.h"
 #include "tests/sim/support/sim_cluster.h"
 

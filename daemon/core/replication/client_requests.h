@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/clock_round.h"
-#include "daemon/core/replication/cluster_memory.h"
-#include "daemon/core/replication/forwarder.h"
-#include "daemon/core/replication/hinted_handoff.h"
-#include "daemon/core/replication/listing_reader.h"
-#include "daemon/core/replication/majority_lister.h"
-#include "daemon/core/replication/replica_inquiry.h"
-#include "daemon/core/replication/update_judge.h"
+#include "daemon/core/replication/writes/clock_round.h"
+#include "daemon/core/replication/writes/cluster_memory.h"
+#include "daemon/core/replication/routing/forwarder.h"
+#include "daemon/core/replication/writes/hinted_handoff.h"
+#include "daemon/core/replication/lists/listing_reader.h"
+#include "daemon/core/replication/lists/majority_lister.h"
+#include "daemon/core/replication/replica/replica_inquiry.h"
+#include "daemon/core/replication/updates/update_judge.h"
 
 #include <memory>
 #include <span>

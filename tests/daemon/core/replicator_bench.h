@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/replicator.h"
+#include "daemon/core/replication/writes/replicator.h"
 #include "tests/daemon/core/context_bench.h"
 #include "tests/support/plain_record.h"
 

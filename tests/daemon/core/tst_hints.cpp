@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/hinted_handoff.h"
+#include "daemon/core/replication/writes/hinted_handoff.h"
 #include "tests/daemon/core/context_bench.h"
 #include "tests/daemon/core/node_bench.h"
 #include "tests/support/map_records.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/listing_reader.h"
+#include "daemon/core/replication/lists/listing_reader.h"
 #include "tests/daemon/core/context_bench.h"
 #include "tests/daemon/core/effects_in.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/quorum_reader.h"
+#include "daemon/core/replication/reads/quorum_reader.h"
 #include "tests/daemon/core/context_bench.h"
 #include "tests/daemon/core/effects_in.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/daemon/rest/fake_coordinator.h"
 
-#include "daemon/core/replication/update_round.h"
+#include "daemon/core/replication/updates/update_round.h"
 #include "daemon/updates/functions.h"
 
 #include <utility>

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/replica/compaction_inquiry.h"
+
+namespace dynakv::core {
+
+void CompactionInquiry::ask(const Requested<OperatorRequest> &client, const Turn &turn)
+{
+    Open open{client.request, client.what.erasure, turn.now.monoMs + client.what.timeoutMs};
+    for (const auto &[id, member] : m_node.members.all()) {
+        const Link *const link = m_node.links.to(id);
+        if (link != nullptr && link->theirs->knownLevel < kCompactionLevel)
+            open.outcome.notReached.push_back(member.api.toString());
+        else
+            open.awaited[id] = member.api.toString();
+    }
+    if (!poll(open, turn))
+        m_open.push_back(std::move(open));
+}
+
+void CompactionInquiry::answered(NodeId member, const CompactionReply &reply, const Turn &turn)
+{
+    std::erase_if(m_open, [&](Open &open) {
+        if (open.erasure != reply.erasure || !open.awaited.contains(member) || !reply.hasEnded)
+            return false;
+        if (!reply.fault.isEmpty())
+            return fail(open, member, reply.fault, turn);
+        open.awaited.erase(member);
+        if (open.awaited.empty())
+            turn.answer<OperatorRequest>(open.request, open.outcome);
+        return open.awaited.empty();
+    });
+}
+
+void CompactionInquiry::tick(const Turn &turn)
+{
+    std::erase_if(m_open, [&](Open &open) { return poll(open, turn); });
+}
+
+bool CompactionInquiry::poll(Open &open, const Turn &turn) const
+{
+    for (const auto &[id, address] : open.awaited) {
+        if (id == m_node.state.node)
+            turn.out.emplace_back(AnswerCompaction{kOwnLink, open.erasure});
+        else if (const Link *const link = m_node.links.to(id))
+            turn.send(link->id, CompactionRequest{open.erasure});
+        else
+            return fail(open, id, "there is no connection with it", turn);
+    }
+    if (turn.now.monoMs < open.deadlineMs)
+        return false;
+    open.outcome.status = OperatorOutcome::Status::NotInTime;
+    turn.answer<OperatorRequest>(open.request, open.outcome);
+    return true;
+}
+
+bool CompactionInquiry::fail(Open &open, NodeId member, const QByteArray &why, const Turn &turn)
+{
+    turn.answer<OperatorRequest>(
+        open.request, {OperatorOutcome::Status::Conflict,
+                       open.awaited.at(member) + " has not compacted its data file: " + why});
+    return true;
+}
+
+} // namespace dynakv::core

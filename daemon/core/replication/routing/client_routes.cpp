@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/data/key_hash.h"
+#include "daemon/core/replication/client_requests.h"
+#include "daemon/core/replication/writes/joined_writes.h"
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <set>
+
+/// Chooses the node that does the work for a request.
+namespace dynakv::core {
+namespace {
+
+constexpr const char *kNoHome =
+    "no member that has this key could take the write in time; nothing was changed, try again";
+
+/// Splits \a group by the result of \a partOf for each write. Passes each part and that result to
+/// \a handle. The group is answered when all parts are.
+void scatter(Job<WriteGroup> group, auto partOf, auto handle)
+{
+    std::vector<WriteRequest> &writes = group.what.writes;
+    const std::size_t count = writes.size();
+    if (count == 1)
+        return handle(partOf(writes.front(), 0), group);
+    std::map<decltype(partOf(writes.front(), 0)), std::vector<std::size_t>> parts;
+    for (std::size_t place = 0; place < count; ++place)
+        parts[partOf(writes[place], place)].push_back(place);
+    if (parts.size() == 1)
+        return handle(parts.begin()->first, group);
+    // The answer can hold the whole group, so a copy for each part would cost the square of its
+    // size.
+    struct Whole
+    {
+        std::size_t missing = 0;
+        WriteGroup::Outcome outcomes = {};
+        Job<WriteGroup>::Answer answer = {};
+    };
+    const auto all = std::make_shared<Whole>(
+        Whole{parts.size(), WriteGroup::Outcome(count), std::move(group.answer)});
+    const int timeoutMs = writes.front().timeoutMs;
+    for (const auto &[name, indexes] : parts) {
+        Job<WriteGroup> part;
+        for (const std::size_t place : indexes)
+            part.what.writes.push_back(std::move(writes[place]));
+        part.what.writes.front().timeoutMs = timeoutMs;
+        part.answer = [all, places = indexes](WriteGroup::Outcome some, const Turn &later) {
+            auto &[missing, outcomes, answer] = *all;
+            for (std::size_t i = 0; i < places.size(); ++i)
+                outcomes[places[i]] = std::move(some[i]);
+            if (--missing == 0)
+                answer(std::move(outcomes), later);
+        };
+        handle(name, part);
+    }
+}
+
+} // namespace
+
+void ClientRequests::handle(std::span<Requested<WriteRequest>> writes, const Turn &turn)
+{
+    for (auto &[request, what] : writes)
+        route(groupOf(std::move(what), answerTo<WriteRequest>(request)), Origin::Client, turn);
+    writeArrived(turn);
+}
+
+void ClientRequests::writeArrived(const Turn &turn)
+{
+    for (auto &[partition, singles] : std::exchange(m_arrived, {})) {
+        for (Job<WriteGroup> &group : joinNeighbours(std::move(singles)))
+            write(std::move(group), turn);
+    }
+}
+
+void ClientRequests::handle(Requested<WriteGroup> &group, const Turn &turn)
+{
+    route({std::move(group.what), answerTo<WriteGroup>(group.request)}, Origin::Batch, turn);
+}
+
+/// A write passes four functions. route() chooses between this node and another one. distribute()
+/// gives updates to the judge. write() lets writes wait for the clocks of a majority. coordinate()
+/// refuses the write, or passes it to the Replicator.
+void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
+{
+    const qint64 nowMs = turn.now.monoMs;
+    const auto routeOfEach = [&](const WriteRequest &write, std::size_t) {
+        // A restored entry has a version of another cluster. Later writes must get greater ones.
+        // The clock never goes back, so a client must not be able to move it far.
+        if (const auto entry = HistoryEntry::fromRecordKey(write.key))
+            m_clock.observe(std::min(entry->version.clock,
+                                     clockAt(turn.wallMs() + base::limits::kEntryAheadMsMax)),
+                            turn.now);
+        return routeOf(write, origin, nowMs);
+    };
+    scatter(std::move(group), routeOfEach, [&](Route route, Job<WriteGroup> &part) {
+        switch (route.kind) {
+        case Route::Kind::Here:
+            if (std::ranges::any_of(part.what.writes, &WriteRequest::isJudged))
+                part = withRetry(std::move(part), origin, route, nowMs);
+            return distribute(std::move(part), origin, turn);
+        case Route::Kind::Nowhere:
+            return distribute(std::move(part), origin, turn);
+        case Route::Kind::Peer:
+            return m_forwarder.forward(withRetry(std::move(part), origin, route, nowMs), route.link,
+                                       turn);
+        case Route::Kind::Wait:
+            return m_waiting.push_back({std::move(part), origin, nowMs, route});
+        }
+    });
+}
+
+/// A forwarded plain write goes on only if its sender had an older layout, and a forwarded update
+/// only to a member that claims its partition. So a write never goes in circles.
+Route ClientRequests::routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) const
+{
+    const quint8 partition = slotOf(write.key).partition;
+    const Role role = m_node.placement.ownRole(partition);
+    const bool isReady = m_node.readiness == Readiness::Ready;
+    const bool coordinates =
+        (isReady && role == Role::Reader) || (origin == Origin::Peer && role >= Role::Incoming);
+    if (coordinates && !write.isJudged())
+        return {Route::Kind::Here};
+    const bool isClockWrong = (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0;
+    if (isReady ? nowMs < m_awakeMs || (isClockWrong && !coordinates) : !hasStandIn(nowMs))
+        return {Route::Kind::Nowhere};
+    return m_homes.routeOf(partition, write.isJudged(), origin != Origin::Peer);
+}
+
+bool ClientRequests::hasStandIn(qint64 nowMs) const
+{
+    const bool isComing =
+        m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
+    return isComing && nowMs >= m_awakeMs && (m_node.problems & kRefusesWrites) == 0 &&
+           std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
+               return each.second->last.caughtUp && m_node.detector.isOnTime(each.first, nowMs);
+           });
+}
+
+/// Returns \a group with an answer that keeps it for retry() if a write is refused.
+Job<WriteGroup> ClientRequests::withRetry(Job<WriteGroup> group, Origin origin, Route route,
+                                          qint64 nowMs)
+{
+    Job<WriteGroup> attempt{group.what};
+    attempt.answer = [this, kept = Unrouted{std::move(group), origin, nowMs, route}](
+                         WriteGroup::Outcome outcomes, const Turn &later) mutable {
+        if (std::ranges::none_of(outcomes, isRefusal, &WriteOutcome::status))
+            return kept.answer(std::move(outcomes), later);
+        kept.outcomes = std::move(outcomes);
+        m_refused.push_back(std::move(kept));
+    };
+    return attempt;
+}
+
+/// Repeats the refused writes of \a group whose route has changed, and answers the group. A write
+/// is not repeated if a later one of its key has passed.
+void ClientRequests::retry(Unrouted group, const Turn &turn)
+{
+    // After a long wait, the client may have given up and written a newer value through another
+    // node.
+    constexpr qint64 kPlainWaitMsMax = 500;
+    const qint64 waitedMs = turn.now.monoMs - group.sinceMs;
+    const int leftMs = group.what.writes.front().timeoutMs - static_cast<int>(waitedMs);
+    std::deque<std::size_t> places;
+    std::set<QByteArray> passed;
+    for (std::size_t i = group.outcomes.size(); leftMs > 0 && i-- > 0;) {
+        const WriteRequest &write = group.what.writes[i];
+        const Route now = routeOf(write, group.origin, turn.now.monoMs);
+        if (!isRefusal(group.outcomes[i].status))
+            passed.insert(write.key);
+        else if (now != group.route && now.kind != Route::Kind::Nowhere &&
+                 !passed.contains(write.key) && (write.isJudged() || waitedMs < kPlainWaitMsMax))
+            places.push_front(i);
+    }
+    if (places.empty())
+        return group.answer(std::move(group.outcomes), turn);
+    Job<WriteGroup> again;
+    for (const std::size_t place : places)
+        again.what.writes.push_back(std::move(group.what.writes[place]));
+    again.what.writes.front().timeoutMs = leftMs;
+    again.answer = [places, all = std::move(group.outcomes), answer = std::move(group.answer)](
+                       WriteGroup::Outcome some, const Turn &later) mutable {
+        for (std::size_t i = 0; i < places.size(); ++i)
+            all[places[i]] = std::move(some[i]);
+        answer(std::move(all), later);
+    };
+    route(std::move(again), group.origin, turn);
+}
+
+/// Sends the refused and the waiting writes on if their route has changed.
+void ClientRequests::routeAgain(const Turn &turn)
+{
+    for (Unrouted &refused : std::exchange(m_refused, {}))
+        retry(std::move(refused), turn);
+    for (Unrouted &waiting :
+         m_homes.takeNewRoutes() ? std::exchange(m_waiting, {}) : std::vector<Unrouted>()) {
+        int &timeoutMs = waiting.what.writes.front().timeoutMs;
+        timeoutMs -= static_cast<int>(turn.now.monoMs - waiting.sinceMs);
+        if (timeoutMs > 0)
+            route(std::move(waiting), waiting.origin, turn);
+        else
+            waiting.answer(core::refusalOf(waiting.what, kNoHome), turn);
+    }
+    writeArrived(turn);
+}
+
+/// Coordinates plain writes, and judges updates.
+void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn &turn)
+{
+    constexpr std::size_t kFirstGroup = std::size_t{1} << 30;
+    const bool isSingle = group.what.writes.size() == 1;
+    // An update is a part of its own. The others are one part for each group.
+    const auto partOf = [this](const WriteRequest &write, std::size_t place) {
+        return write.isJudged() ? place : kFirstGroup + m_node.placement.groupOf(write.key);
+    };
+    scatter(std::move(group), partOf, [&](std::size_t name, Job<WriteGroup> &part) {
+        if (name < kFirstGroup)
+            judge(std::move(part), turn);
+        else if (isSingle && origin != Origin::Batch &&
+                 followsUpdates(part.what.writes.front(), turn))
+            followUpdates(std::move(part), origin, turn);
+        else if (origin == Origin::Client)
+            m_arrived[static_cast<quint8>(name - kFirstGroup)].push_back(std::move(part));
+        else
+            write(std::move(part), turn);
+    });
+}
+
+/// Gives a single update to the judge, or refuses it.
+void ClientRequests::judge(Job<WriteGroup> write, const Turn &turn)
+{
+    const WriteRequest &update = write.what.writes.front();
+    const quint8 partition = slotOf(update.key).partition;
+    auto refused = refusalOf(update, true, turn);
+    if (!refused && !m_homes.isHome(partition))
+        refused = noMajority("this node reaches too few", m_node.placement.replicasOf(partition));
+    if (refused)
+        return write.answer({*std::move(refused)}, turn);
+    const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
+        answer({std::move(outcome)}, later);
+    };
+    m_judge.add({std::move(write.what.writes.front()), then}, turn);
+}
+
+} // namespace dynakv::core

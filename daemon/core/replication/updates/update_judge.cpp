@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/updates/update_judge.h"
+
+#include "daemon/core/replication/writes/clock_round.h"
+
+#include <algorithm>
+
+namespace dynakv::core {
+namespace {
+
+using Status = WriteOutcome::Status;
+
+/// Returns \a outcome with the members that have stored its round.
+WriteOutcome withCopies(WriteOutcome outcome, const WriteOutcome &stored)
+{
+    outcome.durability = stored.durability;
+    outcome.acked = stored.acked;
+    outcome.required = stored.required;
+    outcome.replicas = stored.replicas;
+    return outcome;
+}
+
+/// Runs \a writes for as long as there is time. Unless \a keepsEachValue, a large value is dropped
+/// when the next one exists. So a round takes any number of updates in the memory of two values.
+void runSteps(UpdateRound round, const std::vector<WriteRequest> &writes,
+              const UpdateFunctions &functions, bool keepsEachValue,
+              const std::function<bool()> &hasTime, std::deque<UpdateRound::Step> &steps)
+{
+    UpdateRound::Step *lastChange = nullptr;
+    for (const WriteRequest &write : writes) {
+        UpdateRound::Step &step = steps.emplace_back(round.run(write, functions));
+        if (step.next) {
+            round.apply(*step.next);
+            if (lastChange && !keepsEachValue && lastChange->next->value.size() > kLightBytesMax) {
+                lastChange->isSuperseded = true;
+                lastChange->next->value = {};
+            }
+            lastChange = &step;
+        }
+        if (step.needs || round.isFull(keepsEachValue) || !hasTime())
+            break;
+    }
+    // Whether there is space for a change then depends on the value that is stored.
+    for (UpdateRound::Step &step : steps) {
+        if (step.isSuperseded)
+            step.next->value = lastChange->next->value;
+    }
+}
+
+} // namespace
+
+WriteOutcome UpdateJudge::undecided(const QByteArray &key) const
+{
+    return noMajority("they did not agree on this key in time", m_node.placement.replicasOf(key));
+}
+
+/// Asks a majority for the record, on behalf of the updates up to Queue::begunUpTo.
+void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
+{
+    Queue &queue = at->second;
+    const auto timeoutMs = static_cast<int>(queue.waiting.front().deadlineMs - turn.now.monoMs);
+    const auto end = std::ranges::find_if(
+        queue.waiting, [&queue](const Update &each) { return each.arrived > queue.begunUpTo; });
+    // A promise disturbs other writers, and a condition that fails usually needs none. A write
+    // that will be refused must not wait for the promise of a failing disk.
+    std::optional<std::optional<Record>> own; // Most updates have no condition, and need no copy.
+    const auto needsBallot = [&](const Update &each) {
+        const WriteRequest &write = each.what;
+        const bool isFree = write.is<ClientWrite>() && write.condition.isEmpty();
+        if (!isFree && !own)
+            own = m_node.records.find(at->first);
+        return (isFree || write.stampedVersion() ||
+                UpdateRound::mayChange(write, *own, turn.wallMs())) &&
+               !m_refusal(write, !write.function.isEmpty(), turn);
+    };
+    const auto then = [this, at](const Found &found, const Turn &later) {
+        decide(at, found, later);
+    };
+    if (++queue.rounds == 1 && std::none_of(queue.waiting.begin(), end, std::cref(needsBallot))) {
+        m_questions.emplace_back(
+            ReadJob{{at->first, {ReadConcern::Kind::Quorum}, {}, timeoutMs}, then});
+        return;
+    }
+    const bool isForUpdate = std::any_of(queue.waiting.begin(), end,
+                                         [](const Update &each) { return each.what.isUpdate(); });
+    m_questions.emplace_back(
+        PromiseJob{{at->first, m_replicator.newBallot(turn.now), isForUpdate, timeoutMs}, then});
+}
+
+void UpdateJudge::decide(Queues::iterator at, const Found &found, const Turn &turn)
+{
+    Queue &queue = at->second;
+    if (found.outcome.status != ReadOutcome::Status::Done) {
+        while (!queue.waiting.empty() && queue.waiting.front().arrived <= queue.begunUpTo) {
+            if (turn.now.monoMs >= found.deadlineMs &&
+                queue.waiting.front().deadlineMs > found.deadlineMs)
+                break; // It has more time than the update for which the question was asked.
+            answerFirst(queue, queue.waiting,
+                        noMajority(found.outcome.detail, found.outcome.replicas), turn);
+        }
+        return goOn(at, turn);
+    }
+    std::size_t size = roundSizeOf(queue, found);
+    if (queue.effort != Effort::Light && size > 0)
+        return compute(at, size, found, turn);
+    UpdateRound round(found.outcome.record, found.promised.value_or(Version{}), size,
+                      turn.wallMs());
+    const auto runNext = [&](const Update &first) -> std::optional<UpdateRound::Step> {
+        if (size == 0 || round.isFull())
+            return std::nullopt;
+        --size;
+        return round.run(first.what, m_node.config.functions);
+    };
+    if (!runRound(at, round, std::cref(runNext), found, turn))
+        goOn(at, turn);
+}
+
+/// A round takes the updates that waited when its question was sent. For a later one, the answers
+/// may lack a write that had ended. An update that wants more than a majority would delay the
+/// others, so it shares a round only with updates of its own concern.
+std::size_t UpdateJudge::roundSizeOf(const Queue &queue, const Found &found) const
+{
+    const int replicas = found.outcome.replicas;
+    const auto needsMore = [replicas](const Update &each) {
+        return requiredOf(each.what.concern, replicas) > majorityOf(replicas);
+    };
+    const auto endsRound = [&](const Update &each) {
+        const Update &first = queue.waiting.front();
+        return each.arrived > queue.begunUpTo ||
+               (each.what.concern != first.what.concern && (needsMore(each) || needsMore(first)));
+    };
+    const auto end = std::ranges::find_if(queue.waiting, endsRound);
+    return static_cast<std::size_t>(std::distance(queue.waiting.begin(), end));
+}
+
+/// Has the first \a size updates run on another thread. That thread assumes that none of them is
+/// refused.
+void UpdateJudge::compute(Queues::iterator at, std::size_t size, const Found &found,
+                          const Turn &turn)
+{
+    const Queue &queue = at->second;
+    Computation computation{
+        at, found, m_node.placement.hash(),
+        UpdateRound(found.outcome.record, found.promised.value_or(Version{}), size, turn.wallMs())};
+    computation.steps = std::make_shared<std::deque<UpdateRound::Step>>();
+    std::vector<WriteRequest> writes;
+    for (auto update = queue.waiting.begin(); writes.size() < size; ++update) {
+        writes.emplace_back(update->what).effort = queue.effort;
+        computation.updates.push_back(update->arrived);
+    }
+    // At a full node, a change that makes the value smaller must not be judged by a later one.
+    const bool keepsEachValue = m_replicator.history().follows(at->first) || m_memory.isFull();
+    auto work = [round = computation.round, writes = std::move(writes), steps = computation.steps,
+                 &functions = m_node.config.functions,
+                 keepsEachValue](const std::function<bool()> &hasTime) {
+        runSteps(round, writes, functions, keepsEachValue, hasTime, *steps);
+    };
+    turn.out.push_back(Compute{++m_node.ids, queue.effort, std::move(work)});
+    m_computations.emplace(m_node.ids, std::move(computation));
+}
+
+void UpdateJudge::computed(const Computed &computed, const Turn &turn)
+{
+    Computation done = std::move(m_computations.extract(computed.ticket).mapped());
+    Queue &queue = done.at->second;
+    std::size_t next = 0;
+    std::size_t changes = done.round.changes();
+    const auto takeNext = [&](const Update &first) -> std::optional<UpdateRound::Step> {
+        // Each result builds on the changes before it, so all of those must be in the proposal.
+        if (next == done.steps->size() || first.arrived != done.updates[next] ||
+            changes != done.round.changes())
+            return std::nullopt;
+        // Under overload each round begins at about half of the time. So this limit has to be
+        // lower.
+        if (first.shareOfTimeLeft(turn.now.monoMs) < 0.25) {
+            answerFirst(queue, queue.waiting, tooLate(first), turn);
+            return std::nullopt;
+        }
+        UpdateRound::Step &step = (*done.steps)[next++];
+        changes += step.next ? 1U : 0U;
+        return std::move(step);
+    };
+    // What the members have promised under an older layout does not count.
+    if (done.layout != m_node.placement.hash() ||
+        !runRound(done.at, done.round, std::cref(takeNext), done.found, turn))
+        goOn(done.at, turn);
+}
+
+/// Applies the results of the first updates. Returns whether their proposal is under way.
+bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextStep &nextStep,
+                           const Found &found, const Turn &turn)
+{
+    Queue &queue = at->second;
+    const auto &old = found.outcome.record;
+    const Version oldVersion = old ? old->version : Version{};
+    const bool mayPropose = found.promised && oldVersion.clock < found.promised->clock;
+    const WriteOutcome settled{.durability = m_node.config.durability,
+                               .acked = found.outcome.required,
+                               .required = found.outcome.required,
+                               .replicas = found.outcome.replicas};
+    bool keepsValue = !round.hasChanged();
+    const bool hasHistory = m_replicator.history().follows(at->first);
+    std::vector<Revision> revisions;
+    bool hasOwnValue = true; // Whether the round can be proposed as it is.
+    while (!queue.waiting.empty() && (mayPropose || queue.proposed.empty())) {
+        Update &update = queue.waiting.front();
+        auto step = nextStep(update);
+        if (step && step->needs) {
+            update.what.effort = *step->needs;
+            queue.rounds = 0;
+        }
+        if (!step || step->needs)
+            break;
+        // A plain write is answered only when the members with a lease have it or its successor.
+        const bool mustSpread = update.what.stampedVersion() && old;
+        if (!step->next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {
+            answerFirst(queue, queue.waiting, withCopies(std::move(step->outcome), settled), turn);
+        } else if (oldVersion.clock >= HybridClock::kFollowedMax) {
+            answerFirst(
+                queue, queue.waiting,
+                {.status = Status::ClockOff,
+                 .detail = "this key was written by a broken clock; write it without a condition"},
+                turn);
+        } else if (turn.now.monoMs >= update.deadlineMs) {
+            answerFirst(queue, queue.waiting, undecided(at->first), turn);
+        } else if (auto refused =
+                       step->next ? refusalToStore(update.what, *step->next, step->keepsValue, turn)
+                                  : std::nullopt) {
+            answerFirst(queue, queue.waiting, *std::move(refused), turn);
+        } else {
+            update.outcome = std::move(step->outcome);
+            update.isChange = step->next.has_value();
+            keepsValue &= !step->next || step->keepsValue;
+            if (hasHistory && step->next && !step->keepsValue &&
+                (update.outcome.existed || step->next->kind == RecordKind::Value))
+                revisions.push_back({*step->next, update.what.author});
+            if (step->next) {
+                // The history can have been turned on since the round was computed.
+                hasOwnValue = !step->isSuperseded && (hasOwnValue || !hasHistory);
+                round.apply(*std::move(step->next));
+            }
+            queue.proposed.splice(queue.proposed.end(), queue.waiting, queue.waiting.begin());
+        }
+    }
+    if (!hasOwnValue)
+        putBack(queue);
+    if (queue.proposed.empty())
+        return false;
+
+    Record record = round.proposal();
+    WriteRequest options = optionsOf(queue.proposed, turn);
+    if (std::ranges::none_of(queue.proposed, &Update::isChange)) {
+        const auto refused = refusalToStore(options, record, keepsValue, turn);
+        while (refused && !queue.proposed.empty())
+            answerFirst(queue, queue.proposed, *refused, turn);
+    }
+    const auto then = [this, at](const WriteOutcome &stored, const Turn &later) {
+        finishRound(at, stored, later);
+    };
+    if (mayPropose && !queue.proposed.empty() &&
+        m_replicator.propose({std::move(options), then}, std::move(record), old, keepsValue,
+                             revisions, turn))
+        return true;
+    putBack(queue);
+    return false;
+}
+
+/// Returns why this node cannot store \a next with the options of \a write.
+std::optional<WriteOutcome> UpdateJudge::refusalToStore(WriteRequest write, const Record &next,
+                                                        bool keepsValue, const Turn &turn) const
+{
+    write.kind = next.kind;
+    write.value = next.value;
+    write.contentType = next.contentType;
+    if (auto refused = m_refusal(write, keepsValue, turn); refused || !keepsValue)
+        return refused;
+    // A value that stays needs memory if this node has missed it.
+    if (std::vector kept{next}; m_node.ownMemory.dropUnfit(kept) == 0)
+        return std::nullopt;
+    return WriteOutcome{.status = Status::NoSpace,
+                        .replicas = m_node.placement.replicasOf(next.key),
+                        .detail = "a majority must store this key first, and the memory of a "
+                                  "member is full (--max-memory); see `dynakv status`"};
+}
+
+/// Returns the longest time-out of \a updates, and the strongest concern and durability of their
+/// changes.
+WriteRequest UpdateJudge::optionsOf(const Updates &updates, const Turn &turn) const
+{
+    WriteRequest options{
+        .key = updates.front().what.key, .concern = {WriteConcern::Kind::Quorum}, .timeoutMs = 0};
+    std::optional<Durability> strongest;
+    for (const Update &each : updates) {
+        const WriteRequest &write = each.what;
+        options.timeoutMs =
+            std::max(options.timeoutMs, static_cast<int>(each.deadlineMs - turn.now.monoMs));
+        if (!each.isChange)
+            continue;
+        if (options.concern.kind != WriteConcern::Kind::Reachable)
+            options.concern = write.concern; // Each proposal needs a majority anyway.
+        strongest = std::max<std::optional<Durability>>(
+            strongest, write.durability.value_or(m_node.config.durability));
+    }
+    if (strongest != m_node.config.durability)
+        options.durability = strongest;
+    return options;
+}
+
+/// Answers the updates of a proposal. \a stored is its outcome.
+void UpdateJudge::finishRound(Queues::iterator at, const WriteOutcome &stored, const Turn &turn)
+{
+    Queue &queue = at->second;
+    const bool isDone = stored.status == Status::Done;
+    if (!isDone && std::ranges::none_of(queue.proposed, &Update::isChange) &&
+        queue.rounds < kQuickRoundsMax)
+        putBack(queue);
+    while (!queue.proposed.empty()) {
+        Update &update = queue.proposed.front();
+        answerFirst(queue, queue.proposed,
+                    isDone            ? withCopies(std::move(update.outcome), stored)
+                    : update.isChange ? stored
+                                      : noMajority(stored.detail, stored.replicas),
+                    turn);
+    }
+    goOn(at, turn);
+}
+
+void UpdateJudge::answerFirst(Queue &queue, Updates &updates, WriteOutcome outcome,
+                              const Turn &turn)
+{
+    const auto answer = std::move(updates.front().answer);
+    updates.pop_front();
+    queue.rounds = 0;
+    answer(std::move(outcome), turn);
+}
+
+} // namespace dynakv::core
