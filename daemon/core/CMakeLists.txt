@@ -4,14 +4,13 @@ find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 find_package(absl REQUIRED)
 dynakv_library(dynakv_core
     SOURCES
-        broadcaster.h
+        data/cache.h data/cache.cpp
         data/cluster_counts.h
         data/cluster_view.h data/cluster_view.cpp
         data/effect.h data/effect.cpp
         data/event.h
         data/feature_level.h
         data/history.h data/history.cpp
-        data/cache.h data/cache.cpp data/prefix_rules.h
         data/hybrid_clock.h data/hybrid_clock.cpp
         data/invariant.h
         data/key_hash.h data/key_hash.cpp
@@ -20,6 +19,7 @@ dynakv_library(dynakv_core
         data/member.h
         data/message.h data/message.cpp
         data/node_config.h
+        data/prefix_rules.h
         data/purge_bound.h
         data/random.h
         data/record.h data/record.cpp
@@ -32,7 +32,6 @@ dynakv_library(dynakv_core
         data/update.h
         data/version.h data/version.cpp
         data/write_condition.h
-
         state/clock_vote.h state/clock_vote.cpp
         state/dialer.h state/dialer.cpp
         state/disk_space.h state/disk_space.cpp
@@ -44,7 +43,6 @@ dynakv_library(dynakv_core
         state/placement.h state/placement.cpp
         state/promises.h state/promises.cpp
         state/state_saver.h state/state_saver.cpp
-
         membership/admission.h membership/admission.cpp
         membership/dissemination.h membership/dissemination.cpp
         membership/feature_levels.h membership/feature_levels.cpp
@@ -53,52 +51,52 @@ dynakv_library(dynakv_core
         membership/own_address.h membership/own_address.cpp
         membership/replacement.h membership/replacement.cpp
         membership/revocations.h membership/revocations.cpp
-
         replication/replica/acceptor.h replication/replica/acceptor.cpp
-        replication/reads/client_reads.cpp
-        replication/client_requests.h replication/client_requests.cpp
-        replication/routing/client_routes.cpp
-        replication/updates/client_updates.cpp
-        replication/writes/client_writes.cpp
-        replication/writes/clock_round.h replication/writes/clock_round.cpp
-        replication/routing/homes.h replication/routing/homes.cpp
-        replication/writes/joined_writes.h replication/writes/joined_writes.cpp
-        replication/writes/cluster_memory.h replication/writes/cluster_memory.cpp
         replication/replica/compaction_inquiry.h replication/replica/compaction_inquiry.cpp
-        replication/routing/forwarder.h replication/routing/forwarder.cpp
+        replication/replica/outbox.h
+        replication/replica/replica_inquiry.h replication/replica/replica_inquiry.cpp
+        replication/reads/leases.h replication/reads/leases.cpp
+        replication/reads/quorum_reader.h replication/reads/quorum_reader.cpp
+        replication/reads/read_coordinator.h replication/reads/read_coordinator.cpp
+        replication/writes/clock_round.h replication/writes/clock_round.cpp
+        replication/writes/cluster_memory.h replication/writes/cluster_memory.cpp
         replication/writes/hinted_handoff.h replication/writes/hinted_handoff.cpp
         replication/writes/history_writer.h replication/writes/history_writer.cpp
-        replication/reads/leases.h replication/reads/leases.cpp
-        replication/lists/listing_reader.h replication/lists/listing_reader.cpp
-        replication/lists/majority_lister.h replication/lists/majority_lister.cpp
-        replication/replica/outbox.h
-        replication/reads/quorum_reader.h replication/reads/quorum_reader.cpp
-        replication/replica/replica_inquiry.h replication/replica/replica_inquiry.cpp
+        replication/writes/joined_writes.h replication/writes/joined_writes.cpp
         replication/writes/replicator.h replication/writes/replicator.cpp
+        replication/writes/write_coordinator.h replication/writes/write_coordinator.cpp
+        replication/writes/write_gate.h replication/writes/write_gate.cpp
+        replication/updates/plain_write_order.h replication/updates/plain_write_order.cpp
         replication/updates/turn_line.h
         replication/updates/update_judge.h replication/updates/update_judge.cpp
         replication/updates/update_lanes.cpp
         replication/updates/update_round.h replication/updates/update_round.cpp
+        replication/lists/list_coordinator.h replication/lists/list_coordinator.cpp
+        replication/lists/listing_reader.h replication/lists/listing_reader.cpp
+        replication/lists/majority_lister.h replication/lists/majority_lister.cpp
         replication/lists/write_waits.h replication/lists/write_waits.cpp
-
+        replication/routing/forwarder.h replication/routing/forwarder.cpp
+        replication/routing/homes.h replication/routing/homes.cpp
+        replication/routing/router.h replication/routing/router.cpp
+        replication/routing/voters.h replication/routing/voters.cpp
+        replication/client_requests.h replication/client_requests.cpp
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp
         repair/doubts.h repair/doubts.cpp
+        repair/evictor.h repair/evictor.cpp
         repair/fence.h repair/fence.cpp
         repair/purge_watermark.h repair/purge_watermark.cpp
         repair/purger.h repair/purger.cpp
-        repair/evictor.h repair/evictor.cpp
         repair/retiring.h repair/retiring.cpp
         repair/sickness.h repair/sickness.cpp
         repair/sync_responder.h repair/sync_responder.cpp
         repair/sync_session.h repair/sync_session.cpp
-
+        placement/capacity.h placement/capacity.cpp
         placement/departure.h placement/departure.cpp
         placement/layout_writer.h placement/layout_writer.cpp
         placement/mover.h placement/mover.cpp
         placement/planner.h placement/planner.cpp
-        placement/capacity.h placement/capacity.cpp
-
+        broadcaster.h
         coordinator.h
         health.h health.cpp
         node.h node.cpp

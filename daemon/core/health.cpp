@@ -161,7 +161,7 @@ quint32 Health::ownProblems(Time now) const
         });
     return bitIf(!m_node.disk.whyFull().isEmpty(), ProblemKind::DiskFull) |
            bitIf(!diskFault(now).isEmpty(), ProblemKind::FileBroken) |
-           bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
+           bitIf(!m_requests.gate().clockFault().isEmpty(), ProblemKind::ClockWrong) |
            bitIf(m_leases.lackingMs(now.monoMs) >= kPushLagMs, ProblemKind::Behind) |
            bitIf(!m_node.disk.whyNotCompacted().isEmpty(), ProblemKind::CompactionFailed) |
            bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
@@ -176,14 +176,15 @@ quint32 Health::ownProblems(Time now) const
            (m_node.disk.refusesCopies(now.monoMs) || !diskFault(now).isEmpty() ? kRefusesCopies
                                                                                : 0) |
            (m_node.ownMemory.usedPermille() > OwnMemory::kLimitPermille ? kUsesReserve : 0) |
-           (m_requests.wasPaused(now.monoMs) ? kWasPaused : 0) |
+           (m_requests.gate().wasPaused(now.monoMs) ? kWasPaused : 0) |
            (m_node.links.needsSpace() ? kNeedsSpace : 0) | (m_node.disk.lags() ? kDiskLags : 0);
 }
 
 /// A conditional write can wait for a save of the state, before it has any record to store.
 qint64 Health::diskWaitMs(Time now) const
 {
-    return std::max(m_requests.diskWaitMs(now.monoMs), m_node.saver.waitMs(now.monoMs));
+    return std::max(m_requests.replicator().diskWaitMs(now.monoMs),
+                    m_node.saver.waitMs(now.monoMs));
 }
 
 /// Returns why the disk of this node takes no writes. Empty: it does.
@@ -219,8 +220,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                     (!other.name.isEmpty() && other.name == member.name));
         };
         QByteArray advice;
-        const bool hasMajority =
-            m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
+        const bool hasMajority = m_requests.voters().reachableMembers(now.monoMs) >=
+                                 majorityOf(m_node.members.replicaCount());
         if (downMs >= kLostMs || member.id == m_node.retired() ||
             m_retiring.isSpaceShort(member.id))
             advice = "; " + m_retiring.describe(member.id, now);
@@ -294,7 +295,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::DiskFull, "refuses values: " + m_node.disk.whyFull());
     if (const QByteArray &why = m_node.disk.whyNotCompacted(); !why.isEmpty())
         addProblem(row, ProblemKind::CompactionFailed, kNotCompacted + (": " + why));
-    if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
+    if (const QByteArray fault = m_requests.gate().clockFault(); !fault.isEmpty())
         addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
     else if (const qint64 errorMs = ownClockErrorMs(); errorMs != 0)
         addClockOffset(row, errorMs, "most members");
@@ -338,8 +339,8 @@ void Health::addLackOfDisks(MemberView &row, Time now) const
     int noWrites = 0;
     for (const auto &[group, partitions] : placement.groups()) {
         const int replicas = placement.replicasOf(group);
-        const int reached = m_requests.reachableVoters(group, now.monoMs);
-        const int withSpace = m_requests.votersWithout(kRefusesCopies, group, now.monoMs);
+        const int reached = m_requests.voters().reachableVoters(group, now.monoMs);
+        const int withSpace = m_requests.voters().votersWithout(kRefusesCopies, group, now.monoMs);
         const auto lacks = [&, count = partitions](int needed) {
             return withSpace < needed && needed <= reached ? count : 0;
         };
@@ -383,7 +384,7 @@ void Health::addProblemsOfGroups(MemberView &row, Time now) const
     int reached = 0;
     for (const auto &[group, count] : placement.groups()) {
         replicas = placement.replicasOf(group);
-        reached = m_requests.reachableVoters(group, now.monoMs);
+        reached = m_requests.voters().reachableVoters(group, now.monoMs);
         noMajority += reached < majorityOf(replicas) ? count : 0;
         noCopy += reached == 0 ? count : 0;
         noWrites +=

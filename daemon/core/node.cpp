@@ -221,7 +221,7 @@ ClusterView Node::Impl::view() const
                           ? "joining: its memory is full, so restart it with a larger --max-memory"
                           : "joining: taking over its share of the keys";
     view.needsEmptyFile = m_identity == Identity::GivenUp;
-    view.hasStandIn = awaitsPlaces || m_requests.hasStandIn(m_now.monoMs);
+    view.hasStandIn = awaitsPlaces || m_requests.router().hasStandIn(m_now.monoMs);
     const Time now = commonTime();
     const qint64 runsMs = m_now.monoMs - m_started.monoMs - m_node.config.purgeDelayMs;
     const std::set<NodeId> purgeHolders = m_purger.watermark().holders(
@@ -275,14 +275,14 @@ ClusterView Node::Impl::view() const
     view.isBehind = m_leases.isBehind(m_now.monoMs);
     view.lease = m_leases.lease();
     view.featureLevel = m_node.featureLevel;
-    view.watchResets = m_requests.watchResets();
+    view.watchResets = m_requests.lists().watchResets();
     view.clock = {m_now, m_node.clockVote.correctionMs()};
     view.heldUpTo = m_purger.watermark().holdsUpTo();
     view.purgedUpToMs = m_purger.purgedUpToMs(m_now);
     view.revokedTokens = m_node.state.revokedTokens;
     view.counts.syncs = m_sync.counts();
     view.counts.hints = m_handoff.counts();
-    view.counts.refusedRecords = m_requests.refusedRecords();
+    view.counts.refusedRecords = m_requests.acceptor().refusedCount();
     view.counts.evictedKeys = m_evictor.evictedCount();
     return view;
 }

@@ -12,10 +12,11 @@ Effects Node::Impl::handle(Event event, Time now)
     constexpr qint64 kPauseMs = 1000;
     followWallClock(now);
     if (now.monoMs - m_now.monoMs > kPauseMs) {
-        m_requests.wokeUp(now.monoMs);
+        m_requests.gate().wokeUp(now.monoMs);
         m_health.wokeUp(now.monoMs);
     }
-    m_isViewDirty |= m_requests.wasPaused(now.monoMs) != ((m_node.problems & kWasPaused) != 0);
+    m_isViewDirty |=
+        m_requests.gate().wasPaused(now.monoMs) != ((m_node.problems & kWasPaused) != 0);
     m_now = now;
     m_dissemination.setSource({});
     std::visit([this](auto &each) { on(each); }, event);

@@ -193,7 +193,7 @@ void Node::Impl::tellProblems()
     m_node.slow = std::move(slow);
     m_node.links.beatToAll(m_now.monoMs);
     if ((added & bitOf(ProblemKind::ClockWrong)) != 0)
-        warn("refusing writes: " + m_requests.clockFault());
+        warn("refusing writes: " + m_requests.gate().clockFault());
 }
 
 /// If this node's wall clock was set, every measured offset has changed by as much.

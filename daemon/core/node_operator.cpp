@@ -223,7 +223,7 @@ QByteArray Node::Impl::whyNotLeave() const
     if (std::ranges::any_of(m_node.links.byPeer(), cannotStore))
         return "another member has a full or failing disk, and could not take its data over: "
                "`dynakv status` names the member to fix first";
-    if (m_requests.reachableMembers(m_now.monoMs) < m_node.members.replicaCount())
+    if (m_requests.voters().reachableMembers(m_now.monoMs) < m_node.members.replicaCount())
         return "partitions move only while all members are up and reach each other: `dynakv "
                "status` names the member to start, connect or forget";
     if (std::ranges::none_of(m_node.links.byPeer(), stays))

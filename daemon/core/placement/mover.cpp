@@ -273,7 +273,8 @@ OperatorOutcome Mover::setCache(CacheRule rule, const Turn &turn)
     if (const QByteArray why = whyBelow(m_node, kCacheLevel); !why.isEmpty())
         return conflict("the cluster cannot have a cache yet: " + why);
     // The others would go on evicting keys that the operator believes to be safe.
-    if (m_requests.reachableMembers(turn.now.monoMs) < majorityOf(m_node.members.replicaCount()))
+    if (m_requests.voters().reachableMembers(turn.now.monoMs) <
+        majorityOf(m_node.members.replicaCount()))
         return conflict("this node reaches no majority; ask another member");
     const Layout &layout = m_node.placement.layout();
     for (const QByteArray &other : cachePrefixesOf(layout.caches)) {
@@ -354,7 +355,8 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     shown.moving = static_cast<int>(std::ranges::count_if(shown.groups, &Group::isMoving));
     shown.copiesUp = std::numeric_limits<int>::max();
     for (const auto &[group, partitions] : placement.groups())
-        shown.copiesUp = std::min(shown.copiesUp, m_requests.reachableVoters(group, nowMs));
+        shown.copiesUp =
+            std::min(shown.copiesUp, m_requests.voters().reachableVoters(group, nowMs));
     if (!m_node.state.isOut())
         shown.capacity = Capacity(m_node).summary(shown.copies);
 }

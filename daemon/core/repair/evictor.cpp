@@ -129,7 +129,8 @@ void Evictor::evict(std::vector<Candidate> candidates, const Shortage &needed, c
     qint64 bytes = 0;
     for (Candidate &each : candidates) {
         // The key, its rule and the lease can have changed since the walk has passed it.
-        if (bytes >= needed.bytes || m_requests.newestVersionOf(each.key) != each.version ||
+        if (bytes >= needed.bytes ||
+            m_requests.acceptor().stateOf(each.key, 0).version != each.version ||
             !m_node.placement.layout().isCached(each.key) ||
             !needed.partitions[slotOf(each.key).partition])
             continue;

@@ -84,7 +84,7 @@ quint64 Purger::promise(Time now)
     const quint64 before = m_clock.before(now, m_node.config.purgeDelayMs);
     const quint64 wanted = std::max<quint64>(1, std::min(before, m_saver.stored().clockFloor));
     m_clock.observe(wanted, now);
-    return m_requests.promise(wanted, now.monoMs);
+    return m_requests.replicator().promise(wanted, now.monoMs);
 }
 
 SyncSession::Terms Purger::syncTerms(Time now)
@@ -138,7 +138,7 @@ void Purger::deleteExpired(const Turn &turn)
     const bool isDiskShort = m_node.disk.usedPermille() >= kShortPermille ||
                              std::ranges::any_of(m_node.links.byPeer(), isFull);
     if ((!isMemoryShort && !isDiskShort) || records.recordCount() == records.liveCount() ||
-        m_requests.diskWaitMs(turn.now.monoMs) >= kTickMs)
+        m_requests.replicator().diskWaitMs(turn.now.monoMs) >= kTickMs)
         return;
     const auto doubtMs = clockDoubtMs(turn.now);
     if (!doubtMs)
@@ -219,8 +219,8 @@ bool Purger::hasSteadyPeer() const
 /// differs from those of the other members, or it reaches too few of them.
 std::optional<qint64> Purger::clockDoubtMs(Time now) const
 {
-    if (m_node.clockVote.isOff() ||
-        m_requests.reachableMembers(now.monoMs) < majorityOf(m_node.members.replicaCount()))
+    if (m_node.clockVote.isOff() || m_requests.voters().reachableMembers(now.monoMs) <
+                                        majorityOf(m_node.members.replicaCount()))
         return std::nullopt;
     if (hasSteadyPeer())
         return 0;

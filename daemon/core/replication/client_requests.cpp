@@ -3,7 +3,6 @@
 
 #include <utility>
 
-/// Passes messages, ticks and lost links to the parts that work on requests.
 namespace dynakv::core {
 
 ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Links &links,
@@ -13,18 +12,30 @@ ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Link
     : Part(node)
     , m_clock(clock)
     , m_promises(promises)
-    , m_disk(disk)
-    , m_clusterMemory(clusterMemory)
-    , m_handoff(handoff)
     , m_leases(leases)
     , m_acceptor(node, clock, links, ownMemory, promises)
+    , m_replicator(node, clock, m_acceptor, leases)
     , m_homes(node, links, leases)
     , m_forwarder(node, clock, links, m_homes)
+    , m_gate(node, m_voters, disk, clusterMemory, m_replicator)
+    , m_writes(node, m_voters, m_gate, leases, m_acceptor, m_replicator, handoff, disk)
     , m_judge(node, m_replicator, m_homes, clusterMemory,
               [this](auto &write, bool keepsValue, auto &turn) {
-                  return refusalToPropose(write, keepsValue, turn);
+                  return m_gate.refusalToPropose(write, keepsValue, turn);
               })
 {
+}
+
+void ClientRequests::handle(const Requested<WaitForWrites> &wait, const Turn &turn)
+{
+    waits().wait(m_node.placement.partitionsOf(m_node.state.node, Role::Reader),
+                 wait.what.timeoutMs, answerTo<WaitForWrites>(wait.request), turn);
+}
+
+void ClientRequests::computed(const Computed &computed, const Turn &turn)
+{
+    m_judge.computed(computed, turn);
+    m_replicator.appendProposals(turn);
 }
 
 /// A reply that several parts may have asked for goes to all of them. Each knows its own ids.
@@ -33,14 +44,14 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
     const Cases table{
         [&](const Push &push) { m_acceptor.receive(link.id, push, turn); },
         [&](const PushAck &ack) {
-            m_replicator.acknowledged(link.id, ack, isIntact(link.theirs->node), turn);
+            m_replicator.acknowledged(link.id, ack, m_voters.isIntact(link.theirs->node), turn);
             m_reader.answered(link.id, ack, turn);
         },
         [&](const ForwardedWrite &sent) {
             m_clock.observe(sent.clock, turn.now);
             for (const ForwardedGroup &each : sent.groups) {
                 if (auto group = m_forwarder.accept(link.id, each))
-                    route(*std::move(group), Origin::Peer, turn);
+                    m_router.route(*std::move(group), Origin::Peer, turn);
             }
         },
         [&](const ForwardedOutcome &told) {
@@ -53,8 +64,7 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         },
         [&](const ClockReply &reply) {
             m_clock.observe(reply.clock, turn.now);
-            for (auto &[partition, round] : m_clockRounds)
-                round.answered(link.id, reply.id);
+            m_writes.answered(link.id, reply);
         },
         [&](const PrepareRequest &request) {
             for (const Prepare &prepare : request.prepares)
@@ -81,64 +91,41 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
                 m_clock.observe(record.version.clock, turn.now);
             m_reader.answered(link.id, reply, turn);
         },
-        [&](const ListRequest &request) {
-            if (request.query.hasDead)
-                m_majority.serve(link.id, request, turn);
-            else
-                m_listings.serve(link.id, request, turn);
-        },
+        [&](const ListRequest &request) { m_lists.serve(link.id, request, turn); },
         [&](const ListReply &reply) {
             // A deletion of the listed keys must get greater versions.
             for (const ListedKey &listed : reply.page.listing.keys)
                 m_clock.observe(listed.version.clock, turn.now);
-            m_listings.answered(link.id, reply, turn);
-            m_majority.answered(link.id, reply, turn);
+            m_lists.answered(link.id, reply, turn);
         },
         [](const auto &) {},
     };
     std::visit(table, message);
 }
 
+/// A part never calls back into the one that has called it. It leaves a question or an answer, and
+/// this loop delivers those until none is left. Then the messages of the turn go out together.
 void ClientRequests::proceed(const Turn &turn)
 {
     for (bool hasMore = true; hasMore;) {
         m_homes.follow(m_judge.busyPartitions(), turn.now.monoMs);
-        routeAgain(turn);
+        m_router.routeAgain(turn);
         for (Replicator::Outbid &outbid : m_replicator.takeOutbid())
-            settleOutbid(std::move(outbid), turn);
+            m_order.settleOutbid(std::move(outbid), turn);
         for (Question &question : m_judge.takeQuestions(turn))
-            ask(std::move(question), turn);
-        const bool hasEndedRounds = proceedClockRounds(turn);
+            m_reads.ask(std::move(question), turn);
+        const bool hasEndedRounds = m_writes.proceed(turn);
         const std::vector<Acceptor::OwnReply> replies = m_acceptor.takeOwnReplies();
         for (const Acceptor::OwnReply &reply : replies)
             std::visit([&](const auto &each) { m_reader.answered(kOwnLink, each, turn); }, reply);
         hasMore =
-            m_reader.deliver(turn) || hasEndedRounds || !replies.empty() || !m_refused.empty();
+            m_reader.deliver(turn) || hasEndedRounds || !replies.empty() || m_router.hasRefused();
     }
-    m_waits.proceed(turn);
+    waits().proceed(turn);
     m_replicator.appendProposals(turn);
     m_acceptor.sendPromises(turn);
     m_reader.sendPrepares(turn);
     m_forwarder.sendWrites(turn);
-}
-
-/// Asks for clocks, and goes on with the writes that have them. Returns whether a question has
-/// ended.
-bool ClientRequests::proceedClockRounds(const Turn &turn)
-{
-    bool hasEnded = false;
-    for (auto &[partition, round] : m_clockRounds) {
-        if (round.isQuestionDue(turn.now.monoMs))
-            askForClocks(round, partition, turn);
-        while (const auto ended = round.takeEnded()) {
-            hasEnded = true;
-            if (!ended->hasMajority)
-                releaseDefaultWrites(round, false, turn);
-            for (Job<WriteGroup> &group : round.release(*ended, turn))
-                coordinate(std::move(group), true, turn);
-        }
-    }
-    return hasEnded;
 }
 
 void ClientRequests::layoutChanged(const Turn &turn)
@@ -146,15 +133,10 @@ void ClientRequests::layoutChanged(const Turn &turn)
     const qint64 nowMs = turn.now.monoMs;
     m_homes.follow(m_judge.busyPartitions(), nowMs);
     for (Question &question : m_reader.takeAll(nowMs))
-        ask(std::move(question), turn);
-    for (auto &[partition, round] : std::exchange(m_clockRounds, {})) {
-        for (Job<WriteGroup> &group : round.takeAll(nowMs))
-            route(std::move(group), Origin::Peer, turn);
-    }
-    for (const Requested<ListingRequest> &listing : m_listings.takeAll(nowMs))
-        handle(listing, turn);
-    for (const Requested<ListingRequest> &listing : m_majority.takeAll(nowMs))
-        handle(listing, turn);
+        m_reads.ask(std::move(question), turn);
+    for (Job<WriteGroup> &group : m_writes.takeWaiting(nowMs))
+        m_router.route(std::move(group), Origin::Peer, turn);
+    m_lists.beginAgain(turn);
 }
 
 void ClientRequests::tick(const Tick &tick, const Turn &turn)
@@ -164,22 +146,15 @@ void ClientRequests::tick(const Tick &tick, const Turn &turn)
     m_homes.follow(m_judge.busyPartitions(), nowMs);
     m_replicator.expire(turn);
     m_promises.tick(nowMs);
-    if (m_node.members.memberCount() > 1 && m_disk.whyFull().isEmpty())
+    if (m_node.members.memberCount() > 1 && m_node.disk.whyFull().isEmpty())
         m_promises.keepLimitAhead(m_clock.at(turn.now), nowMs);
     m_acceptor.reviewPromises(turn);
-    for (auto at = m_clockRounds.begin(); at != m_clockRounds.end();) {
-        auto &[partition, round] = *at;
-        if (!m_leases.reachesMajority(partition, nowMs) || round.hasLateDefaultWrite(nowMs))
-            releaseDefaultWrites(round, false, turn);
-        round.expire(turn);
-        at = round.isIdle(nowMs) ? m_clockRounds.erase(at) : std::next(at);
-    }
+    m_writes.tick(turn);
     m_judge.tick(turn);
     m_forwarder.expire(turn);
     m_inquiry.expire(turn);
     m_reader.expire(turn);
-    m_listings.expire(turn);
-    m_majority.expire(turn);
+    m_lists.expire(turn);
 }
 
 void ClientRequests::linkLost(const Link &lost, const Turn &turn)
@@ -188,20 +163,12 @@ void ClientRequests::linkLost(const Link &lost, const Turn &turn)
     m_homes.linksChanged();
     m_homes.follow(m_judge.busyPartitions(), turn.now.monoMs);
     m_acceptor.linkLost(link);
-    for (auto &[partition, round] : m_clockRounds)
-        round.linkLost(link);
+    m_writes.linkLost(link);
     m_replicator.linkLost(link, turn);
     m_forwarder.linkLost(link, turn);
     m_inquiry.linkLost(link, turn);
     m_reader.linkLost(link, turn);
-    m_listings.linkLost(link, turn);
-    m_majority.linkLost(link, turn);
-}
-
-void ClientRequests::wokeUp(qint64 nowMs)
-{
-    constexpr qint64 kAwakeMs = 500;
-    m_awakeMs = nowMs + kAwakeMs;
+    m_lists.linkLost(link, turn);
 }
 
 } // namespace dynakv::core

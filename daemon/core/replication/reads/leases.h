@@ -20,7 +20,7 @@ namespace dynakv::core {
 /// 4. **Compare.** After an exclusion, a new link or new voters, G's grants count only when R has
 ///    compared its table with G.
 /// 5. **Late.** A coordinator calls R late if R lacks a write that a majority has stored.
-/// 6. and 7. say what a node does without a lease, see QuorumReader and ClientRequests::write().
+/// 6. and 7. say what a node does without a lease, see QuorumReader and WriteCoordinator.
 /// 8. **Stop.** A node that stops ends its lease, and its peers exclude it immediately.
 ///
 /// The majority that counted a write and the majority that granted a lease share a voter G. Either

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/data/key_hash.h"
-#include "daemon/core/replication/client_requests.h"
+#include "daemon/core/replication/routing/router.h"
+
+#include "daemon/core/data/history.h"
 #include "daemon/core/replication/writes/joined_writes.h"
 
 #include <algorithm>
@@ -8,7 +9,6 @@
 #include <memory>
 #include <set>
 
-/// Chooses the node that does the work for a request.
 namespace dynakv::core {
 namespace {
 
@@ -57,30 +57,19 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
 
 } // namespace
 
-void ClientRequests::handle(std::span<Requested<WriteRequest>> writes, const Turn &turn)
+void Router::handle(std::span<Requested<WriteRequest>> writes, const Turn &turn)
 {
     for (auto &[request, what] : writes)
         route(groupOf(std::move(what), answerTo<WriteRequest>(request)), Origin::Client, turn);
     writeArrived(turn);
 }
 
-void ClientRequests::writeArrived(const Turn &turn)
-{
-    for (auto &[partition, singles] : std::exchange(m_arrived, {})) {
-        for (Job<WriteGroup> &group : joinNeighbours(std::move(singles)))
-            write(std::move(group), turn);
-    }
-}
-
-void ClientRequests::handle(Requested<WriteGroup> &group, const Turn &turn)
+void Router::handle(Requested<WriteGroup> &group, const Turn &turn)
 {
     route({std::move(group.what), answerTo<WriteGroup>(group.request)}, Origin::Batch, turn);
 }
 
-/// A write passes four functions. route() chooses between this node and another one. distribute()
-/// gives updates to the judge. write() lets writes wait for the clocks of a majority. coordinate()
-/// refuses the write, or passes it to the Replicator.
-void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
+void Router::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
     const auto routeOfEach = [&](const WriteRequest &write, std::size_t) {
@@ -109,9 +98,35 @@ void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &tur
     });
 }
 
+void Router::routeAgain(const Turn &turn)
+{
+    for (Unrouted &refused : std::exchange(m_refused, {}))
+        retry(std::move(refused), turn);
+    for (Unrouted &waiting :
+         m_homes.takeNewRoutes() ? std::exchange(m_waiting, {}) : std::vector<Unrouted>()) {
+        int &timeoutMs = waiting.what.writes.front().timeoutMs;
+        timeoutMs -= static_cast<int>(turn.now.monoMs - waiting.sinceMs);
+        if (timeoutMs > 0)
+            route(std::move(waiting), waiting.origin, turn);
+        else
+            waiting.answer(refusalOf(waiting.what, kNoHome), turn);
+    }
+    writeArrived(turn);
+}
+
+bool Router::hasStandIn(qint64 nowMs) const
+{
+    const bool isComing =
+        m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
+    return isComing && !m_gate.wasPaused(nowMs) && (m_node.problems & kRefusesWrites) == 0 &&
+           std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
+               return each.second->last.caughtUp && m_node.detector.isOnTime(each.first, nowMs);
+           });
+}
+
 /// A forwarded plain write goes on only if its sender had an older layout, and a forwarded update
 /// only to a member that claims its partition. So a write never goes in circles.
-Route ClientRequests::routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) const
+Route Router::routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) const
 {
     const quint8 partition = slotOf(write.key).partition;
     const Role role = m_node.placement.ownRole(partition);
@@ -121,24 +136,13 @@ Route ClientRequests::routeOf(const WriteRequest &write, Origin origin, qint64 n
     if (coordinates && !write.isJudged())
         return {Route::Kind::Here};
     const bool isClockWrong = (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0;
-    if (isReady ? nowMs < m_awakeMs || (isClockWrong && !coordinates) : !hasStandIn(nowMs))
+    if (isReady ? m_gate.wasPaused(nowMs) || (isClockWrong && !coordinates) : !hasStandIn(nowMs))
         return {Route::Kind::Nowhere};
     return m_homes.routeOf(partition, write.isJudged(), origin != Origin::Peer);
 }
 
-bool ClientRequests::hasStandIn(qint64 nowMs) const
-{
-    const bool isComing =
-        m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
-    return isComing && nowMs >= m_awakeMs && (m_node.problems & kRefusesWrites) == 0 &&
-           std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
-               return each.second->last.caughtUp && m_node.detector.isOnTime(each.first, nowMs);
-           });
-}
-
 /// Returns \a group with an answer that keeps it for retry() if a write is refused.
-Job<WriteGroup> ClientRequests::withRetry(Job<WriteGroup> group, Origin origin, Route route,
-                                          qint64 nowMs)
+Job<WriteGroup> Router::withRetry(Job<WriteGroup> group, Origin origin, Route route, qint64 nowMs)
 {
     Job<WriteGroup> attempt{group.what};
     attempt.answer = [this, kept = Unrouted{std::move(group), origin, nowMs, route}](
@@ -153,7 +157,7 @@ Job<WriteGroup> ClientRequests::withRetry(Job<WriteGroup> group, Origin origin, 
 
 /// Repeats the refused writes of \a group whose route has changed, and answers the group. A write
 /// is not repeated if a later one of its key has passed.
-void ClientRequests::retry(Unrouted group, const Turn &turn)
+void Router::retry(Unrouted group, const Turn &turn)
 {
     // After a long wait, the client may have given up and written a newer value through another
     // node.
@@ -186,25 +190,16 @@ void ClientRequests::retry(Unrouted group, const Turn &turn)
     route(std::move(again), group.origin, turn);
 }
 
-/// Sends the refused and the waiting writes on if their route has changed.
-void ClientRequests::routeAgain(const Turn &turn)
+void Router::writeArrived(const Turn &turn)
 {
-    for (Unrouted &refused : std::exchange(m_refused, {}))
-        retry(std::move(refused), turn);
-    for (Unrouted &waiting :
-         m_homes.takeNewRoutes() ? std::exchange(m_waiting, {}) : std::vector<Unrouted>()) {
-        int &timeoutMs = waiting.what.writes.front().timeoutMs;
-        timeoutMs -= static_cast<int>(turn.now.monoMs - waiting.sinceMs);
-        if (timeoutMs > 0)
-            route(std::move(waiting), waiting.origin, turn);
-        else
-            waiting.answer(core::refusalOf(waiting.what, kNoHome), turn);
+    for (auto &[partition, singles] : std::exchange(m_arrived, {})) {
+        for (Job<WriteGroup> &group : joinNeighbours(std::move(singles)))
+            m_writes.write(std::move(group), turn);
     }
-    writeArrived(turn);
 }
 
 /// Coordinates plain writes, and judges updates.
-void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn &turn)
+void Router::distribute(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     constexpr std::size_t kFirstGroup = std::size_t{1} << 30;
     const bool isSingle = group.what.writes.size() == 1;
@@ -216,21 +211,21 @@ void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn
         if (name < kFirstGroup)
             judge(std::move(part), turn);
         else if (isSingle && origin != Origin::Batch &&
-                 followsUpdates(part.what.writes.front(), turn))
-            followUpdates(std::move(part), origin, turn);
+                 m_order.followsUpdates(part.what.writes.front(), turn))
+            m_order.followUpdates(std::move(part), origin, turn);
         else if (origin == Origin::Client)
             m_arrived[static_cast<quint8>(name - kFirstGroup)].push_back(std::move(part));
         else
-            write(std::move(part), turn);
+            m_writes.write(std::move(part), turn);
     });
 }
 
 /// Gives a single update to the judge, or refuses it.
-void ClientRequests::judge(Job<WriteGroup> write, const Turn &turn)
+void Router::judge(Job<WriteGroup> write, const Turn &turn)
 {
     const WriteRequest &update = write.what.writes.front();
     const quint8 partition = slotOf(update.key).partition;
-    auto refused = refusalOf(update, true, turn);
+    auto refused = m_gate.refusalOf(update, true, turn);
     if (!refused && !m_homes.isHome(partition))
         refused = noMajority("this node reaches too few", m_node.placement.replicasOf(partition));
     if (refused)

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/client_requests.h"
+#include "daemon/core/replication/updates/plain_write_order.h"
+
+#include "daemon/core/replication/routing/router.h"
 
 #include <algorithm>
 #include <utility>
 
-/// Keeps updates from undoing plain writes: rules 8 and 9 of docs/decisions/0034-updates.md.
 namespace dynakv::core {
 namespace {
 
@@ -18,25 +19,22 @@ int homeTimeoutOf(qint64 leftMs)
 
 } // namespace
 
-/// A write that is not strong gets its version here, so it needs a lease. See write().
-bool ClientRequests::followsUpdates(const WriteRequest &write, const Turn &turn) const
+bool PlainWriteOrder::followsUpdates(const WriteRequest &write, const Turn &turn) const
 {
     return write.concern != WriteConcern{} && write.is<ClientWrite>() &&
            m_promises.wasUpdated(write.key) &&
-           (isStrong(write) ||
+           (m_voters.isStrong(write) ||
             m_leases.lease().covers(slotOf(write.key).partition, turn.now.monoMs));
 }
 
-/// Sends a single plain write to the home of its key. If the home refuses, this node writes it. If
-/// the home is lost or outbid, a write with a version is settled like one that was outbid.
-void ClientRequests::followUpdates(Job<WriteGroup> job, Origin origin, const Turn &turn)
+void PlainWriteOrder::followUpdates(Job<WriteGroup> job, Origin origin, const Turn &turn)
 {
     WriteRequest update = job.what.writes.front();
     const qint64 deadlineMs = turn.now.monoMs + update.timeoutMs;
     update.timeoutMs = homeTimeoutOf(update.timeoutMs);
     // With a version, a write that reaches its home late cannot replace a later one. A strong write
     // would need the clocks of a majority for it.
-    if (isStrong(update))
+    if (m_voters.isStrong(update))
         update.purpose = OrderedWrite{};
     else
         update.purpose = StampedWrite{m_replicator.newVersion(update.key, turn.now)};
@@ -51,13 +49,12 @@ void ClientRequests::followUpdates(Job<WriteGroup> job, Origin origin, const Tur
         if (!hasTime || !isRefusal(outcome.status))
             return job.answer({std::move(outcome)}, later);
         job.what.writes.front().timeoutMs = static_cast<int>(deadlineMs - later.now.monoMs);
-        write(std::move(job), later);
+        m_writes.write(std::move(job), later);
     };
-    route(groupOf(std::move(update), then), origin, turn);
+    m_router.route(groupOf(std::move(update), then), origin, turn);
 }
 
-/// Lets the homes of their keys decide the writes that were outbid, and answers their group.
-void ClientRequests::settleOutbid(Replicator::Outbid outbid, const Turn &turn)
+void PlainWriteOrder::settleOutbid(Replicator::Outbid outbid, const Turn &turn)
 {
     WriteGroup again{std::move(outbid.writes)};
     for (WriteRequest &write : again.writes)
@@ -78,7 +75,7 @@ void ClientRequests::settleOutbid(Replicator::Outbid outbid, const Turn &turn)
         }
         group.answer(std::move(group.outcomes), later);
     };
-    route({std::move(again), std::move(then)}, Origin::Batch, turn);
+    m_router.route({std::move(again), std::move(then)}, Origin::Batch, turn);
 }
 
 } // namespace dynakv::core
