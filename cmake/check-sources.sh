@@ -80,7 +80,7 @@ without_final_newline() {
 # Prints the includes by which a folder of core uses one above it, or the node itself.
 includes_that_run_upwards() {
     local folder below=
-    for folder in data state membership replication repair placement; do
+    for folder in data state membership replication repair placement control; do
         below+="${below:+|}$folder"
         search_outside '#include "daemon/' "#include \"daemon/core/($below)/" "daemon/core/$folder/*"
     done

@@ -96,19 +96,27 @@ dynakv_library(dynakv_core
         placement/layout_writer.h placement/layout_writer.cpp
         placement/mover.h placement/mover.cpp
         placement/planner.h placement/planner.cpp
+        control/clocks.h control/clocks.cpp
+        control/connections.h control/connections.cpp
+        control/controller.h
+        control/dials.h control/dials.cpp
+        control/disk_watch.h control/disk_watch.cpp
+        control/handshake.h control/handshake.cpp
+        control/health.h control/health.cpp
+        control/heartbeats.h control/heartbeats.cpp
+        control/identity.h control/identity.cpp
+        control/operator_commands.h control/operator_commands.cpp
+        control/own_record.h control/own_record.cpp
+        control/parts.h
+        control/readiness_judge.h control/readiness_judge.cpp
+        control/recovery.h control/recovery.cpp
+        control/roster.h control/roster.cpp
+        control/sync_scheduler.h control/sync_scheduler.cpp
+        control/view_keeper.h control/view_keeper.cpp
         broadcaster.h
         coordinator.h
-        health.h health.cpp
         node.h node.cpp
-        node_dials.cpp
         node_events.cpp
-        node_heartbeats.cpp
-        node_identity.cpp
         node_impl.h
-        node_links.cpp
-        node_membership.cpp
-        node_operator.cpp
-        node_readiness.cpp
-        node_sync.cpp
     LINK dynakv_base Qt6::Core absl::btree)
 target_include_directories(dynakv_core SYSTEM PRIVATE "${XXHASH_INCLUDE_DIR}")

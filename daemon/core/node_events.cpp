@@ -3,22 +3,43 @@
 
 #include <utility>
 
-/// Passes each event and each message to the parts of the node that handle it. Requests of
-/// clients are passed on in node_impl.h, links in node_links.cpp, and dials in node_dials.cpp.
+/// Passes each event and each message on, in the order that the parts need.
 namespace dynakv::core {
+
+Effects Node::Impl::start(Time now, quint64 newestClock)
+{
+    m_now = now;
+    m_node.startedMs = now.monoMs;
+    m_identity.start();
+    m_clocks.start(newestClock, turn());
+    if (m_node.state.mayLack)
+        m_readiness.logRepair(turn());
+    m_roster.start(turn());
+    if (m_node.config.clusterSize > 1)
+        m_node.dialer.setJoinRetryMsMax(Founding::kDialByNameMs);
+    m_parts.sync.start(now.monoMs);
+    m_parts.leases.start(now.monoMs);
+    m_parts.purger.start(turn());
+    m_identity.foundIfAlone(turn());
+    m_parts.purger.raiseFloor(m_now);
+    m_readiness.update(turn());
+    m_dials.dialDue(turn());
+    finish();
+    return std::exchange(m_out, {});
+}
 
 Effects Node::Impl::handle(Event event, Time now)
 {
     constexpr qint64 kPauseMs = 1000;
-    followWallClock(now);
+    m_clocks.followWallClock(m_now, now);
     if (now.monoMs - m_now.monoMs > kPauseMs) {
-        m_requests.gate().wokeUp(now.monoMs);
-        m_health.wokeUp(now.monoMs);
+        m_parts.requests.gate().wokeUp(now.monoMs);
+        m_parts.health.wokeUp(now.monoMs);
     }
-    m_isViewDirty |=
-        m_requests.gate().wasPaused(now.monoMs) != ((m_node.problems & kWasPaused) != 0);
+    m_node.due.view |=
+        m_parts.requests.gate().wasPaused(now.monoMs) != ((m_node.problems & kWasPaused) != 0);
     m_now = now;
-    m_dissemination.setSource({});
+    m_parts.dissemination.setSource({});
     std::visit([this](auto &each) { on(each); }, event);
     finish();
     return std::exchange(m_out, {});
@@ -28,62 +49,53 @@ Effects Node::Impl::handle(Event event, Time now)
 void Node::Impl::finish()
 {
     // Without this, each layout would take several ticks, and a new cluster some seconds.
-    if (std::exchange(m_isMoveDue, false)) {
-        m_mover.tick(turn());
-        followPlaces();
-        sendHeartbeats();
-        m_isSyncUrgent = true;
+    if (std::exchange(m_node.due.move, false)) {
+        m_parts.mover.tick(turn());
+        m_readiness.followPlaces(turn());
+        m_heartbeats.sendDue(turn());
+        m_node.due.sync = true;
     }
-    m_leases.follow(turn());
-    const Leases::News news = m_leases.takeNews();
+    // Leases come before requests: an exclusion can complete a write, and a lease lets one begin.
+    m_parts.leases.follow(turn());
+    const Leases::News news = m_parts.leases.takeNews();
     if (news.exclusions)
-        m_requests.exclusionsChanged(turn());
-    m_isViewDirty |= m_dissemination.hasChanges();
-    if (m_isViewDirty)
-        tellProblems(); // They decide whether this node can be a home.
-    m_evictor.proceed(turn());
-    m_requests.proceed(turn());
-    m_isSyncUrgent |= m_requests.waits().takeNews() || news.neededSyncs;
-    if (m_dissemination.hasChanges()) {
+        m_parts.requests.exclusionsChanged(turn());
+    m_node.due.view |= m_parts.dissemination.hasChanges();
+    if (m_node.due.view)
+        m_heartbeats.tellProblems(turn()); // They decide whether this node can be a home.
+    m_parts.evictor.proceed(turn());
+    m_parts.requests.proceed(turn());
+    m_node.due.sync |= m_parts.requests.waits().takeNews() || news.neededSyncs;
+    if (m_parts.dissemination.hasChanges()) {
         m_node.saver.membersChanged(m_now.monoMs);
-        m_dissemination.spread(turn()); // A peer must know this node before they compare.
+        m_parts.dissemination.spread(turn()); // A peer must know this node before they compare.
     }
     // A cache can fill a small member faster than ticks come.
-    if (m_requests.homes().takeReport() ||
-        (!m_node.placement.layout().caches.empty() && m_clusterMemory.hasNews())) {
+    if (m_parts.requests.homes().takeReport() ||
+        (!m_node.placement.layout().caches.empty() && m_parts.clusterMemory.hasNews())) {
         m_node.links.beatToAll(m_now.monoMs);
-        sendHeartbeats();
+        m_heartbeats.sendDue(turn());
     }
-    m_requests.sendOutcomes(turn());
-    if (std::exchange(m_isSyncUrgent, false))
-        beginSync();
-    saveState();
-    if (news.lease) {
-        m_out.push_back(LeaseChanged{});
-        followBehind();
+    // Heartbeats come before outcomes, so that a peer repeats a refused write by current routes.
+    m_parts.requests.sendOutcomes(turn());
+    if (std::exchange(m_node.due.sync, false))
+        m_syncs.beginNext(turn());
+    // The state is saved last, so that one save has all changes of the turn.
+    if (m_node.saver.isDue(m_now.monoMs)) {
+        m_parts.purger.beginSave();
+        m_node.saver.save(m_node.members, turn());
     }
-    if (m_purger.takeNews() || m_isViewDirty) {
-        m_isViewDirty = false;
-        m_viewMs = m_now.monoMs;
-        m_out.push_back(ViewChanged{});
-    }
-}
-
-/// A lease also ends without any event.
-void Node::Impl::followBehind()
-{
-    const bool isBehind = m_leases.isBehind(m_now.monoMs);
-    m_isViewDirty |= std::exchange(m_isShownBehind, isBehind) != isBehind;
+    m_view.announce(news.lease, turn());
 }
 
 void Node::Impl::on(const Received &received)
 {
     if (const auto *page = std::get_if<ListReply>(&received.message);
         page && received.link == kOwnLink)
-        return m_requests.listedHere(*page, turn());
+        return m_parts.requests.listedHere(*page, turn());
     if (const auto *reply = std::get_if<CompactionReply>(&received.message);
         reply && received.link == kOwnLink)
-        return m_compactions.answered(m_node.state.node, *reply, turn());
+        return m_parts.compactions.answered(m_node.state.node, *reply, turn());
     const auto at = m_node.links.all().find(received.link);
     if (at == m_node.links.all().end())
         return; // This node has just closed it.
@@ -92,9 +104,10 @@ void Node::Impl::on(const Received &received)
                             std::holds_alternative<Refusal>(received.message);
     if (const auto *table = std::get_if<Gossip>(&received.message);
         table && link.theirs && link.sent.isFenced())
-        return heardAtFence(link, *table);
+        return m_roster.heardAtFence(link, *table, turn());
     if (!isGreeting && !link.isEstablished)
-        return refuse(link, Refusal::Reason::Protocol, "a message came before the greeting");
+        return m_connections.refuse(link, Refusal::Reason::Protocol,
+                                    "a message came before the greeting", turn());
     if (!isGreeting) {
         m_node.detector.heard(link.theirs->node, m_now.monoMs);
         link.heardMs = m_now.monoMs;
@@ -107,186 +120,234 @@ void Node::Impl::on(const Received &received)
 void Node::Impl::dispatch(Link &link, const Message &message)
 {
     const auto toSyncResult = [&](const auto &reply) {
-        if (SyncSession *const session = m_sync.running(link.id))
+        if (SyncSession *const session = m_parts.sync.running(link.id))
             session->handle(reply, turn());
-        finishSync();
+        m_syncs.finishEnded(turn());
     };
     const Cases table{
         // Membership
-        [&](const Hello &hello) { greetedBy(link, hello); },
-        [&](const Refusal &refusal) { refusedBy(link, refusal); },
-        [&](const Heartbeat &heartbeat) { applyHeartbeat(link, heartbeat); },
-        [&](const Gossip &gossip) { applyGossip(link, gossip); },
-        [&](const ProbeRequest &request) { answerProbe(link, request); },
-        [&](const ProbeReply &reply) { probeAnswered(link, reply); },
+        [&](const Hello &hello) { m_handshake.greetedBy(link, hello, turn()); },
+        [&](const Refusal &refusal) { m_handshake.refusedBy(link, refusal, turn()); },
+        [&](const Heartbeat &heartbeat) { m_heartbeats.receive(link, heartbeat, turn()); },
+        [&](const Gossip &gossip) { m_roster.applyGossip(link, gossip, turn()); },
+        [&](const ProbeRequest &request) { m_roster.answerProbe(link, request, turn()); },
+        [&](const ProbeReply &reply) { m_roster.probeAnswered(link, reply, turn()); },
         [&](const RevokedTokens &told) {
-            m_isViewDirty |= m_revocations.receive(link.id, told, turn());
+            m_node.due.view |= m_parts.revocations.receive(link.id, told, turn());
         },
-        [&](const RevokedTokensKept &kept) { m_revocations.receive(link.theirs->node, kept); },
-        [&](const Layout &layout) { adoptLayout(layout); },
+        [&](const RevokedTokensKept &kept) {
+            m_parts.revocations.receive(link.theirs->node, kept);
+        },
+        [&](const Layout &layout) { adoptLayout(layout, turn()); },
 
         // Leases
-        [&](const LeaseRequest &request) { m_leases.receive(link, request, turn()); },
-        [&](const LeaseStatus &status) { m_leases.receive(link, status, turn()); },
+        [&](const LeaseRequest &request) { m_parts.leases.receive(link, request, turn()); },
+        [&](const LeaseStatus &status) { m_parts.leases.receive(link, status, turn()); },
         // Repair
         [&](const PushAck &ack) {
-            m_handoff.acknowledged(link.theirs->node, ack, turn());
-            answerRoots(link.id);
+            m_parts.handoff.acknowledged(link.theirs->node, ack, turn());
+            m_syncs.answerRoots(link.id, turn());
             toSyncResult(ack);
         },
-        [&](const RootsRequest &request) { askedForRoots(link, request); },
+        [&](const RootsRequest &request) { m_syncs.askedForRoots(link, request, turn()); },
         [&](const RootsReply &reply) {
-            if (!heardWatermark(link, reply.holdings.watermark))
+            if (!m_identity.heardWatermark(link, reply.holdings.watermark, turn()))
                 return;
             m_node.clock.observe(reply.greatestBallot.clock, m_now);
             m_node.promises.inherit(reply.greatestBallot);
             toSyncResult(reply);
         },
-        [&](const LeavesRequest &request) { m_responder.receive(link.id, request, turn()); },
+        [&](const LeavesRequest &request) { m_parts.responder.receive(link.id, request, turn()); },
         [&](const LeavesReply &reply) { toSyncResult(reply); },
-        [&](const StampsRequest &request) { m_responder.receive(link.id, request, turn()); },
+        [&](const StampsRequest &request) { m_parts.responder.receive(link.id, request, turn()); },
         [&](const StampsReply &reply) {
-            if (heardWatermark(link, reply.watermark))
+            if (m_identity.heardWatermark(link, reply.watermark, turn()))
                 toSyncResult(reply);
         },
-        [&](const FetchRequest &request) { m_responder.receive(link.id, request, turn()); },
+        [&](const FetchRequest &request) { m_parts.responder.receive(link.id, request, turn()); },
         [&](const FetchReply &reply) { toSyncResult(reply); },
         // Erasing
         [&](const CompactionRequest &request) {
             m_out.push_back(AnswerCompaction{link.id, request.erasure});
         },
         [&](const CompactionReply &reply) {
-            m_compactions.answered(link.theirs->node, reply, turn());
+            m_parts.compactions.answered(link.theirs->node, reply, turn());
         },
         [](const auto &) {},
     };
-    m_requests.receive(link, message, turn());
+    m_parts.requests.receive(link, message, turn());
     std::visit(table, message);
 }
 
-void Node::Impl::adoptLayout(const Layout &layout)
-{
-    const quint64 before = m_node.placement.hash();
-    m_isViewDirty |= m_mover.adopt(layout, turn());
-    m_leases.follow(turn());
-    if (m_node.placement.hash() == before)
-        return;
-    m_requests.layoutChanged(turn());
-    m_isMoveDue = true;
-}
-
+/// The vote comes first, because each turn() has its result. Then members are judged before the
+/// data, whose parts ask who is up. Readiness follows both, and purging needs readiness.
 void Node::Impl::on(const Tick &tick)
 {
-    constexpr qint64 kViewPeriodMs = 1000;
-    m_node.clockVote.update(clockVoters());
-    m_health.setApiState(tick.api);
+    m_clocks.vote(turn());
+    m_parts.health.setApiState(tick.api);
     for (const LinkId link : tick.busyLinks) {
-        m_handoff.linkWasBusy(link);
-        if (SyncSession *const session = m_sync.running(link))
+        m_parts.handoff.linkWasBusy(link);
+        if (SyncSession *const session = m_parts.sync.running(link))
             session->linkWasBusy();
     }
-    judgeMembers();
-    forgetFailedAttempt();
-    closeIdle();
-    proceedFounding();
-    dialDue();
-    m_mover.tick(turn());
-    followPlaces();
-    const auto lacksWrites = [this](NodeId member) {
-        return m_handoff.hasHints(member) ||
-               m_handoff.lagMs(member, m_now.monoMs) >= Leases::kRenewMs;
+    tickMembership(turn());
+    tickData(tick, turn());
+    m_parts.purger.raiseFloor(m_now);
+    m_clocks.renewClockMark(turn());
+    m_readiness.update(turn());
+    if (!m_parts.founding.isBound() ||
+        m_node.members.hasMetOthers()) // The other founders may be older.
+        m_connections.raiseLevel(m_parts.levels.common(), turn());
+    tickSpace(tick, turn());
+    m_view.tick(turn());
+}
+
+/// Links are closed before the dials, so that a dead link is dialled again in the same tick.
+void Node::Impl::tickMembership(const Turn &turn)
+{
+    m_roster.judgeMembers(turn);
+    m_roster.forgetFailedAttempt(turn);
+    m_connections.closeIdle(turn);
+    m_identity.proceedFounding(turn);
+    m_dials.dialDue(turn);
+}
+
+/// Heartbeats come after the parts whose state they carry. A session begins last, when all parts
+/// have said which ones they need.
+void Node::Impl::tickData(const Tick &tick, const Turn &turn)
+{
+    m_parts.mover.tick(turn);
+    m_readiness.followPlaces(turn);
+    const auto lacksWrites = [&](NodeId member) {
+        return m_parts.handoff.hasHints(member) ||
+               m_parts.handoff.lagMs(member, turn.now.monoMs) >= Leases::kRenewMs;
     };
-    m_leases.tick(tick, lacksWrites, turn());
-    followBehind();
-    m_requests.tick(tick, turn());
-    sendHeartbeats();
-    m_dissemination.tick(turn());
-    for (const NodeId peer : m_handoff.tick(turn()))
-        scheduleSync(peer, 0);
-    m_revocations.tick(turn());
-    m_compactions.tick(turn());
-    for (auto at = m_waitingRoots.begin(); at != m_waitingRoots.end();)
-        answerRoots((at++)->first);
-    proceedLeaving();
-    beginSync();
-    m_purger.raiseFloor(m_now);
-    renewClockMark();
-    updateReadiness();
-    if (!m_founding.isBound() || m_node.members.hasMetOthers()) // The other founders may be older.
-        raiseLevel(m_levels.common());
-    m_isViewDirty |= m_node.disk.tick(tick.disk, m_health.diskWaitMs(m_now), turn());
-    if (m_retiring.tick(turn())) // A fence must not end before the disk is measured.
-        followRetirement();
-    m_purger.tick(turn());
-    m_evictor.tick();
-    m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
-    // A probe always syncs. If most writes do not, a time without waits counts as a quick write.
-    if (m_node.config.durability != Durability::Sync)
-        m_node.disk.waitEnded(m_now.monoMs);
-    else if (m_node.disk.takeProbe(m_now.monoMs))
-        m_node.saver.edit();
-    // Clients leave a node that has lost its majority, so the view must not show that late.
-    const auto onTime = std::ranges::count_if(m_node.links.byPeer(), [this](const auto &each) {
-        return m_node.detector.isOnTime(each.first, m_now.monoMs);
-    });
-    m_isViewDirty |= std::exchange(m_peersOnTime, onTime) > onTime;
-    if (m_now.monoMs - m_viewMs >= kViewPeriodMs)
-        m_isViewDirty = true; // Round trips and key counts are worth showing once a second.
+    m_parts.leases.tick(tick, lacksWrites, turn);
+    m_view.followBehind(turn);
+    m_parts.requests.tick(tick, turn);
+    m_heartbeats.sendDue(turn);
+    m_parts.dissemination.tick(turn);
+    for (const NodeId peer : m_parts.handoff.tick(turn))
+        m_syncs.schedule(peer, 0, turn);
+    m_parts.revocations.tick(turn);
+    m_parts.compactions.tick(turn);
+    m_syncs.answerAllRoots(turn);
+    m_commands.proceedLeaving(turn);
+    m_syncs.beginNext(turn);
+}
+
+void Node::Impl::tickSpace(const Tick &tick, const Turn &turn)
+{
+    m_node.due.view |= m_node.disk.tick(tick.disk, m_parts.health.diskWaitMs(turn.now), turn);
+    if (m_parts.retiring.tick(turn)) // A fence must not end before the disk is measured.
+        m_recovery.followRetirement(turn);
+    m_parts.purger.tick(turn);
+    m_parts.evictor.tick();
+    m_node.due.view = m_parts.clusterMemory.tick(turn) || m_node.due.view;
+    m_diskWatch.probe(turn);
 }
 
 void Node::Impl::on(const Resumed &resumed)
 {
-    if (!m_evictor.resumed(resumed) && !m_responder.resumed(resumed, turn()) &&
-        !m_handoff.resumed(resumed, turn()) && m_sync.running() &&
-        m_sync.running()->resumed(resumed, turn()))
-        finishSync();
+    if (!m_parts.evictor.resumed(resumed) && !m_parts.responder.resumed(resumed, turn()) &&
+        !m_parts.handoff.resumed(resumed, turn()) && m_parts.sync.running() &&
+        m_parts.sync.running()->resumed(resumed, turn()))
+        m_syncs.finishEnded(turn());
 }
 
 /// An Append is on the disk, or has failed.
 void Node::Impl::on(const Committed &committed)
 {
-    // Probe the disk with a save of the state, which is repeated until it succeeds. Clients may not
-    // write again. One probe is enough for a full disk: more would use up its reserve.
-    const bool isKnown =
-        committed.result == Committed::Result::NoSpace && !m_node.disk.whyFull().isEmpty();
-    if (committed.result != Committed::Result::Done && !isKnown)
-        m_node.saver.edit();
-    if (committed.result == Committed::Result::NoSpace)
-        m_node.disk.refused(committed.detail, turn());
-    else
-        m_node.disk.wrote(
-            committed.result == Committed::Result::Done ? QByteArray() : committed.detail, turn());
-    // Clients must not read what this node could not replace.
-    m_isViewDirty |= committed.result != Committed::Result::Done;
-    m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0; // It may work again.
-    if (m_requests.committed(committed, turn()))
+    m_diskWatch.committed(committed, turn());
+    if (m_parts.requests.committed(committed, turn()))
         m_node.disk.waitEnded(m_now.monoMs);
-    else if (!m_mover.committed(committed, turn()) && m_sync.committed(committed, turn()))
-        finishSync();
+    else if (!m_parts.mover.committed(committed, turn()) &&
+             m_parts.sync.committed(committed, turn()))
+        m_syncs.finishEnded(turn());
 }
 
 void Node::Impl::on(const StateSaved &saved)
 {
-    m_node.disk.waitEnded(m_now.monoMs);
-    if (saved.isSaved)
-        m_node.disk.wrote({}, turn());
-    if (saved.isDiskFull)
-        m_node.disk.refused("the disk is full: the state of this node cannot be stored", turn());
+    m_diskWatch.saved(saved, turn());
     if (!m_node.saver.answered(saved, turn()))
         return;
-    m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0;
-    adoptLayout(m_node.saver.stored().layout); // This node may have written it.
-    m_isMoveDue |= m_mover.confirmed() == 0;
-    m_purger.saved(turn());
-    if (m_retiring.saved())
+    m_node.due.view |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0;
+    adoptLayout(m_node.saver.stored().layout, turn()); // This node may have written it.
+    m_node.due.move |= m_parts.mover.confirmed() == 0;
+    m_parts.purger.saved(turn());
+    if (m_parts.retiring.saved())
         m_node.links.beatToAll(m_now.monoMs);
-    if (m_levels.saved(turn())) {
+    if (m_parts.levels.saved(turn())) {
         m_node.links.beatToAll(m_now.monoMs);
-        m_isViewDirty = true;
+        m_node.due.view = true;
     }
-    m_requests.stateSaved(turn());
-    m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;
-    updateReadiness();
+    m_parts.requests.stateSaved(turn());
+    m_identity.saved();
+    m_readiness.update(turn());
+}
+
+void Node::Impl::on(const Stopping &)
+{
+    m_node.isStopping = true;
+    m_parts.leases.follow(turn());
+    m_out.push_back(LeaseChanged{}); // Before the peers hear of it.
+    if (m_node.members.hasMetOthers())
+        m_node.saver.edit(); // Stores the last changes of the members.
+    m_node.links.beatToAll(m_now.monoMs);
+    m_heartbeats.sendDue(turn());
+}
+
+void Node::Impl::on(const LinkOverflowed &overflowed)
+{
+    const auto at = m_node.links.all().find(overflowed.link);
+    if (at == m_node.links.all().end() || !at->second.isEstablished)
+        return;
+    const NodeId peer = at->second.theirs->node;
+    if (overflowed.isOver)
+        return m_parts.handoff.drained(peer);
+    m_parts.handoff.overflowed(peer, m_now.monoMs);
+    m_syncs.schedule(peer, AntiEntropy::kSoonMs, turn());
+}
+
+/// The layout is the first message, because the peer judges all later ones by it. The member table
+/// follows when the link has told this node its own address, and before any records.
+void Node::Impl::linkEstablished(Link &link, const Turn &turn)
+{
+    const NodeId peer = link.theirs->node;
+    m_parts.mover.introduce(link.id, turn);
+    m_parts.catchUp.markBack(peer);
+    m_dials.linked(peer, turn);
+    m_node.detector.heard(peer, turn.now.monoMs);
+    m_node.links.beatAt(link, turn.now.monoMs);
+    m_parts.dissemination.introduce(link, turn);
+    m_parts.leases.linked(link, turn);
+    m_parts.requests.homes().linksChanged();
+    m_parts.handoff.linked(peer, link.id, turn);
+    m_parts.revocations.introduce(link.id, turn);
+    m_syncs.linked(peer, turn);
+    m_node.due.view = true;
+}
+
+/// The leases come before the requests, which then ask them who is still reachable.
+void Node::Impl::linkLost(const Link &link, const Turn &turn)
+{
+    m_syncs.linkLost(link);
+    m_parts.leases.linkLost(link.theirs->node, turn);
+    m_parts.requests.linkLost(link, turn);
+    m_parts.handoff.linkLost(link.theirs->node);
+    m_node.due.view = true;
+}
+
+/// The leases follow the layout before the requests begin again, which may use them.
+void Node::Impl::adoptLayout(const Layout &layout, const Turn &turn)
+{
+    const quint64 before = m_node.placement.hash();
+    m_node.due.view |= m_parts.mover.adopt(layout, turn);
+    m_parts.leases.follow(turn);
+    if (m_node.placement.hash() == before)
+        return;
+    m_parts.requests.layoutChanged(turn);
+    m_node.due.move = true;
 }
 
 } // namespace dynakv::core

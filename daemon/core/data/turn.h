@@ -18,6 +18,9 @@ struct Turn
     /// Returns the time by which values expire, so that they do so on all members at the same time.
     [[nodiscard]] qint64 wallMs() const { return now.wallMs + clockCorrectionMs; }
 
+    /// Returns the time by the clocks of the majority. Dates for operators use it.
+    [[nodiscard]] Time commonTime() const { return {now.monoMs, wallMs()}; }
+
     /// Answers a client.
     template <typename Request>
     void answer(RequestId request, typename Request::Outcome outcome) const

@@ -30,6 +30,8 @@ struct Link
     /// After this many heartbeats in a row with another table hash, the tables really differ (it is
     /// not just a change in flight).
     static constexpr int kTableMismatchesMax = 2;
+    static constexpr qint64 kHeartbeatMs =
+        500; ///< The interval for a peer that monitors this node.
     static constexpr qint64 kClockOffMsMax = 60'000; ///< Wall clocks may differ by this much.
 
     LinkId id = 0;
@@ -72,6 +74,18 @@ struct Link
     quint64 unstoredId = 0;
     quint64 plannedId = 0; ///< The last anti-entropy session that reads or moves have needed.
 
+    /// Whether this node has opened it to reach a member.
+    [[nodiscard]] bool isForMember() const
+    {
+        return dialled && dialled->kind == Dialer::Key::Kind::Member;
+    }
+    /// Returns the index of the join address that was dialled for it.
+    [[nodiscard]] std::optional<std::size_t> join() const
+    {
+        if (!dialled || dialled->kind != Dialer::Key::Kind::Join)
+            return std::nullopt;
+        return static_cast<std::size_t>(dialled->id);
+    }
     /// Whether the round trips have often been too long lately, for ten seconds in all.
     [[nodiscard]] bool isSlow() const { return slowMs >= 10'000; }
     /// Takes the round trip of a heartbeat that has arrived \a gapMs after the one before.

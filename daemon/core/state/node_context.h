@@ -50,6 +50,17 @@ struct NodeContext
     bool isStopping = false;   ///< See Stopping.
     bool isGivingAway = false; ///< This node wants to leave, so its places go to the others.
 
+    /// True until Mover::awaitsPlaces() is false once, see shownReadiness().
+    bool awaitsPlaces = true;
+    qint64 startedMs = 0; ///< Monotonic.
+    /// What the end of this turn has to do.
+    struct Due
+    {
+        bool view = false; ///< Tell the driver that the view has changed.
+        bool move = false; ///< Let the Mover take its next step.
+        bool sync = false; ///< Begin the next anti-entropy session.
+    } due = {};
+
     MemberTable members{state.node};
     std::map<NodeId, MemberHistory> history = {};
     FailureDetector detector = {};
@@ -60,6 +71,11 @@ struct NodeContext
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};
 
+    /// For clients and other members, a node that waits for its first places is still joining.
+    [[nodiscard]] Readiness shownReadiness() const
+    {
+        return readiness == Readiness::Ready && awaitsPlaces ? Readiness::Joining : readiness;
+    }
     [[nodiscard]] const MemberHistory &historyOf(NodeId member) const
     {
         static const MemberHistory none;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/health.h"
+#include "daemon/core/control/health.h"
 
 #include "daemon/core/repair/sickness.h"
 #include "shared/base/api/timestamp.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/node_impl.h"
+#include "daemon/core/control/operator_commands.h"
+
 #include "daemon/core/placement/capacity.h"
 
 #include <algorithm>
@@ -12,39 +13,53 @@ constexpr const char *kLeaving = "leaving: an operator asked this node to leave 
 
 } // namespace
 
-void Node::Impl::on(Requested<OperatorRequest> &client)
+void OperatorCommands::handle(Requested<OperatorRequest> &client, const Turn &turn)
 {
     const auto answer = [&](OperatorOutcome outcome) {
-        turn().answer<OperatorRequest>(client.request, std::move(outcome));
+        turn.answer<OperatorRequest>(client.request, std::move(outcome));
     };
     switch (client.what.kind) {
     case OperatorRequest::Kind::Forget:
-        return answer(forget(client.what));
+        return answer(forget(client.what, turn));
     case OperatorRequest::Kind::Repair:
-        for (const auto &[peer, link] : m_node.links.byPeer())
-            scheduleSync(peer, 0);
+        m_syncs.scheduleAll(turn);
         return answer({.members = static_cast<int>(m_node.links.byPeer().size())});
     case OperatorRequest::Kind::Revoke:
-        m_isViewDirty = true;
-        return m_revocations.revoke(client, turn());
+        m_node.due.view = true;
+        return m_parts.revocations.revoke(client, turn);
     case OperatorRequest::Kind::Compact:
-        return m_compactions.ask(client, turn());
+        return m_parts.compactions.ask(client, turn);
     case OperatorRequest::Kind::Leave:
-        return beginLeave(client.request);
+        return beginLeave(client.request, turn);
     case OperatorRequest::Kind::Copies:
-        m_isViewDirty = true;
-        return answer(m_mover.setCopies(client.what.copies, turn()));
+        m_node.due.view = true;
+        return answer(m_parts.mover.setCopies(client.what.copies, turn));
     case OperatorRequest::Kind::History:
-        m_isViewDirty = true;
-        return answer(m_mover.setHistory(client.what.history, turn()));
+        m_node.due.view = true;
+        return answer(m_parts.mover.setHistory(client.what.history, turn));
     case OperatorRequest::Kind::Cache:
-        m_isViewDirty = true;
-        return answer(m_mover.setCache(client.what.cache, turn()));
+        m_node.due.view = true;
+        return answer(m_parts.mover.setCache(client.what.cache, turn));
+    }
+}
+
+void OperatorCommands::proceedLeaving(const Turn &turn)
+{
+    switch (m_parts.departure.tick(m_node.isGivingAway && m_parts.mover.isEmpty(), turn)) {
+    case Departure::Step::None:
+        break;
+    case Departure::Step::Emptied:
+        return m_readiness.set(Readiness::Leaving, kLeaving, turn);
+    case Departure::Step::Left:
+        return m_identity.becomeForgotten(turn);
+    case Departure::Step::GaveUp:
+        setGivingAway(false, turn);
+        return m_readiness.set(Readiness::Ready, {}, turn);
     }
 }
 
 /// An operator has to insist if the other members may still serve, or if writes may be lost.
-OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
+OperatorOutcome OperatorCommands::forget(const OperatorRequest &request, const Turn &turn)
 {
     using Status = OperatorOutcome::Status;
     if (m_node.state.isRefused)
@@ -53,17 +68,17 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
     int staying = 0;
     for (const auto &[id, member] : m_node.members.all()) {
         joined += isReplica(member) ? 1 : 0;
-        staying += isReplica(member) && !wouldForget(request.member, member) ? 1 : 0;
+        staying += isReplica(member) && !wouldForget(request.member, member, turn) ? 1 : 0;
     }
     const bool isOrphaned = joined > 0 && staying == 0;
     const QByteArray loss =
         isOrphaned
             ? "no member that stays has finished joining, so any number of keys may be missing; "
-            : lossByForgetting(request.member);
-    const auto isHeard = [this](const auto &each) {
+            : lossByForgetting(request.member, turn);
+    const auto isHeard = [&](const auto &each) {
         return isReplica(each.second) && (each.first == m_node.state.node ||
                                           (m_node.links.isLinked(each.first) &&
-                                           m_node.detector.isOnTime(each.first, m_now.monoMs)));
+                                           m_node.detector.isOnTime(each.first, turn.now.monoMs)));
     };
     const int members = m_node.members.replicaCount();
     const auto reached = std::ranges::count_if(m_node.members.all(), isHeard);
@@ -80,7 +95,7 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
     }
     const auto isRepairing = [&](const auto &each) {
         return each.second.standing == Standing::Lacking &&
-               !wouldForget(request.member, each.second);
+               !wouldForget(request.member, each.second, turn);
     };
     if (const auto repairing = std::ranges::find_if(m_node.members.all(), isRepairing);
         repairing != m_node.members.all().end() && !request.isForced) {
@@ -89,10 +104,11 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
                     " is being repaired, and may need writes that only a member that is down still "
                     "has; start that member, or use `dynakv forget --force` if it is lost"};
     }
-    OperatorOutcome outcome = request.member == 0 ? forgetAllDown() : forget(request.member);
+    OperatorOutcome outcome =
+        request.member == 0 ? forgetAllDown(turn) : forget(request.member, turn);
     if (outcome.status == Status::Done && !loss.isEmpty()) {
         outcome.detail.prepend(loss);
-        warn(outcome.detail);
+        turn.warn(outcome.detail);
     }
     // Saves the members immediately. An orphaned node has nobody left to copy from.
     if (outcome.status == Status::Done)
@@ -100,20 +116,51 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
     return outcome;
 }
 
+/// Removes a member that is down permanently. A member that runs would go on answering clients,
+/// without the writes that the others no longer send it.
+OperatorOutcome OperatorCommands::forget(NodeId id, const Turn &turn)
+{
+    using Status = OperatorOutcome::Status;
+    const MemberRecord *const member = m_node.members.find(id);
+    if (m_node.members.hasLeft(id))
+        return {Status::Done, "it was forgotten before"};
+    if (member == nullptr)
+        return {Status::UnknownMember, "there is no member of this id"};
+    if (id == m_node.state.node)
+        return {Status::Conflict, "a node does not forget itself: ask another one"};
+    if (!isGone(m_node, *member, turn.now.monoMs)) {
+        return {Status::Conflict, "this member is " + toText(member->state) +
+                                      ": stop it first, and wait until it is down"};
+    }
+    OperatorOutcome outcome;
+    const MemberHistory &history = m_node.history[id];
+    if (history.contactMs)
+        outcome.contactMs = turn.commonTime().wallOf(*history.contactMs);
+    if (history.partitionsEqual) {
+        outcome.comparedMs = turn.commonTime().wallOf(history.compareBeganMs);
+        outcome.partitionsEqual = *history.partitionsEqual;
+    }
+    outcome.detail =
+        "it can never come back with its old data. Its last writes may exist only in its "
+        "data directory: `dynakvd set-aside` and `dynakvd export` there save them";
+    m_roster.applyForgetting(id, turn);
+    return outcome;
+}
+
 /// Returns whether forgetting \a id removes \a member. An \a id of 0 means all that are down.
-bool Node::Impl::wouldForget(NodeId id, const MemberRecord &member) const
+bool OperatorCommands::wouldForget(NodeId id, const MemberRecord &member, const Turn &turn) const
 {
     return member.id != m_node.state.node && (id == 0 || member.id == id) &&
-           isGone(m_node, member, m_now.monoMs);
+           isGone(m_node, member, turn.now.monoMs);
 }
 
 /// Says which partitions lose the majority of their voters if \a id is forgotten, or all members
 /// that are down if that is 0. Empty: none does.
-QByteArray Node::Impl::lossByForgetting(NodeId id) const
+QByteArray OperatorCommands::lossByForgetting(NodeId id, const Turn &turn) const
 {
     const auto goes = [&](NodeId each) {
         const MemberRecord *const member = m_node.members.find(each);
-        return member != nullptr && wouldForget(id, *member);
+        return member != nullptr && wouldForget(id, *member, turn);
     };
     int withoutCopy = 0;
     int withoutMajority = 0;
@@ -135,44 +182,13 @@ QByteArray Node::Impl::lossByForgetting(NodeId id) const
            " of 256 partitions lose most of their copies, and perhaps their last writes; ";
 }
 
-/// Removes a member that is down permanently. A member that runs would go on answering clients,
-/// without the writes that the others no longer send it.
-OperatorOutcome Node::Impl::forget(NodeId id)
-{
-    using Status = OperatorOutcome::Status;
-    const MemberRecord *const member = m_node.members.find(id);
-    if (m_node.members.hasLeft(id))
-        return {Status::Done, "it was forgotten before"};
-    if (member == nullptr)
-        return {Status::UnknownMember, "there is no member of this id"};
-    if (id == m_node.state.node)
-        return {Status::Conflict, "a node does not forget itself: ask another one"};
-    if (!isGone(m_node, *member, m_now.monoMs)) {
-        return {Status::Conflict, "this member is " + toText(member->state) +
-                                      ": stop it first, and wait until it is down"};
-    }
-    OperatorOutcome outcome;
-    const MemberHistory &history = m_node.history[id];
-    if (history.contactMs)
-        outcome.contactMs = commonTime().wallOf(*history.contactMs);
-    if (history.partitionsEqual) {
-        outcome.comparedMs = commonTime().wallOf(history.compareBeganMs);
-        outcome.partitionsEqual = *history.partitionsEqual;
-    }
-    outcome.detail =
-        "it can never come back with its old data. Its last writes may exist only in its "
-        "data directory: `dynakvd set-aside` and `dynakvd export` there save them";
-    applyForgetting(id);
-    return outcome;
-}
-
 /// For a cluster that has lost so many members that it cannot go on without an operator.
-OperatorOutcome Node::Impl::forgetAllDown()
+OperatorOutcome OperatorCommands::forgetAllDown(const Turn &turn)
 {
     std::vector<MemberRecord> lost;
     QByteArray names;
     for (const auto &[id, member] : m_node.members.all()) {
-        if (id == m_node.state.node || !isGone(m_node, member, m_now.monoMs))
+        if (id == m_node.state.node || !isGone(m_node, member, turn.now.monoMs))
             continue;
         names += (names.isEmpty() ? "" : ", ") + toHex16(id) + " at " + member.api.toString();
         lost.push_back(member);
@@ -180,37 +196,37 @@ OperatorOutcome Node::Impl::forgetAllDown()
     if (lost.empty())
         return {OperatorOutcome::Status::Conflict, "no member is down"};
     for (const MemberRecord &member : lost)
-        applyForgetting(member.id);
+        m_roster.applyForgetting(member.id, turn);
     return {OperatorOutcome::Status::Done,
             "removed " + names +
                 ". Make sure that these nodes never run again. Writes that only they had are lost",
             static_cast<int>(lost.size())};
 }
 
-void Node::Impl::beginLeave(RequestId request)
+void OperatorCommands::beginLeave(RequestId request, const Turn &turn)
 {
-    if (m_departure.attach(request, m_now.monoMs))
+    if (m_parts.departure.attach(request, turn.now.monoMs))
         return;
-    if (const QByteArray why = whyNotLeave(); !why.isEmpty())
-        return turn().answer<OperatorRequest>(request, {OperatorOutcome::Status::Conflict, why});
-    m_departure.begin(request, m_now.monoMs);
-    info("leaving the cluster: it hands over what it holds");
-    setGivingAway(true);
+    if (const QByteArray why = whyNotLeave(turn); !why.isEmpty())
+        return turn.answer<OperatorRequest>(request, {OperatorOutcome::Status::Conflict, why});
+    m_parts.departure.begin(request, turn.now.monoMs);
+    turn.info("leaving the cluster: it hands over what it holds");
+    setGivingAway(true, turn);
 }
 
-void Node::Impl::setGivingAway(bool isGivingAway)
+void OperatorCommands::setGivingAway(bool isGivingAway, const Turn &turn)
 {
     m_node.isGivingAway = isGivingAway;
-    m_node.links.beatToAll(m_now.monoMs);
+    m_node.links.beatToAll(turn.now.monoMs);
 }
 
-QByteArray Node::Impl::whyNotLeave() const
+QByteArray OperatorCommands::whyNotLeave(const Turn &turn) const
 {
-    if (m_departure.isRunning())
+    if (m_parts.departure.isRunning())
         return "this node is leaving already";
     if (m_node.readiness != Readiness::Ready)
         return "a node that is not ready has nothing to hand over: " + m_node.detail;
-    if (m_health.apiState().isImporting)
+    if (m_parts.health.apiState().isImporting)
         return "this node is still importing the keys that it had when it ran alone; wait with "
                "`dynakv status --wait 5m`";
     const auto stays = [](const auto &each) { return !each.second->last.isGivingAway; };
@@ -223,7 +239,7 @@ QByteArray Node::Impl::whyNotLeave() const
     if (std::ranges::any_of(m_node.links.byPeer(), cannotStore))
         return "another member has a full or failing disk, and could not take its data over: "
                "`dynakv status` names the member to fix first";
-    if (m_requests.voters().reachableMembers(m_now.monoMs) < m_node.members.replicaCount())
+    if (m_parts.requests.voters().reachableMembers(turn.now.monoMs) < m_node.members.replicaCount())
         return "partitions move only while all members are up and reach each other: `dynakv "
                "status` names the member to start, connect or forget";
     if (std::ranges::none_of(m_node.links.byPeer(), stays))
@@ -231,34 +247,6 @@ QByteArray Node::Impl::whyNotLeave() const
     if (!Capacity(m_node).fits(m_node.placement.copies(), m_node.state.node))
         return "the other members have too little memory or disk for its data: add a machine first";
     return {};
-}
-
-void Node::Impl::proceedLeaving()
-{
-    switch (m_departure.tick(m_node.isGivingAway && m_mover.isEmpty(), turn())) {
-    case Departure::Step::None:
-        break;
-    case Departure::Step::Emptied:
-        return setReadiness(Readiness::Leaving, kLeaving);
-    case Departure::Step::Left:
-        return becomeForgotten();
-    case Departure::Step::GaveUp:
-        setGivingAway(false);
-        return setReadiness(Readiness::Ready, {});
-    }
-}
-
-/// The cluster goes on without this node. It must not answer for the cluster any more, neither now
-/// nor after a restart.
-void Node::Impl::becomeForgotten()
-{
-    if (m_node.state.isForgotten)
-        return;
-    m_departure.forgotten(turn());
-    m_node.saver.edit().isForgotten = true;
-    m_isViewDirty = true;
-    updateReadiness();
-    dropAllLinks();
 }
 
 } // namespace dynakv::core
