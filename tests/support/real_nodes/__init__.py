@@ -9,7 +9,7 @@ import tempfile
 import time
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 ADDRESSES = [f"10.0.0.{number}:6660" for number in (1, 2, 3)]
 # Runs a command in a network of its own that has these addresses. All its processes end with it.
 ISOLATED = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-ec",
