@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The events, and their budgets for the clients of the nodes that stay up."""
 
-import itertools
 import json
 import re
-import subprocess
 import time
 from collections import Counter, defaultdict
 from http.client import HTTPException
@@ -12,7 +10,7 @@ from typing import NamedTuple
 
 import greedy
 from load import Failure, Load, RestClient
-from hosts import PORT, ip, start_cluster, wait_until
+from real_nodes import Node, dropped, start_cluster, wait_until
 from servers import DynaKVHost
 
 SETTLE_S = 3  # Duration of the load before and after an event.
@@ -62,8 +60,6 @@ class Row:
 class Cluster:
     """New nodes with their clients. The last node is the one that fails or leaves."""
 
-    host_numbers = itertools.count(1)
-
     def __init__(self, size, dynakvd, dynakv, directory):
         self.size, self.dynakvd, self.dynakv, self.directory = size, dynakvd, dynakv, directory
         self.hosts = []
@@ -79,7 +75,7 @@ class Cluster:
         return self.hosts[:-1]
 
     def add_host(self, *options):
-        self.hosts.append(DynaKVHost(next(self.host_numbers), self.dynakvd, self.directory, *options))
+        self.hosts.append(DynaKVHost(self.dynakvd, self.directory, *options))
         self.load.add(self.hosts[-1])
         return self.hosts[-1]
 
@@ -93,15 +89,14 @@ class Cluster:
     def close(self):
         self.load.stop()
         for host in self.hosts:
-            host.process.kill()
-            host.process.wait()
+            host.kill()
 
     def command(self, host, *arguments):
         """Runs `dynakv` with one node. A failure is a problem of the current event."""
-        run = subprocess.run([self.dynakv, *arguments, "--node", f"{host.address}:{PORT}"],
-                             capture_output=True, text=True)
+        run = host.dynakv(*arguments, program=self.dynakv)
         if run.returncode:
-            self.problems.append(f"`dynakv {arguments[0]}` ended with code {run.returncode}: {run.stderr.strip()}")
+            message = run.stderr.decode().strip()
+            self.problems.append(f"`dynakv {arguments[0]}` ended with code {run.returncode}: {message}")
 
     def wait_for_copies(self, host):
         self.command(host, "status", "--wait", "5m")
@@ -117,8 +112,7 @@ class Cluster:
 def shut_down(cluster, host):
     """Moves the clients away, as a load balancer would, and stops the node cleanly."""
     cluster.load.stop(host)
-    host.process.terminate()
-    host.process.wait()
+    host.terminate()
 
 
 def restart(cluster):
@@ -139,13 +133,13 @@ def grow(cluster):
     host.start()
     host.wait_until_ready()
     cluster.load.start()
-    wait_until(host.has_its_share, f"{host.name} has its share")
+    host.wait_for_its_share()
     yield cluster.finish("growing by one node", PLANNED, cluster.hosts)
 
 
 def shrink(cluster):
     cluster.start()
-    cluster.command(cluster.victim, "leave", f"{cluster.victim.address}:{PORT}", "--yes")
+    cluster.command(cluster.victim, "leave", cluster.victim.endpoint, "--yes")
     shut_down(cluster, cluster.victim)
     yield cluster.finish("shrinking by one node", PLANNED, cluster.survivors)
 
@@ -154,7 +148,8 @@ def short_fault(event, fault):
     """Returns an event that covers the fault and the recovery from it."""
     def run(cluster):
         cluster.start()
-        fault(cluster.victim, FAULT_S)
+        with fault(cluster.victim):
+            time.sleep(FAULT_S)
         cluster.victim.wait_until_ready()
         cluster.wait_for_copies(cluster.victim)
         yield cluster.finish(event, FAULT, cluster.survivors)
@@ -163,7 +158,7 @@ def short_fault(event, fault):
 
 def free_memory(host):
     """Returns the bytes that the node can still take. It refuses values at 95 % of its limit."""
-    stats = json.loads(host.ask("GET", "/v1/stats"))
+    stats = json.loads(host.fetch("GET", "/v1/stats"))
     return 0.95 * stats["memory_limit_bytes"] - stats["memory_bytes"]
 
 
@@ -191,51 +186,47 @@ def statuses_of_deleted_keys(host):
 
 
 def kill_for_long(cluster):
-    cluster.victim.stop()
-    return cluster.victim.start
+    return cluster.victim.killed()
 
 
 def break_one_link(cluster):
     """Cuts the victim off from one peer."""
-    rule = f"from {cluster.hosts[1].address} to {cluster.victim.address} blackhole"
-    ip([f"rule add {rule}"])
-    return lambda: ip([f"rule del {rule}"])
+    return dropped([(cluster.hosts[1], cluster.victim)])
 
 
 def long_fault(cluster, strike, event, return_event):
-    """The victim fails while keys expire, and has to be retired. `strike` returns a function that ends the fault."""
+    """The victim fails while keys expire, and has to be retired. `strike` returns the fault as a context manager."""
     cluster.start(*SMALL_MEMORY)
     # Of the two ends of a broken link, the one with the greater id is retired.
-    cluster.hosts.sort(key=lambda host: json.loads(host.ask("GET", "/v1/cluster"))["node_id"])
+    cluster.hosts.sort(key=Node.node_id)
     first, victim = cluster.hosts[0], cluster.victim
     for path in DELETED_KEYS:
-        wait_until(lambda: first.ask("POST", f"{path}?add=1"), f"{path} is stored")
+        wait_until(lambda: first.fetch("POST", f"{path}?add=1"), f"{path} is stored")
     writers = cluster.load.add_expiring_keys(cluster.survivors, KEYS_PER_S_AND_NODE * cluster.size / 3)
     cluster.load.start()
     share = measure_filled_share(cluster.hosts)
     if share > 0.5:
         cluster.problems.append("the budget allows the keys at most half of the free memory")
-    recover = strike(cluster)
-    time.sleep(SETTLE_S)
-    cluster.load.take_results([])  # The events `kill` and `cut` measure the moment of a failure.
-    for path in DELETED_KEYS:
-        wait_until(lambda: first.ask("DELETE", path), f"{path} is deleted")
-    time.sleep(DEAD_S)
-    if any(time.monotonic() - writer.due > LAG_MAX_S for writer in writers):
-        cluster.problems.append("the clients could not keep the rate of the expiring keys")
-    if b"is retired" not in first.ask("GET", "/v1/cluster") or victim.ask("GET", "/readyz") is not None:
-        cluster.problems.append("the node is not retired, or still says that it is ready")
-    yield cluster.finish(event, LONG_FAULT, cluster.survivors,
-                         f"the expiring keys filled {share:.0%} of the free memory while all nodes were up")
+    with strike(cluster):
+        time.sleep(SETTLE_S)
+        cluster.load.take_results([])  # The events `kill` and `cut` measure the moment of a failure.
+        for path in DELETED_KEYS:
+            wait_until(lambda: first.fetch("DELETE", path), f"{path} is deleted")
+        time.sleep(DEAD_S)
+        if any(time.monotonic() - writer.due > LAG_MAX_S for writer in writers):
+            cluster.problems.append("the clients could not keep the rate of the expiring keys")
+        if b"is retired" not in first.fetch("GET", "/v1/cluster") or victim.fetch("GET", "/readyz") is not None:
+            cluster.problems.append("the node is not retired, or still says that it is ready")
+        yield cluster.finish(event, LONG_FAULT, cluster.survivors,
+                             f"the expiring keys filled {share:.0%} of the free memory while all nodes were up")
+        cluster.load.start()
 
-    cluster.load.start()
-    recover()
     returned = set()
 
     def serves_again(host):
         statuses = statuses_of_deleted_keys(host)
         returned.update(path for path, status in zip(DELETED_KEYS, statuses) if status == 200)
-        return None not in statuses and host.ask("GET", "/readyz?copies") is not None
+        return None not in statuses and host.fetch("GET", "/readyz?copies") is not None
 
     for host in [victim, *cluster.hosts]:
         wait_until(lambda: serves_again(host), f"{host.name} serves and every key has all its copies")
@@ -275,9 +266,9 @@ EVENTS = {
     "restart": restart,
     "grow": grow,
     "shrink": shrink,
-    "kill": short_fault("one node killed", DynaKVHost.kill),
-    "freeze": short_fault("one node frozen", DynaKVHost.pause),
-    "cut": short_fault("one node cut off", DynaKVHost.cut),
+    "kill": short_fault("one node killed", Node.killed),
+    "freeze": short_fault("one node frozen", Node.paused),
+    "cut": short_fault("one node cut off", Node.cut_off),
     "dead": lambda cluster: long_fault(cluster, kill_for_long, "one node stays dead", "the dead node returns"),
     "sick": lambda cluster: long_fault(cluster, break_one_link, "one node is sick while keys expire",
                                        "the sick node recovers"),

@@ -3,17 +3,14 @@
 
 import json
 import random
-import sys
 import threading
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection, HTTPException
-from pathlib import Path
 from typing import NamedTuple
 
-sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("histories", "redis")]
-from hosts import PORT
+from real_nodes import PORT
 from resp import Connection
 
 INTERVAL_S = 0.05  # Time between two requests of a client.

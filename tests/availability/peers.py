@@ -15,7 +15,6 @@ import itertools
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -26,12 +25,11 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-from stores import HERE, STORES, Etcd
-from failover import ended, processes_of
-from hosts import enter_namespaces, start_cluster, wait_until
-
-sys.path.append(str(HERE.parent / "bench"))
+ROOT = Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / name) for name in ("tests/support", "tests/redis", "tests/bench", "clients/python")]
 from publishing import replace_block, table_head, table_line
+from real_nodes import enter_namespaces, start_cluster, wait_until
+from stores import HERE, STORES, Etcd
 
 CLIENTS = 3
 SETTLE_S = 3  # Duration of the load before and after an event, and between two restarts.
@@ -78,16 +76,13 @@ class Writer:
 
 
 def kill(host):
-    with ended(host, subprocess.Popen.kill):
+    with host.killed():
         time.sleep(FAULT_S)
 
 
 def freeze(host):
-    for process in processes_of(host):
-        process.send_signal(signal.SIGSTOP)
-    time.sleep(FAULT_S)
-    for process in processes_of(host):
-        process.send_signal(signal.SIGCONT)
+    with host.paused():
+        time.sleep(FAULT_S)
 
 
 def restart(store):
@@ -96,7 +91,7 @@ def restart(store):
         for host in reversed(store.leader_first()):
             if host is store.leader():
                 store.hand_over(host)
-            with ended(host, subprocess.Popen.terminate):
+            with host.terminated():
                 pass
             store.wait_until_healthy()
             time.sleep(SETTLE_S)
@@ -111,17 +106,12 @@ EVENTS = {
 }
 
 
-def stop_hosts(hosts):
-    for process in filter(None, itertools.chain(*map(processes_of, hosts))):
-        process.kill()
-        process.wait()
-
-
 def measure(store, event, directory):
     """Returns the table line for one event, from before the fault until all nodes are healthy again."""
     title, strike = EVENTS[event]
     with ExitStack() as stack:
-        stack.callback(stop_hosts, store.hosts)
+        for host in store.hosts:
+            stack.callback(host.kill)
         start_cluster(store.hosts)
         store.wait_until_healthy()
         endpoints = [f"{host.address}:{store.port}" for host in store.hosts]
@@ -169,9 +159,7 @@ def main():
     print(f"logs: {directory}\n", file=sys.stderr)
     if any(issubclass(STORES[name], Etcd) for name in options.stores):
         options.etcd_writer = build_etcd_writer(directory)
-    numbers = itertools.count(1)
-    clusters = [{event: STORES[name](list(itertools.islice(numbers, 3)), options) for event in options.events}
-                for name in options.stores]
+    clusters = [{event: STORES[name](options) for event in options.events} for name in options.stores]
 
     def measure_events(stores):
         return [measure(store, event, directory) for event, store in stores.items()]

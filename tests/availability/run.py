@@ -13,11 +13,10 @@ import sys
 import tempfile
 from pathlib import Path
 
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "redis", "bench")]
 from events import EVENTS, Cluster
-from hosts import enter_namespaces
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "bench"))
 from publishing import replace_block, table_head, table_line
+from real_nodes import enter_namespaces
 
 SIZES = [3, 5]
 COLUMNS = {"event": 34, "nodes": 5, "requests": 8, "errors": 6, "most of one client": 18, "longest wait": 12,

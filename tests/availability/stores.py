@@ -3,16 +3,14 @@
 
 import json
 import subprocess
-import sys
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path += [str(HERE.parents[1] / name) for name in ("tests/histories", "tests/redis", "clients/python")]
 import dynakv
 import resp
-from hosts import PORT, Host, wait_until
+from real_nodes import PORT, Node, Server, wait_until
 from servers import SENTINEL_PORT, SentinelHost
 
+HERE = Path(__file__).resolve().parent
 PYTHON_WRITER = ["/usr/bin/python3", HERE / "writer.py"]  # Only this Python finds the redis-py of Debian.
 ETCD_PORT = 2379
 ETCD_PEER_PORT = 2380
@@ -23,13 +21,11 @@ class Store:
 
     def wait_until_healthy(self):
         for host in self.hosts:
-            host.wait_until_ready()
-            wait_until(host.has_its_share, f"{host.name} has its share")
+            host.wait_for_its_share()
 
     def leader_first(self):
-        found = []
-        wait_until(lambda: found.append(self.leader()) or found[-1], "there is a leader")
-        return [found[-1], *found[-1].others]
+        leader = wait_until(self.leader, "there is a leader")
+        return [leader, *leader.others]
 
     def hand_over(self, leader):
         """Prepares the leader for a clean stop. DynaKV and etcd do that themselves when they get SIGTERM."""
@@ -39,34 +35,34 @@ class DynaKV(Store):
     name = "DynaKV"
     port = PORT
 
-    def __init__(self, numbers, options):
-        self.hosts = [Host(number, options.dynakvd, options.directory) for number in numbers]
+    def __init__(self, options):
+        self.hosts = [Node(options.directory, program=options.dynakvd) for _ in range(3)]
         self.writer = [*PYTHON_WRITER, "dynakv"]
 
     def wait_until_healthy(self):
         super().wait_until_healthy()
-        wait_until(lambda: all(host.ask("GET", "/readyz?copies") for host in self.hosts), "each key has all copies")
+        wait_until(lambda: all(host.fetch("GET", "/readyz?copies") for host in self.hosts), "each key has all copies")
 
     def leader(self):
         """DynaKV has no leader. Returns the node that the clients use at first."""
         return self.hosts[0]
 
     def keys(self):
-        return set(dynakv.Client([f"http://{host.address}:{PORT}" for host in self.hosts]).list())
+        return set(dynakv.Client([f"http://{host.endpoint}" for host in self.hosts]).list())
 
 
-class EtcdHost(Host):
+class EtcdHost(Server):
     @property
     def peer_url(self):
         return f"http://{self.address}:{ETCD_PEER_PORT}"
 
-    def start(self):
+    def commands(self):
         url = f"http://{self.address}:{ETCD_PORT}"
         members = ",".join(f"{host.name}={host.peer_url}" for host in [self, *self.others])
-        self.process = self.spawn(self.program, "--name", self.name, "--data-dir", self.data,
-                                  "--listen-client-urls", url, "--advertise-client-urls", url,
-                                  "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
-                                  "--initial-cluster", members)
+        return [["etcd", "--name", self.name, "--data-dir", self.data,
+                 "--listen-client-urls", url, "--advertise-client-urls", url,
+                 "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
+                 "--initial-cluster", members]]
 
     def etcdctl(self, *arguments):
         """Returns the output, or None after a failure."""
@@ -79,12 +75,9 @@ class EtcdHost(Host):
         status = output and json.loads(output)[0]["Status"]
         return status and status.get("leader") == status["header"]["member_id"]
 
-    def has_its_share(self):
+    def is_ready(self):
         """The health check is a linearizable read, so it succeeds only on a member that has caught up."""
         return self.etcdctl("endpoint", "health") is not None
-
-    def wait_until_ready(self):
-        wait_until(lambda: self.check_running() or self.has_its_share(), f"{self.name} is ready")
 
 
 class Etcd(Store):
@@ -92,8 +85,8 @@ class Etcd(Store):
     port = ETCD_PORT
     writer_options = ()
 
-    def __init__(self, numbers, options):
-        self.hosts = [EtcdHost(number, "etcd", options.directory) for number in numbers]
+    def __init__(self, options):
+        self.hosts = [EtcdHost(options.directory) for _ in range(3)]
         self.writer = [options.etcd_writer, *self.writer_options]
 
     def leader(self):
@@ -132,9 +125,8 @@ class Redis(Store):
     port = SENTINEL_PORT
     host_class = DefaultSentinelHost
 
-    def __init__(self, numbers, options):
-        primary = self.host_class(numbers[0], options.directory)
-        self.hosts = [primary, *(self.host_class(number, options.directory, primary) for number in numbers[1:])]
+    def __init__(self, options):
+        self.hosts = self.host_class.make_three(options.directory)
         self.writer = [*PYTHON_WRITER, "redis"]
 
     def leader(self):

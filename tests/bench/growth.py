@@ -12,7 +12,9 @@ import signal
 import sys
 from pathlib import Path
 
-from partitions import VALUE, Cluster, result_of, wrk
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from partitions import VALUE, result_of, wrk
+from real_nodes import LocalCluster
 
 SECONDS = 4
 
@@ -36,25 +38,25 @@ def load(cluster, first, end):
 
 def by_value(program):
     for size in 100, 1000, 10000, 100000, 2**20 - 2:  # The quotes of a JSON string count too.
-        with Cluster(program, 1) as cluster:
+        with LocalCluster(program, 1) as cluster:
             yield size, cost_us(cluster, value_bytes=size, keys=min(10000, 10**9 // size))
 
 
 def by_connections(program):
-    with Cluster(program, 1) as cluster:
+    with LocalCluster(program, 1) as cluster:
         for count in 1, 10, 100, 1000:
             yield count, cost_us(cluster, connections=count)
 
 
 def by_keys(program):
-    with Cluster(program, 1) as cluster:
+    with LocalCluster(program, 1) as cluster:
         for first, count in (0, 10**4), (10**4, 10**5), (10**5, 10**6), (10**6, 10**7):
             load(cluster, first, count)
             yield count, cost_us(cluster, keys=count)
 
 
 def by_nodes(program):
-    with Cluster(program, 3) as cluster:
+    with LocalCluster(program, 3) as cluster:
         for count in 3, 6, 12, 30:
             while len(cluster.nodes) < count:
                 cluster.add()

@@ -24,8 +24,11 @@ import tempfile
 import time
 from pathlib import Path
 
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "redis")]
+import resp
 from partitions import VALUE
-from peer_servers import HOST, RedisCluster, pipeline, resp
+from peer_servers import HOST, pipeline
+from real_nodes import LocalCluster
 
 RECORD = Path(__file__).with_suffix(".json")
 REQUESTS = 1000
@@ -53,7 +56,7 @@ def rest(method, query=""):
 def redis(command, depth=1):
     """`command` makes a command from its number. They are sent in pipelines of `depth`."""
     def send(cluster):
-        with contextlib.closing(resp.Connection(HOST, cluster.ports[0])) as connection:
+        with contextlib.closing(resp.Connection(HOST, cluster.nodes[0].redis_port)) as connection:
             for first in range(0, REQUESTS, depth):
                 for reply in connection.pipeline([command(i) for i in range(first, min(first + depth, REQUESTS))]):
                     if reply.is_error() or reply.value is None:
@@ -100,10 +103,10 @@ def measure(dynakvd, dumps):
     program.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
     program.chmod(0o755)
     for size, kinds in KINDS.items():
-        with RedisCluster(program, size, "--slow-request-ms", "0") as cluster:
+        with LocalCluster(program, size, "--slow-request-ms", "0", has_redis=True) as cluster:
             rest("PUT", "?timeout=60000")(cluster)  # This makes the keys, and lets valgrind translate the code.
             if size == 1:
-                make_redis_keys(cluster.ports[0])
+                make_redis_keys(cluster.nodes[0].redis_port)
             idle, idle_seconds = count(cluster, dumps, f"idle{size}", lambda: time.sleep(5))
             for name, send in kinds.items():
                 total, seconds = count(cluster, dumps, name.replace(" ", "-"), lambda: send(cluster))

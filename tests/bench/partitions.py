@@ -13,172 +13,70 @@ faults   kills, pauses and lost disks at random moments of moves (not run by def
 
 import argparse
 import json
-import os
 import random
 import selectors
-import shutil
 import signal
 import socket
 import statistics
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from collections import Counter, deque
-from http.client import HTTPConnection, HTTPException
 from multiprocessing import Event, Process, Queue, Value
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from real_nodes import LocalCluster, wait_briefly
+
 LUA = Path(__file__).with_name("http.lua")
 VALUE = "v" * 100
-
-
-def wait_until(condition, what, seconds=90):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"waited too long until {what}")
-        time.sleep(0.1)
 
 
 def spread(numbers):
     return f"{statistics.median(numbers):.2f} ({min(numbers):.2f} to {max(numbers):.2f})"
 
 
-class Node:
-    def __init__(self, cluster, port):
-        self.cluster = cluster
-        self.port = port
-        self.process = None
-        self.connections = threading.local()
-
-    def start(self):
-        others = [f"127.0.0.1:{node.port}" for node in self.cluster.nodes if node is not self]
-        with open(self.cluster.directory / f"{self.port}.log", "a") as log:
-            self.process = subprocess.Popen(
-                [self.cluster.program, f"127.0.0.1:{self.port}", *others, "--http-threads", "1",
-                 "--data-dir", self.cluster.directory / str(self.port), *self.cluster.options], stderr=log)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-
-    def ask(self, method, target, body=None):
-        """Returns the status and the body. The status is 0 if there is no answer."""
-        if not hasattr(self.connections, "own"):
-            self.connections.own = HTTPConnection("127.0.0.1", self.port, timeout=70)
-        try:
-            headers = {"Content-Type": "application/x-ndjson"} if "batch" in target else {}
-            self.connections.own.request(method, target, body, headers)
-            answer = self.connections.own.getresponse()
-            return answer.status, answer.read()
-        except (OSError, HTTPException):
-            self.connections.own.close()
-            return 0, b""
-
-    def json(self, target):
-        status, body = self.ask("GET", target)
-        return json.loads(body) if status == 200 else {}
-
-    def leave(self):
-        return self.ask("POST", "/v1/admin/leave?node=" + self.json("/v1/cluster").get("node_id", ""))[0] == 200
-
-    def ask_to_leave(self):
-        """Asks again while the node refuses, for example because it has not heard a member yet."""
-        process = self.process
-        while not self.leave() and process.poll() is None:
-            time.sleep(0.2)
-
-    def batch(self, lines, query=""):
-        body = self.ask("POST", "/v1/batch" + query, "".join(json.dumps(line) + "\n" for line in lines))[1]
-        return [json.loads(line) for line in body.splitlines()]
-
-    def sent(self, kind):
-        """Returns how many messages of this kind the node has sent to its peers."""
-        name = f'dynakv_cluster_messages_total{{type="{kind}",direction="sent"}} '
-        return int(float(self.ask("GET", "/metrics")[1].decode().split(name)[1].split()[0]))
-
-    def cpu_seconds(self):
-        fields = Path(f"/proc/{self.process.pid}/stat").read_text().split()
-        return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
+def leave(node):
+    return node.ask("POST", "/v1/admin/leave?node=" + node.json("/v1/cluster").get("node_id", ""))[0] == 200
 
 
-class Cluster:
-    next_port = int(os.environ.get("DYNAKV_BENCH_PORT", 17600))
+def ask_to_leave(node):
+    """Asks again while the node refuses, for example because it has not heard a member yet."""
+    process = node.process
+    while not leave(node) and process.poll() is None:
+        time.sleep(0.2)
 
-    def __init__(self, program, size, *options):
-        self.program = program
-        self.options = options
-        self.directory = Path(tempfile.mkdtemp(prefix="dynakv-bench.", dir=os.environ.get("TMPDIR", "/var/tmp")))
-        self.nodes = []
-        self.size = size
 
-    def __enter__(self):
-        try:
-            for _ in range(self.size):
-                self.add()
-                self.settle()
-        except BaseException as error:
-            self.__exit__(error)
-            raise
-        return self
+def messages_sent(node, kind):
+    """Returns how many messages of this kind the node has sent to its peers."""
+    name = f'dynakv_cluster_messages_total{{type="{kind}",direction="sent"}} '
+    return int(float(node.ask("GET", "/metrics")[1].decode().split(name)[1].split()[0]))
 
-    def __exit__(self, error, *_):
-        for node in self.nodes:
-            node.kill()
-        if error:
-            print("the logs are in", self.directory)
-        else:
-            shutil.rmtree(self.directory)
 
-    def add(self):
-        self.nodes.append(Node(self, Cluster.next_port))
-        Cluster.next_port += 1
-        self.nodes[-1].start()
+def copies(cluster):
+    return sum(node.json("/v1/stats").get("keys", 0) for node in cluster.nodes)
 
-    def remove(self, node):
-        self.nodes.remove(node)
-        node.kill()
 
-    def places(self):
-        """Returns the partitions of each member, or nothing while some are moving or a member is away."""
-        for node in self.nodes:
-            view = node.json("/v1/cluster")
-            members = [each for each in view.get("members", []) if each["state"] != "left"]
-            if ([each["state"] for each in members] != ["alive"] * len(self.nodes)
-                    or view.get("placement", {}).get("moving") or node.ask("GET", "/readyz")[0] != 200):
-                return []
-        return [each.get("partitions", 256) for each in members]
-
-    def is_settled(self):
-        places = self.places()
-        return sum(places) == 256 * min(3, len(self.nodes)) and max(places) - min(places) <= 1
-
-    def settle(self):
-        wait_until(self.is_settled, "the places are even")
-
-    def copies(self):
-        return sum(node.json("/v1/stats").get("keys", 0) for node in self.nodes)
-
-    def check(self, keys):
-        """Prints how many of `keys` are lost, and waits until each key is on exactly three members."""
-        lost = len(keys)
-        for first in range(0, len(keys), 5000):
-            lines = ({"op": "get", "key": key} for key in keys[first:first + 5000])
-            lost -= sum(line["status"] == 200 for line in self.nodes[0].batch(lines, "?timeout=60000"))
-        listed, after = 0, ""
-        while after is not None:
-            page = self.nodes[-1].json(f"/v1/keys?limit=1000{after}")
-            listed += len(page["keys"])
-            after = f"&after={page['next']}" if page.get("next") else None
-        wait_until(lambda: self.copies() == 3 * listed, "each key has three copies", 30)
-        print(f"  {lost} of {len(keys)} acknowledged writes are lost; {listed} keys, 3 copies each, places {self.places()}")
+def check(cluster, keys):
+    """Prints how many of `keys` are lost, and waits until each key is on exactly three members."""
+    lost = len(keys)
+    for first in range(0, len(keys), 5000):
+        lines = ({"op": "get", "key": key} for key in keys[first:first + 5000])
+        lost -= sum(line["status"] == 200 for line in cluster.nodes[0].batch(lines, "?timeout=60000"))
+    listed, after = 0, ""
+    while after is not None:
+        page = cluster.nodes[-1].json(f"/v1/keys?limit=1000{after}")
+        listed += len(page["keys"])
+        after = f"&after={page['next']}" if page.get("next") else None
+    wait_briefly(lambda: copies(cluster) == 3 * listed, "each key has three copies", 30)
+    print(f"  {lost} of {len(keys)} acknowledged writes are lost; {listed} keys, 3 copies each,",
+          f"places {cluster.places()}")
 
 
 def wrk(node, connections, path, *arguments, seconds=2):
     return subprocess.Popen(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", LUA,
-                             f"http://127.0.0.1:{node.port}{path}", "--", *arguments], stdout=subprocess.PIPE, text=True)
+                             node.url + path, "--", *arguments], stdout=subprocess.PIPE, text=True)
 
 
 def result_of(run):
@@ -192,7 +90,7 @@ def result_of(run):
 def capacity(program, _):
     counts = []
     for size in (1, 6):
-        with Cluster(program, size, "--max-memory", "256M", "--durability", "os") as cluster:
+        with LocalCluster(program, size, "--max-memory", "256M", "--durability", "os") as cluster:
             statuses = Counter()
             while not statuses[503]:
                 lines = ({"op": "put", "key": f"k{statuses[200] + i}", "value": VALUE * 10} for i in range(500))
@@ -202,10 +100,10 @@ def capacity(program, _):
 
 
 def reads(program, options):
-    with Cluster(program, 6) as cluster:
+    with LocalCluster(program, 6) as cluster:
         cluster.nodes[0].ask("PUT", "/key/bench", json.dumps({"value": VALUE}))
         holders = [each["address"] for each in cluster.nodes[0].json("/v1/key-replicas/bench")["replicas"]]
-        inside, outside = (next(node for node in cluster.nodes if (f"127.0.0.1:{node.port}" in holders) == has)
+        inside, outside = (next(node for node in cluster.nodes if (node.endpoint in holders) == has)
                            for has in (True, False))
         runs = [[result_of(wrk(node, connections, "/key/bench", "get")) for connections in (32, 1)
                  for node in (outside, inside)] for _ in range(options.pairs)]
@@ -231,7 +129,7 @@ def writes(program, options):
         return rate, 2 * rate / max(node.cpu_seconds() - seconds for node, seconds in zip(nodes, before))
 
     # Two clusters of three run together, so that each node has the same share of this machine as one of six.
-    with Cluster(program, 3) as three, Cluster(program, 3) as twin, Cluster(program, 6) as six:
+    with LocalCluster(program, 3) as three, LocalCluster(program, 3) as twin, LocalCluster(program, 6) as six:
         runs = [(measure(six.nodes), measure(three.nodes + twin.nodes), measure(three.nodes))
                 for _ in range(options.pairs)]
     print("  writes per second, to one of two clusters of three:", spread([2 * run[0][0] / run[1][0] for run in runs]))
@@ -240,7 +138,7 @@ def writes(program, options):
 
 
 def leases(program, options):
-    with Cluster(program, 3) as cluster:
+    with LocalCluster(program, 3) as cluster:
         cluster.nodes[0].ask("PUT", "/key/bench", json.dumps({"value": VALUE}))
         read_beside(cluster, "no writes")
         peak = read_beside(cluster, "peak", "put")
@@ -257,22 +155,22 @@ def leases(program, options):
 
 def read_beside(cluster, name, *writing):
     """Reads at each node for 20 s beside the writes. Prints the share of local reads, and returns the write rate."""
-    before = sum(node.sent("copy_request") for node in cluster.nodes)
+    before = sum(messages_sent(node, "copy_request") for node in cluster.nodes)
     writers = [wrk(node, 64, "", *writing, seconds=20) for node in cluster.nodes if writing]
     readers = [wrk(node, 4, "/key/bench", "paced", "2", seconds=20) for node in cluster.nodes]
     count = 20 * sum(result_of(run)[0] for run in readers)
     rate = sum(result_of(run)[0] for run in writers)
     # A read that is not local sends at least one such request. So does a write without a lease.
-    asked = sum(node.sent("copy_request") for node in cluster.nodes) - before
+    asked = sum(messages_sent(node, "copy_request") for node in cluster.nodes) - before
     print(f"  {name}, {rate:.0f} writes/s: at least {100 - 100 * asked / count:.3f} % of {count:.0f} reads were local")
     return rate
 
 
 def longest_writes(program, end):
     """One client writes new keys, and another node gets the signal `end`. Returns the times in ms, longest first."""
-    with Cluster(program, 3) as cluster:
+    with LocalCluster(program, 3) as cluster:
         writer, victim = random.sample(cluster.nodes, 2)
-        threading.Timer(random.uniform(1, 1.2), victim.process.send_signal, [end]).start()
+        threading.Timer(random.uniform(1, 1.2), victim.send_signal, [end]).start()
         times, until = [], time.monotonic() + 7
         while (began := time.monotonic()) < until:
             if writer.ask("PUT", f"/key/k{len(times)}", '{"value":1}')[0] != 200:
@@ -286,7 +184,7 @@ def history(program, options):
     for pair in range(options.pairs):
         rates = {}
         for keep in (0, 10)[::1 if pair % 2 else -1]:
-            with Cluster(program, 3) as cluster:
+            with LocalCluster(program, 3) as cluster:
                 node = cluster.nodes[0]
                 node.ask("POST", f"/v1/admin/history?prefix=key-&keep={keep}")
                 # The keys get full histories first, so that each measured write also removes an entry.
@@ -295,14 +193,14 @@ def history(program, options):
                 rates[keep] = result_of(wrk(node, 32, "", "put", seconds=4))[0]
         ratios.append(rates[10] / rates[0])
     print("  PUT with --keep 10, against without history:", spread(ratios))
-    with Cluster(program, 3, "--purge-after-s", "5") as cluster:
+    with LocalCluster(program, 3, "--purge-after-s", "5") as cluster:
         node, written = cluster.nodes[0], 0
         node.ask("POST", "/v1/admin/history?prefix=key&keep=10")
         for count in (11, 100_000):
             while written < count:
                 lines = [{"op": "put", "key": "key", "value": VALUE}] * min(100, count - written)
                 written += sum(line["status"] == 200 for line in random.choice(cluster.nodes).batch(lines))
-            wait_until(lambda: node.json("/v1/stats")["tombstones"] == 0, "the tombstones are purged")
+            wait_briefly(lambda: node.json("/v1/stats")["tombstones"] == 0, "the tombstones are purged")
             stats = node.json("/v1/stats")
             print(f"  one key after {count} writes and a purge: {stats['bytes']} bytes of keys and values,",
                   f"{stats['memory_bytes']} bytes in the whole table")
@@ -335,7 +233,7 @@ def write_steadily(ports, phase, is_over, results):
 
 def grow(program, options):
     names = ["3 nodes", "to 6", "6 nodes", "to 4", "4 nodes"]
-    with Cluster(program, 3, "--durability", options.durability) as cluster:
+    with LocalCluster(program, 3, "--durability", options.durability) as cluster:
         phase, is_over, results = Value("i", 0), Event(), Queue()
         Process(target=write_steadily, args=([node.port for node in cluster.nodes], phase, is_over, results),
                 daemon=True).start()
@@ -348,7 +246,7 @@ def grow(program, options):
         time.sleep(10)
         phase.value = 3
         for node in cluster.nodes[4:]:
-            wait_until(node.leave, "a node has left")
+            wait_briefly(lambda: leave(node), "a node has left")
             cluster.remove(node)
         cluster.settle()
         phase.value = 4
@@ -363,11 +261,11 @@ def grow(program, options):
         for usual in (0, 2):
             print(f"  p99 of the moves, to {names[usual]}: {p99[1] / p99[usual]:.2f} and {p99[3] / p99[usual]:.2f}")
         print(f"  {sum(not answer[2] for answer in answers)} of {len(answers)} requests failed")
-        cluster.check([f"w{answer[1]}" for answer in answers if answer[2]])
+        check(cluster, [f"w{answer[1]}" for answer in answers if answer[2]])
 
 
 def faults(program, _):
-    with Cluster(program, 5) as cluster:
+    with LocalCluster(program, 5) as cluster:
         keys = [f"k{number}" for number in range(20_000)]
         for first in range(0, len(keys), 5000):
             cluster.nodes[0].batch({"op": "put", "key": key, "value": VALUE} for key in keys[first:first + 5000])
@@ -386,11 +284,11 @@ def faults(program, _):
             leaving = random.choice(cluster.nodes) if len(cluster.nodes) > 5 else None
             step = cluster.nodes[0].json("/v1/cluster")["placement"]["step"]
             if leaving:
-                threading.Thread(target=leaving.ask_to_leave, daemon=True).start()
+                threading.Thread(target=ask_to_leave, args=[leaving], daemon=True).start()
             else:
                 cluster.add()
             witness = next(node for node in cluster.nodes if node is not leaving)
-            wait_until(lambda: witness.json("/v1/cluster")["placement"]["step"] > step, "a move has begun")
+            wait_briefly(lambda: witness.json("/v1/cluster")["placement"]["step"] > step, "a move has begun")
             time.sleep(random.uniform(0, 0.5))
             if witness.json("/v1/cluster")["placement"]["moving"]:
                 counts[strike(cluster, random.choice(cluster.nodes))] += 1
@@ -400,19 +298,18 @@ def faults(program, _):
                     cluster.remove(leaving)
                 return cluster.is_settled()
 
-            wait_until(has_settled, "the cluster has settled")
+            wait_briefly(has_settled, "the cluster has settled")
         is_over.set()
         time.sleep(5)
         print(" ", dict(counts))
-        cluster.check(keys)
+        check(cluster, keys)
 
 
 def strike(cluster, node):
     fault = random.choice(["kill", "kill", "pause", "lost disk"])
     if fault == "pause":
-        node.process.send_signal(signal.SIGSTOP)
-        time.sleep(random.choice([0.5, 2, 6]))
-        node.process.send_signal(signal.SIGCONT)
+        with node.paused():
+            time.sleep(random.choice([0.5, 2, 6]))
     elif fault == "kill":
         node.kill()
         time.sleep(random.choice([0, 0.5, 2]))
@@ -420,7 +317,7 @@ def strike(cluster, node):
     else:
         target = "/v1/admin/forget?member=" + node.json("/v1/cluster")["node_id"]
         cluster.remove(node)
-        wait_until(lambda: random.choice(cluster.nodes).ask("POST", target)[0] == 200, "the node is forgotten")
+        wait_briefly(lambda: random.choice(cluster.nodes).ask("POST", target)[0] == 200, "the node is forgotten")
     return fault
 
 

@@ -5,17 +5,13 @@ import contextlib
 import json
 import os
 import subprocess
-import sys
 import urllib.request
 from pathlib import Path
 
-from partitions import Cluster, wait_until
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/redis"))
 import resp
+from real_nodes import LOCALHOST as HOST
+from real_nodes import ROOT, take_port, wait_briefly
 
-HOST = "127.0.0.1"
 CORES = sorted(os.sched_getaffinity(0))
 SERVER_CORE, CLIENT_CORE = CORES[0], CORES[-1]
 
@@ -44,32 +40,9 @@ def output_of(*command, **options):
     return run.stdout
 
 
-def take_port():
-    Cluster.next_port += 1
-    return Cluster.next_port - 1
-
-
-def url_of(node):
-    return f"http://{HOST}:{node.port}"
-
-
 def valkey_programs():
     """Installs Valkey if it is missing, and returns the folder of its programs."""
     return Path(output_of(ROOT / ".ci/tool.sh", "valkey", "valkey-server=9.1").strip()) / "bin"
-
-
-class RedisCluster(Cluster):
-    """Gives each node its own port for the Redis protocol."""
-
-    def __init__(self, program, size, *options):
-        super().__init__(program, size)
-        self.common_options = options
-        self.ports = []
-
-    def add(self):
-        self.ports.append(take_port())
-        self.options = [*self.common_options, "--redis-port", str(self.ports[-1])]
-        super().add()
 
 
 def start_redis(stack, parent, program="redis-server"):
@@ -79,7 +52,7 @@ def start_redis(stack, parent, program="redis-server"):
     directory.mkdir()
     start(stack, program, "--bind", HOST, "--port", str(port), "--dir", directory, "--save", "",
           "--appendonly", "yes", "--appendfsync", "always")
-    wait_until(lambda: resp.ask(HOST, port, "PING"), f"{program} answers")
+    wait_briefly(lambda: resp.ask(HOST, port, "PING"), f"{program} answers")
     return port
 
 
@@ -117,17 +90,18 @@ def start_etcd(stack, directory):
               "--listen-client-urls", url, "--advertise-client-urls", url,
               "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
               "--initial-cluster", ",".join(f"{name}={peer_url}" for name, _, peer_url in members))
-    wait_until(leader, "etcd has a leader")
+    wait_briefly(leader, "etcd has a leader")
     return leader
 
 
 def start_nginx(stack, directory, body):
-    """Starts a server that answers each request with this JSON. Returns its port."""
+    """Starts a server that answers each request with this JSON. Returns its URL."""
     port, configuration = take_port(), directory / "nginx.conf"
     configuration.write_text(
         "daemon off; master_process off; pid nginx.pid; events {}\n"
         "http { access_log off; keepalive_requests 1000000000; default_type application/json;\n"
         f"server {{ listen {HOST}:{port}; return 200 '{body}'; }} }}")
     start(stack, "/usr/sbin/nginx", "-p", directory, "-e", "stderr", "-c", configuration)
-    wait_until(lambda: ask(f"http://{HOST}:{port}/"), "nginx answers")
-    return port
+    url = f"http://{HOST}:{port}"
+    wait_briefly(lambda: ask(url + "/"), "nginx answers")
+    return url

@@ -24,6 +24,7 @@ import sys
 import time
 from pathlib import Path
 
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "redis")]
 import width_channels
 import width_libraries
 import width_node

@@ -4,7 +4,8 @@
 from functools import partial
 from pathlib import Path
 
-from peer_servers import HOST, RedisCluster, output_of, start_redis
+from peer_servers import HOST, output_of, start_redis
+from real_nodes import LocalCluster
 
 # For each row: the subscribers, the size of a pipeline, and that of a message.
 ROWS = {"100 subscribers": (100, 1, 100),
@@ -17,7 +18,7 @@ ROWS = {"100 subscribers": (100, 1, 100),
 def measure(bench, stack):
     if not any(bench.wants(f"channels: {label}") for label in ROWS):
         return
-    cluster = stack.enter_context(RedisCluster(bench.options.dynakvd, 3))
+    cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 3, has_redis=True))
     redis, program = start_redis(stack, cluster.directory), cluster.directory / "fanout"
     output_of("go", "build", "-o", program, "./fanout", cwd=Path(__file__).with_name("loops"))
 
@@ -26,5 +27,5 @@ def measure(bench, stack):
         return float(output_of(program, *map(str, numbers), *(f"{HOST}:{port}" for port in ports)))
 
     for label, sizes in ROWS.items():
-        bench.compare(f"channels: {label}", partial(rate, cluster.ports, sizes),
+        bench.compare(f"channels: {label}", partial(rate, [node.redis_port for node in cluster.nodes], sizes),
                       {"Redis": partial(rate, [redis], sizes)}, group=label)

@@ -7,8 +7,9 @@ import sys
 from pathlib import Path
 
 from load_tools import http
-from partitions import VALUE, Cluster
-from peer_servers import output_of, url_of
+from partitions import VALUE
+from peer_servers import output_of
+from real_nodes import LocalCluster
 from width_rest import BODY, LARGE, LISTED, check, lines
 
 LOOPS = Path(__file__).with_name("loops")
@@ -33,8 +34,8 @@ def measure(bench, stack):
             if bench.wants((row := (f"library: {language} {label}", language, *call))[0])]
     if not rows:
         return
-    cluster = stack.enter_context(Cluster(bench.options.dynakvd, 1))
-    url, seconds = url_of(cluster.nodes[0]), bench.options.seconds
+    cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 1))
+    url, seconds = cluster.nodes[0].url, bench.options.seconds
     check(cluster.nodes[0], "POST /v1/batch",
           lines("put", ["small", *LISTED], value=VALUE) + lines("put", ["large"], value=LARGE))
     commands = {language: command_of(language, cluster.directory) for language in {row[1] for row in rows}}

@@ -6,8 +6,9 @@ import math
 import re
 
 from load_tools import timed_redis, valkey_benchmark
-from partitions import VALUE, Cluster, result_of, wrk
+from partitions import VALUE, result_of, wrk
 from peer_servers import CLIENT_CORE, SERVER_CORE, on_core, pipeline, start_nginx, start_redis, valkey_programs
+from real_nodes import LocalCluster
 from width_rest import BODY, check, lines
 from width_results import SIZE
 
@@ -20,9 +21,9 @@ def measure(bench, stack):
     programs, keys = valkey_programs(), bench.scaled(1_000_000)
     seconds = math.ceil(bench.options.seconds)  # wrk takes only whole seconds.
     with on_core(SERVER_CORE):
-        cluster = stack.enter_context(Cluster(bench.options.dynakvd, 1))
+        cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 1))
         node, redis = cluster.nodes[0], start_redis(stack, cluster.directory)
-        nginx = argparse.Namespace(port=start_nginx(stack, cluster.directory, BODY))
+        nginx = argparse.Namespace(url=start_nginx(stack, cluster.directory, BODY))
     stack.enter_context(on_core(CLIENT_CORE))
     command = ["SET", "key-__rand_int__", VALUE]
 

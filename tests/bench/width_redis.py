@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 from load_tools import timed_redis, valkey_benchmark
 from partitions import VALUE
-from peer_servers import CLIENT_CORE, SERVER_CORE, RedisCluster, on_core, pipeline, start_redis, valkey_programs
+from peer_servers import CLIENT_CORE, SERVER_CORE, on_core, pipeline, start_redis, valkey_programs
+from real_nodes import LocalCluster
 
 KEYS, COUNTERS, SMALL_COLLECTIONS, LARGE_VALUES = 400_000, 100_000, 10_000, 100
 LIMITER = ("local count = redis.call('INCR', KEYS[1]) "
@@ -108,8 +109,8 @@ def measure(bench, stack):
         return
     programs = valkey_programs()
     with on_core(SERVER_CORE):
-        cluster = stack.enter_context(RedisCluster(bench.options.dynakvd, 1))
-        ports = {"DynaKV": cluster.ports[0], "Redis": start_redis(stack, cluster.directory),
+        cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 1, has_redis=True))
+        ports = {"DynaKV": cluster.nodes[0].redis_port, "Redis": start_redis(stack, cluster.directory),
                  "Valkey": start_redis(stack, cluster.directory, programs / "valkey-server")}
     stack.enter_context(on_core(CLIENT_CORE))
     collections = [*(command for number in range(small) for command in fill_collections(f":{number:012}", 10)),

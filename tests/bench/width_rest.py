@@ -7,8 +7,9 @@ import statistics
 from typing import NamedTuple
 
 from load_tools import grpc, http, protobuf
-from partitions import VALUE, Cluster
-from peer_servers import start_etcd, url_of
+from partitions import VALUE
+from peer_servers import start_etcd
+from real_nodes import LocalCluster
 from width_results import TIME
 
 LARGE = "v" * 100_000
@@ -79,14 +80,14 @@ def check(node, request, body=None):
 def measure(bench, stack):
     if not any(bench.wants(f"rest: {row.label}") for row in ROWS + ONE_CLIENT):
         return
-    cluster = stack.enter_context(Cluster(bench.options.dynakvd, 3))
+    cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 3))
     node, directory, seconds = cluster.nodes[0], cluster.directory, bench.options.seconds
     leader = start_etcd(stack, directory)
 
     def ours(row, seconds):
         if "batch" in row.request:
             check(node, row.request, row.body)
-        return http(directory, seconds, url_of(node), row.request, row.body, row.in_flight)
+        return http(directory, seconds, node.url, row.request, row.body, row.in_flight)
 
     def etcd(call, in_flight, seconds):
         return grpc(directory, seconds, leader(), *call, in_flight)
@@ -101,7 +102,7 @@ def measure(bench, stack):
     for row in ONE_CLIENT:
         def mean_ms(row=row):
             """Takes the mean of all nodes, because an update is faster at the home of its key."""
-            return statistics.mean(1000 / http(directory, seconds, url_of(each), row.request, row.body, 1)
+            return statistics.mean(1000 / http(directory, seconds, each.url, row.request, row.body, 1)
                                    for each in cluster.nodes)
 
         bench.compare(f"rest: {row.label}", mean_ms, {"etcd": lambda: 1000 / etcd(ETCD_PUT, 1, 3 * seconds)},

@@ -9,8 +9,9 @@ import os
 import shlex
 import time
 
-from partitions import VALUE, Cluster, wait_until
-from peer_servers import HOST, output_of, start
+from partitions import VALUE
+from peer_servers import output_of, start
+from real_nodes import LocalCluster, wait_briefly
 from width_rest import check, lines
 from width_results import TIME
 
@@ -42,9 +43,9 @@ class Session:
     """A new cluster, with a folder for the files of the commands."""
 
     def __init__(self, bench, stack):
-        cluster = stack.enter_context(Cluster(bench.options.dynakvd, 3))
+        cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 3))
         self.node, self.directory, self.program = cluster.nodes[0], cluster.directory, bench.options.dynakv
-        self.address = f"{HOST}:{self.node.port}"
+        self.address = self.node.endpoint
         self.done = set()
 
     def load(self, prefix, count):
@@ -81,8 +82,8 @@ class Session:
 
         def change(text):
             check(self.node, f"PUT /key/{prefix}d1/f1", json.dumps({"value": text}))
-            wait_until(lambda: file.exists() and text in file.read_text(), "the file has changed")
-            wait_until(is_idle, "pull is idle")
+            wait_briefly(lambda: file.exists() and text in file.read_text(), "the file has changed")
+            wait_briefly(is_idle, "pull is idle")
             return processor_ms()
 
         self.load(prefix, count)

@@ -6,28 +6,18 @@ Each release adds a folder to tests/golden/nodes. Never write an existing one ag
 tests/integration/commands/tst_stored_data.py reads them.
 """
 
-import os
 import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
-import urllib.error
-import urllib.request
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from real_nodes import ADDRESSES, ISOLATED, wait_for
+from real_nodes import ADDRESSES, enter_namespaces, node_command, request, wait_for
 
 
 def status_of(address, method, path, body=None, content_type="application/json"):
-    request = urllib.request.Request(f"http://{address}{path}", body, {"Content-Type": content_type}, method=method)
-    try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as response:
-            return response.status
-    except urllib.error.HTTPError as error:
-        return error.code
-    except OSError:
-        return 0
+    return request(address, method, path, body, {"Content-Type": content_type}, timeout=30)[0]
 
 
 def fill(addresses):
@@ -50,8 +40,9 @@ def fill(addresses):
 def write(dynakvd, folder, count):
     addresses = ADDRESSES[:count]
     with tempfile.TemporaryDirectory() as work:
-        nodes = [subprocess.Popen([dynakvd, address, *(addresses if count > 1 else []), "--insecure-allow-remote",
-                                   "--data-dir", f"{work}/{address}"]) for address in addresses]
+        members = addresses if count > 1 else []
+        nodes = [subprocess.Popen(node_command(address, f"{work}/{address}", *members, program=dynakvd))
+                 for address in addresses]
         for address in addresses:
             wait_for(lambda at=address: status_of(at, "GET", "/readyz" + "?copies" * (count > 1)), 200)
         fill(addresses)
@@ -66,6 +57,5 @@ def write(dynakvd, folder, count):
 if __name__ == "__main__":
     if len(sys.argv) != 4:
         sys.exit(__doc__)
-    if os.getpid() != 1:
-        os.execvp(ISOLATED[0], [*ISOLATED, sys.executable, *sys.argv])
+    enter_namespaces()
     write(sys.argv[1], pathlib.Path(sys.argv[2]), int(sys.argv[3]))

@@ -11,7 +11,7 @@ from http.client import HTTPConnection, HTTPException
 from math import inf
 
 from checker import ABSENT, ANY, Step, first_unexplained
-from hosts import PORT
+from real_nodes import PORT
 
 UNSEEN = "unseen"  # Stands for all values whose version no client has learned.
 COUNTERS = [f"counter{number}" for number in range(5)]

@@ -9,7 +9,7 @@ import time
 from collections import Counter
 from http.client import HTTPConnection, HTTPException
 
-from hosts import PORT
+from real_nodes import PORT
 
 KEYS = [f"plain{number}" for number in range(4)]
 

@@ -17,17 +17,18 @@ from collections import Counter, defaultdict
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 from checker import ABSENT, check_examples
 from clients import COUNTERS, Client, Request, random_request, violation
-from hosts import Host, enter_namespaces, start_cluster, wait_until
 from plain import PlainClients
+from real_nodes import Node, enter_namespaces, start_cluster, wait_until
 
 CLIENTS = 8
 PLAIN_CLIENTS = 4
 BURST_S = 0.2  # All clients begin a burst at the same moment, so even few requests overlap.
 KEY_S = 1.5  # Time until the clients go on to a new key.
-SHORT_FAULTS = [Host.kill, Host.pause, Host.cut, Host.cut_partly]
-WIPES = [Host.wipe, Host.wipe_and_forget]
+SHORT_FAULTS = [Node.killed, Node.paused, Node.cut_off, Node.cut_partly]
+WIPES = [Node.wiped, Node.wiped_and_forgotten]
 
 
 class Run:
@@ -66,11 +67,12 @@ class Run:
             with self.healthy_lock:
                 host = self.healthy.pop(random.randrange(len(self.healthy)))
             start = time.monotonic()
-            fault(host, random.choice([0.1, 0.5, 1.5, 3, 7]))
+            with fault(host):
+                time.sleep(random.choice([0.1, 0.5, 1.5, 3, 7]))
             end = time.monotonic()
             host.wait_until_ready()
             if fault in WIPES:
-                wait_until(host.has_its_share, f"{host.name} has its share")
+                host.wait_for_its_share()
             self.faults.append((fault.__name__, f"{host.name} {start:.4f} {end:.4f}, ready {time.monotonic():.4f}"))
             self.healthy.append(host)
 
@@ -92,7 +94,7 @@ class Run:
         for key in {request.key for request in self.history}:
             wait_until(lambda: client.send(Request(key, "GET")).outcome == "done", f"{key} can be read")
         for host in self.hosts:
-            host.stop()
+            host.check_and_kill()
 
     def save(self, directory):
         self.history.sort(key=lambda request: request.start)
@@ -130,7 +132,7 @@ def main():
     check_examples()
     directory = Path(tempfile.mkdtemp(prefix="dynakv-histories."))
     print(f"logs, requests and faults: {directory}", flush=True)
-    hosts = [Host(number + 1, options.dynakvd.resolve(), directory) for number in range(options.nodes)]
+    hosts = [Node(directory, program=options.dynakvd.resolve()) for _ in range(options.nodes)]
     start_cluster(hosts)
     run = Run(hosts)
     try:

@@ -14,11 +14,13 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import commands
 import random_scripts
 from differences import ONE_KEY_RULE, STATED, agree, have_same_shape
+from real_nodes import enter_namespaces, start_cluster, wait_until
 from resp import Connection, Reply, to_bytes
-from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost, enter_namespaces, start_cluster, wait_until
+from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost
 
 MAX_DIFFERENCES = 20
 MAX_UNAVAILABLE = 5  # On a busy machine, a command can time out.
@@ -184,16 +186,16 @@ def main():
     random.seed(options.seed)
     directory = Path(tempfile.mkdtemp(prefix="dynakv-differential."))
     print(f"seed {options.seed}, logs: {directory}", flush=True)
-    redis = RedisHost(0, directory)
+    redis = RedisHost(directory)
     redis.start()
     settings = ["--durability", "os", *(["--redis-multi-key-transactions"] if options.multi_key else [])]
-    nodes = [DynaKVHost(n + 1, options.dynakvd, directory, *settings) for n in range(options.nodes)]
+    nodes = [DynaKVHost(options.dynakvd, directory, *settings) for _ in range(options.nodes)]
     start_cluster(nodes)
     redis.wait_until_ready()
     comparison = Comparison(redis, nodes, options.multi_key)
     comparison.run(options.commands)
     for host in redis, *nodes:
-        host.stop()
+        host.check_and_kill()
     if not comparison.judge():
         sys.exit(1)
     shutil.rmtree(directory)

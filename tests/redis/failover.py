@@ -11,7 +11,6 @@ Needs Linux, iproute2, the right to make namespaces, and the clients that run.sh
 
 import argparse
 import contextlib
-import itertools
 import json
 import os
 import re
@@ -25,9 +24,10 @@ import time
 from collections import Counter
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from real_nodes import Server, enter_namespaces, start_cluster, wait_until
 from resp import PORT, Connection
-from servers import SENTINEL_PORT, DynaKVHost, SentinelHost, enter_namespaces, start_cluster, wait_until
-from hosts import PORT as API_PORT, ip
+from servers import SENTINEL_PORT, DynaKVHost, SentinelHost
 
 HERE = Path(__file__).resolve().parent
 PROGRAMS = {"ioredis": ("node", "counter.cjs"), "node-redis": ("node", "counter.cjs"),
@@ -37,62 +37,7 @@ MORE_PROGRAMS = {"Predis": ("php", "counter.php"),
                  **{name: (sys.executable, "replay.py") for name in ["Jedis", "Lettuce", "Redisson"]}}
 WRITES = 20  # So many increments show that a client works.
 REDIS_PATIENCE_S = 30  # Some clients never leave a primary of Redis that is cut off.
-
-
-class ProtectedHost(DynaKVHost):
-    def __init__(self, number, program, directory):
-        self.secret = directory / "cluster.secret"
-        super().__init__(number, program, directory, "--cluster-secret-file", self.secret)
-
-    def dynakv(self, *arguments):
-        command = ["dynakv", *arguments, "--node", f"{self.address}:{API_PORT}", "--access-file", self.secret]
-        return subprocess.run(command, capture_output=True).returncode == 0
-
-    def wait_until_ready(self):
-        wait_until(lambda: self.check_running() or self.dynakv("health"), f"{self.name} is ready")
-
-    def has_its_share(self):
-        return self.dynakv("status", "--wait", "10s")
-
-
-def processes_of(host):
-    return [host.process, host.sentinel] if isinstance(host, SentinelHost) else [host.process]
-
-
-@contextlib.contextmanager
-def ended(host, end):
-    for process in processes_of(host):
-        end(process)
-    yield
-    for process in processes_of(host):
-        process.wait()
-    host.start()
-
-
-@contextlib.contextmanager
-def dropped(rules):
-    ip(f"rule add {rule} blackhole" for rule in rules)
-    yield
-    ip(f"rule del {rule} blackhole" for rule in rules)
-
-
-@contextlib.contextmanager
-def unplugged(host):
-    """The packets vanish behind the router. If the router refused them, a client would get an error immediately."""
-    ip([f"neigh replace {host.address} lladdr 02:00:00:00:00:01 dev {host.name}"])
-    ip(["rule add from all blackhole priority 1"], "-n", host.name)
-    yield
-    ip(["rule del priority 1"], "-n", host.name)
-    ip([f"neigh del {host.address} dev {host.name}"])
-
-
-FAULTS = {
-    "kill": lambda host: ended(host, subprocess.Popen.kill),
-    "stop": lambda host: ended(host, subprocess.Popen.terminate),
-    "cut": lambda host: dropped([f"from {source.address} to {target.address}" for other in host.others
-                                 for source, target in itertools.permutations([host, other])]),
-    "unplug": unplugged,
-}
+FAULTS = {"kill": Server.killed, "stop": Server.terminated, "cut": Server.cut_off, "unplug": Server.unplugged}
 
 
 class Client:
@@ -152,9 +97,7 @@ class Run:
         return None
 
     def wait_for_counters(self, hosts):
-        results = []
-        wait_until(lambda: results.append(self.counters(hosts)) or results[-1], "the counters can be read")
-        return results[-1]
+        return wait_until(lambda: self.counters(hosts), "the counters can be read")
 
     def strike(self, fault):
         """Prints what each client has noticed. Returns whether no acknowledged increment is lost."""
@@ -180,8 +123,7 @@ class Run:
                 client.stop()
             after = self.wait_for_counters(victim.others)
         for host in self.hosts:
-            host.wait_until_ready()
-            wait_until(host.has_its_share, f"{host.name} has its share")
+            host.wait_for_its_share()
         losses = []
         for client in clients:
             losses.append(max(len(client.successes) - (after[client.name] - before[client.name]), 0))
@@ -208,23 +150,24 @@ def main():
     os.environ["XDG_CONFIG_HOME"] = str(directory)
     setup = {"service": "mymaster", "port": PORT, "token": None, "ca": str(directory / "app.access")}
     if options.sentinel:
-        master = SentinelHost(1, directory)
-        hosts = [master, SentinelHost(2, directory, master), SentinelHost(3, directory, master)]
+        hosts = SentinelHost.make_three(directory)
         setup.update(service="main", port=SENTINEL_PORT)
     elif options.protected:
-        subprocess.check_output(["dynakv", "secret", directory / "cluster.secret"])
-        hosts = [ProtectedHost(number, options.dynakvd, directory) for number in (1, 2, 3)]
+        secret = directory / "cluster.secret"
+        subprocess.check_output(["dynakv", "secret", secret])
+        hosts = [DynaKVHost(options.dynakvd, directory, secret=secret) for _ in range(3)]
     else:
         PROGRAMS.update(MORE_PROGRAMS)
-        hosts = [DynaKVHost(number, options.dynakvd, directory) for number in (1, 2, 3)]
+        hosts = [DynaKVHost(options.dynakvd, directory) for _ in range(3)]
     start_cluster(hosts)
     if options.protected:
-        wait_until(lambda: hosts[0].dynakv("token", setup["ca"], "--write", "redis/0/"), "there is a token")
+        command = "token", setup["ca"], "--write", "redis/0/"
+        wait_until(lambda: hosts[0].dynakv(*command).returncode == 0, "there is a token")
         setup["token"] = re.search(r"Bearer (\S+)", Path(setup["ca"]).read_text())[1]
     run = Run(hosts, directory, setup)
     results = [run.strike(fault) for fault in options.faults]
     for host in hosts:
-        host.stop()
+        host.check_and_kill()
     if not all(results) and not options.sentinel:
         sys.exit(1)
     shutil.rmtree(directory)

@@ -21,12 +21,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from real_nodes import Server, enter_namespaces, start_cluster, wait_until
 from resp import Connection
-from servers import UNKNOWN, DynaKVHost, Host, SentinelHost, enter_namespaces, start_cluster, wait_until
+from servers import UNKNOWN, DynaKVHost, SentinelHost
 
 CLIENTS_PER_HOST = 2
 ROUND_S = 0.1  # All clients begin a round at the same moment, so even few requests overlap.
-FAULTS = [Host.kill, Host.cut, Host.cut_partly]
+FAULTS = [Server.killed, Server.cut_off, Server.cut_partly]
 FAULT_SECONDS = [0.5, 1.5, 3, 7, 10]
 KINDS = ["SET NX", "SET", "INCR", "GET"]
 
@@ -103,7 +105,9 @@ class Run:
             if time.monotonic() > end and len(self.faults) >= len(FAULTS):
                 return
             host, start = random.choice(self.hosts), time.monotonic()
-            fault(host, random.choice(FAULT_SECONDS))
+            duration_s = random.choice(FAULT_SECONDS)
+            with fault(host):
+                time.sleep(duration_s)
             self.faults.append((fault.__name__, host.name, start, time.monotonic()))
             host.wait_until_ready()
 
@@ -188,10 +192,9 @@ def main():
     directory = Path(tempfile.mkdtemp(prefix="dynakv-faults."))
     print(f"seed {options.seed}, logs, requests and faults: {directory}", flush=True)
     if options.sentinel:
-        master = SentinelHost(1, directory)
-        hosts = [master, SentinelHost(2, directory, master), SentinelHost(3, directory, master)]
+        hosts = SentinelHost.make_three(directory)
     else:
-        hosts = [DynaKVHost(number, options.dynakvd, directory) for number in (1, 2, 3)]
+        hosts = [DynaKVHost(options.dynakvd, directory) for _ in range(3)]
     start_cluster(hosts)
     run = Run(hosts)
     try:
@@ -201,7 +204,7 @@ def main():
             (directory / name).write_text("".join(f"{line}\n" for line in lines))
     has_passed = run.judge(options.seconds)
     for host in hosts:
-        host.stop()
+        host.check_and_kill()
     if not has_passed and not options.sentinel:
         sys.exit(1)
     shutil.rmtree(directory)

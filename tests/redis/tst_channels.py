@@ -2,26 +2,23 @@
 """Publish/subscribe and notifications on six real nodes, with the dynakvd of the PATH."""
 
 import contextlib
-import shutil
-import signal
 import sys
 import unittest
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from real_nodes import LOCALHOST, LocalCluster, wait_briefly
 from resp import Connection
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "bench"))
-from partitions import wait_until
-from peer_servers import HOST, RedisCluster
 
 
 class Channels(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(RedisCluster(Path(shutil.which("dynakvd")), 6))
+        cls.cluster = cls.enterClassContext(LocalCluster("dynakvd", 6, has_redis=True))
 
     def connect(self, node, *command):
-        connection = self.enterContext(contextlib.closing(Connection(HOST, self.cluster.ports[node], timeout=30)))
+        port = self.cluster.nodes[node].redis_port
+        connection = self.enterContext(contextlib.closing(Connection(LOCALHOST, port, timeout=30)))
         if command:
             self.assertFalse(connection.call(*command).is_error())
         return connection
@@ -64,17 +61,13 @@ class Channels(unittest.TestCase):
     def test_flood_for_a_frozen_node_costs_no_write_and_closes_its_subscriber(self):
         frozen, stalled = self.connect(5, "SUBSCRIBE", "flood"), self.connect(1, "SUBSCRIBE", "flood")
         bystander, publisher = self.connect(5, "SUBSCRIBE", "quiet"), self.connect(0)
-        process = self.cluster.nodes[5].process
-        process.send_signal(signal.SIGSTOP)
-        try:
+        with self.cluster.nodes[5].paused():
             for n in range(12):
                 publisher.pipeline([["PUBLISH", "flood", "x" * 500_000]] * 16)
                 self.assertEqual(publisher.call("SET", "beside", n).value, b"OK")
-        finally:
-            process.send_signal(signal.SIGCONT)
         for subscriber in (frozen, stalled):
             self.assertRaises(ConnectionError, self.heard, subscriber, 12 * 16)
-        wait_until(lambda: publisher.call("PUBLISH", "quiet", "on").value == 1, "the node answers again")
+        wait_briefly(lambda: publisher.call("PUBLISH", "quiet", "on").value == 1, "the node answers again")
         self.assertEqual(self.heard(bystander, 1), [b"on"])
 
 

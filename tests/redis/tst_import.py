@@ -77,8 +77,7 @@ def read_database(connection, database):
 
 class Import(real_nodes.NodeTest):
     def start_servers(self, *redis_options, node_options=()):
-        self.start("dynakvd", ADDRESSES[0], "--data-dir", "data", "--redis-port", str(PORT), "--durability", "os",
-                   "--insecure-allow-remote", "--log-level", "error", *node_options)
+        self.start_node(ADDRESSES[0], "--redis-port", str(PORT), "--durability", "os", *node_options, secret=None)
         self.start("redis-server", "--bind", REDIS, "--protected-mode", "no", "--save", "", "--databases", "32",
                    *redis_options, stdout=subprocess.DEVNULL)
         for host in NODE, REDIS:

@@ -66,8 +66,7 @@ class Upgrade(real_nodes.NodeTest):
         return subprocess.check_output([OLD_COMMAND_LINE, *arguments, *access])
 
     def start_with(self, program, address):
-        self.nodes[address] = self.start(program, address, *ADDRESSES, "--data-dir", address, "--log-level", "error",
-                                         "--cluster-secret-file", "cluster.secret")
+        self.nodes[address] = self.start_node(address, *ADDRESSES, program=program)
 
     def wait_until_whole(self):
         for address in ADDRESSES:

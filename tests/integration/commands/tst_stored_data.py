@@ -58,8 +58,7 @@ class StoredData(real_nodes.NodeTest):
                 for number, address in enumerate(ADDRESSES, 1):
                     install(GOLDEN / commit / f"node{number}.db", address)
                 written = subprocess.check_output(["dynakvd", "verify", "--json", GOLDEN / commit / "node1.db"])
-                nodes = [self.start("dynakvd", address, "--insecure-allow-remote", "--data-dir", address,
-                                    "--log-level", "error") for address in ADDRESSES]
+                nodes = [self.start_node(address, secret=None) for address in ADDRESSES]
                 try:
                     self.check_cluster(json.loads(written)["cluster_id"])
                 finally:

@@ -47,8 +47,7 @@ class MemoryLimits(real_nodes.NodeTest):
     def start_limited(self, *prefix):
         """Starts a cluster whose first node is limited, and fills about 80 of its 96 MiB for data."""
         options = *ADDRESSES, "--redis-port", "6379"
-        self.node = self.start(*prefix, "dynakvd", ADDRESSES[0], *options, "--data-dir", "limited",
-                               "--cluster-secret-file", "cluster.secret", "--log-level", "error")
+        self.node = self.start_node(ADDRESSES[0], *options, prefix=prefix)
         for address in ADDRESSES[1:]:
             self.start_node(address, *options)
         self.dynakv("status", "--wait", "2m")

@@ -71,8 +71,7 @@ class OpenCluster(ClientTests, real_nodes.NodeTest):
     def setUp(self):
         super().setUp()
         for address in ADDRESSES:
-            self.start("dynakvd", address, *ADDRESSES, "--data-dir", address, "--redis-port", str(PORT),
-                       MULTI_KEY, "--insecure-allow-remote", "--log-level", "error")
+            self.start_node(address, *ADDRESSES, "--redis-port", str(PORT), MULTI_KEY, secret=None)
         self.wait_for_servers()
 
 
