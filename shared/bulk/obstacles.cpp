@@ -24,7 +24,7 @@ Obstacles::Obstacles(const base::api::ClusterStatus &status, security::Rights ri
         m_freeBytes = qMax<qint64>(capacity->maxBytes - capacity->usedBytes, 0);
 }
 
-QByteArray Obstacles::add(const Change &change)
+QByteArray Obstacles::add(const Change &change, bool hasHistory)
 {
     if (!m_rights.mayWrite(change.key))
         return "the token may not write it";
@@ -34,8 +34,8 @@ QByteArray Obstacles::add(const Change &change)
         return "its value has " + base::api::countText(change.after->bytes.size(), "byte") +
                ", and the limit of the nodes is " + base::api::sizeText(m_valueBytesMax) +
                " (--max-value-bytes)";
-    m_neededBytes +=
-        estimateMemory(change.key, change.after) - estimateMemory(change.key, change.before);
+    m_neededBytes += (hasHistory ? 2 : 1) * estimateMemory(change.key, change.after) -
+                     estimateMemory(change.key, change.before);
     return {};
 }
 

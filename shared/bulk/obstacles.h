@@ -15,7 +15,8 @@ public:
 
     /// Notes that \a change will be written. Returns why a node would refuse it, as a clause. Empty
     /// if it would not.
-    QByteArray add(const Change &change);
+    /// With \a hasHistory, the new value is stored twice, and the old one stays in the history.
+    QByteArray add(const Change &change, bool hasHistory = false);
 
     /// Returns an estimate of the memory that the changes so far add. Deletes come last, so their
     /// memory does not help.

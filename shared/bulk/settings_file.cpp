@@ -47,9 +47,12 @@ base::Result<void> addAssignments(const base::Result<Assignments> &assignments, 
     if (assignments->size() > kSettingsMax)
         return {base::ErrorCode::Invalid, "it has more than 100,000 settings"};
     for (const auto &[name, value] : *assignments) {
-        const QByteArray bytes = value.toUtf8();
-        settings.values[name.toUtf8()] =
-            bytes == bytes.trimmed() ? valueOfFile(bytes) : exactValueOf(bytes);
+        const QByteArray bytes = value.text.toUtf8();
+        const bool isText = value.isQuoted || bytes != bytes.trimmed();
+        settings.values[name.toUtf8()] = isText ? exactValueOf(bytes) : valueOfFile(bytes);
+        if (!isText && bytes != "false" && bytes.toLower() == "false")
+            settings.remarks +=
+                name.toUtf8() + " is the text " + bytes + "; write false for a flag";
     }
     return {};
 }

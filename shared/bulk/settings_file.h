@@ -31,8 +31,13 @@ Source settingsSource(Settings settings, const QByteArray &prefix);
 
 /// Converts one YAML document, and adds to \a remarks.
 base::Result<QByteArray> jsonOfYaml(const QByteArray &text, QByteArrayList &remarks);
+struct AssignedValue
+{
+    QString text = {};
+    bool isQuoted = false;
+};
 /// The last line for a name counts.
-using Assignments = std::map<QString, QString>;
+using Assignments = std::map<QString, AssignedValue>;
 base::Result<Assignments> readEnv(const QString &text);
 base::Result<Assignments> readProperties(const QString &text);
 

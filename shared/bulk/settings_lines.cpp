@@ -41,8 +41,8 @@ public:
     base::Result<Assignments> read();
 
 private:
-    base::Result<QString> readValue();
-    base::Result<QString> resolved(QStringView value, QChar quote);
+    base::Result<AssignedValue> readValue();
+    base::Result<AssignedValue> resolved(QStringView value, QChar quote);
     /// Returns the rest of the current line, and goes to the next.
     QStringView takeLine();
 
@@ -79,7 +79,7 @@ base::Result<Assignments> EnvReader::read()
     return std::move(m_values);
 }
 
-base::Result<QString> EnvReader::readValue()
+base::Result<AssignedValue> EnvReader::readValue()
 {
     static const QRegularExpression comment(QStringLiteral(R"([ \t]#.*)"));
     qsizetype open = m_at;
@@ -100,7 +100,7 @@ base::Result<QString> EnvReader::readValue()
 }
 
 /// Replaces the escapes and the references in \a value, which was between two of \a quote.
-base::Result<QString> EnvReader::resolved(QStringView value, QChar quote)
+base::Result<AssignedValue> EnvReader::resolved(QStringView value, QChar quote)
 {
     const QStringView escapes = quote == u'"' ? u"nrt\\\"$" : quote == u'\'' ? u"'" : u"";
     QString result;
@@ -115,16 +115,16 @@ base::Result<QString> EnvReader::resolved(QStringView value, QChar quote)
                 return {base::ErrorCode::Invalid,
                         "${...} can only name a setting of an earlier line; put the value in "
                         "single quotes to keep it as it is"};
-            m_repeated += found->second.size();
+            m_repeated += found->second.text.size();
             if (m_repeated > base::limits::kValueBytesMax)
                 return {base::ErrorCode::Invalid, "${...} repeats more than 16 MiB"};
-            result += found->second;
+            result += found->second.text;
             i = end;
         } else {
             result += value[i];
         }
     }
-    return result;
+    return AssignedValue{result, !quote.isNull()};
 }
 
 QStringView withoutIndent(QStringView text)
@@ -165,7 +165,7 @@ bool addProperty(QStringView line, Assignments &values)
     const auto name = propertyText(line.left(end));
     const auto value = propertyText(rest);
     if (name && value)
-        values[*name] = *value;
+        values[*name] = {*value};
     return name && value;
 }
 

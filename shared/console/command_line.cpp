@@ -96,11 +96,12 @@ bool has(const Settings &settings, QByteArrayView name)
 /// Assigns the arguments without `--name` to the options that they stand for. Those that were given
 /// as `--name VALUE` are not free any more.
 Result<void> addWords(const Command &command, const std::vector<QByteArray> &words,
-                      Settings &settings)
+                      qsizetype beforeDashes, Settings &settings)
 {
     for (const QByteArray &word : words) {
-        const auto option = std::ranges::find_if(command.options, [&settings](const Option &each) {
-            return each.form == Option::Words ||
+        const bool isBefore = beforeDashes-- > 0;
+        const auto option = std::ranges::find_if(command.options, [&](const Option &each) {
+            return each.form == Option::Words || (isBefore && each.repeatsBeforeDashes) ||
                    (each.form == Option::Word && !has(settings, each.name));
         });
         if (option == command.options.end())
@@ -236,10 +237,12 @@ Result<CommandLine> readArguments(const Command &command, std::span<const QByteA
 
     CommandLine line;
     std::vector<QByteArray> words;
+    qsizetype beforeDashes = 0;
     while (!arguments.empty()) {
         const QByteArray &argument = arguments.front();
         arguments = arguments.subspan(1);
         if (argument == "--") {
+            beforeDashes = std::ssize(words);
             words.insert(words.end(), arguments.begin(), arguments.end());
             break;
         }
@@ -258,7 +261,7 @@ Result<CommandLine> readArguments(const Command &command, std::span<const QByteA
             return {ErrorCode::Invalid, setting->origin + " is given twice; remove one"};
         line.settings.push_back(std::move(*setting));
     }
-    if (auto added = addWords(command, words, line.settings); !added)
+    if (auto added = addWords(command, words, beforeDashes, line.settings); !added)
         return added.error();
     for (const Option &option : command.options) {
         if (option.isRequired && !line.has(option.name))

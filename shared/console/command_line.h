@@ -31,8 +31,9 @@ struct Option
     Store store = {};
     bool isRequired = false;
     bool canBeEmpty = false;
-    QByteArray value = {}; ///< The name of the value in the help, for example `FILE`.
-    QByteArray help = {};  ///< What the option does, for the help.
+    bool repeatsBeforeDashes = false; ///< A `Word` that takes all words before a `--`.
+    QByteArray value = {};            ///< The name of the value in the help, for example `FILE`.
+    QByteArray help = {};             ///< What the option does, for the help.
     /// The value if no source sets one, as a user would write it. See defaultsOf().
     QByteArray defaultValue = {};
 

@@ -231,22 +231,36 @@ OtherRecord readConsul(MemberReader &reader)
             .hasFlags = flags != 0 && !isLock};
 }
 
-/// Adds the keys below a \a node of etcd's API v2 to \a records.
-base::Result<void> addEtcdNodes(const JsonMember &node, std::vector<OtherRecord> &records)
+/// Adds the keys below a \a node of etcd's API v2 to \a records. They expire with their folder.
+base::Result<void> addEtcdNodes(const JsonMember &node, bool expires,
+                                std::vector<OtherRecord> &records)
 {
+    MemberReader reader(node.parts);
+    expires |= reader.has("ttl");
     if (const JsonMember *const children = text::findMember(node.parts, "nodes")) {
         for (const JsonMember &child : children->parts) {
-            if (auto added = addEtcdNodes(child, records); !added)
+            if (auto added = addEtcdNodes(child, expires, records); !added)
                 return added;
         }
     }
-    MemberReader reader(node.parts);
     if (reader.has("dir"))
         return {};
     records.push_back(
         {.record = untypedRecord(reader.text("key"), reader.text("value")),
-         .whyLeftOut = reader.has("ttl") ? "it has a TTL in etcd, which its owner renews" : ""});
+         .whyLeftOut = expires ? "it has a TTL in etcd, which its owner renews" : ""});
     return reader.ok() ? Result<void>() : reader.error();
+}
+
+/// Whether \a node has folders, and shows the content of none of them.
+bool isOneLevel(const JsonMember &node)
+{
+    const JsonMember *const children = text::findMember(node.parts, "nodes");
+    const auto anyHas = [children](QByteArrayView name) {
+        return std::ranges::any_of(children->parts, [name](const JsonMember &child) {
+            return text::findMember(child.parts, name) != nullptr;
+        });
+    };
+    return children != nullptr && anyHas("dir") && !anyHas("nodes");
 }
 
 Result<std::vector<OtherRecord>> readEtcdTree(QByteArrayView object)
@@ -254,8 +268,12 @@ Result<std::vector<OtherRecord>> readEtcdTree(QByteArrayView object)
     const auto members = text::parseJsonObject(object, text::kJsonDepthMax);
     if (!members)
         return invalid(members.error().message);
+    const JsonMember &root = *text::findMember(*members, "node");
+    if (isOneLevel(root))
+        return invalid("it lacks the keys of its folders; add ?recursive=true, or delete the "
+                       "folders if all are empty");
     std::vector<OtherRecord> records;
-    if (const auto added = addEtcdNodes(*text::findMember(*members, "node"), records); !added)
+    if (const auto added = addEtcdNodes(root, false, records); !added)
         return added.error();
     return records;
 }

@@ -6,7 +6,6 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/plan_output.h"
-#include "shared/bulk/file_value.h"
 #include "shared/bulk/folder_source.h"
 #include "shared/bulk/settings_file.h"
 
@@ -35,9 +34,9 @@ base::Result<bulk::SettingsFormat> parseSettingsFormat(const QByteArray &text)
     return {base::ErrorCode::Invalid, "the format is json, yaml, env or properties"};
 }
 
-/// Makes the keys equal to \a source. The keys that \a ignored covers are not pruned.
+/// Makes the keys equal to \a source. The keys for whose paths \a isSpared is true are not pruned.
 ExitCode deploy(Session &session, const ApplyOptions &options, bulk::Source source,
-                const bulk::IgnoreRules &ignored = {})
+                const std::function<bool(const QByteArray &)> &isSpared)
 {
     bool hasBadFile = false;
     const auto read = [&](const client::Callback<bulk::Page> &done) {
@@ -51,9 +50,7 @@ ExitCode deploy(Session &session, const ApplyOptions &options, bulk::Source sour
             printNote("skipped " + change.key + ": it is " + kindOf(*change.before));
             return true;
         }
-        const QByteArray path = change.key.mid(options.prefix.size());
-        return !change.after &&
-               (bulk::isHiddenPath(path) || ignored.covers(QString::fromUtf8(path)));
+        return !change.after && isSpared(change.key.mid(options.prefix.size()));
     };
     PlanOptions planOptions = options.plan;
     planOptions.written = [&](const std::vector<bulk::Change> &changes) {
@@ -87,7 +84,10 @@ ExitCode applyFolder(Session &session, const ApplyOptions &options)
     for (const QString &pattern : options.asText)
         asText.add({}, pattern);
     return deploy(session, options, bulk::folderSource(*listing, options.prefix, asText, printNote),
-                  listing->ignored);
+                  [&listing](const QByteArray &path) {
+                      return bulk::isHiddenPath(path) ||
+                             listing->ignored.covers(QString::fromUtf8(path));
+                  });
 }
 
 ExitCode applyFile(Session &session, const ApplyOptions &options)
@@ -101,7 +101,7 @@ ExitCode applyFile(Session &session, const ApplyOptions &options)
         return fail(ExitCode::Usage, "the name of " + name +
                                          " does not tell its format; add "
                                          "--format with json, yaml, env or properties");
-    const auto bytes = bulk::readValueFile(options.source);
+    const auto bytes = readWhole(options.source);
     if (!bytes)
         return fail(bytes.error());
     auto settings = bulk::readSettings(*bytes, *format);
@@ -112,7 +112,8 @@ ExitCode applyFile(Session &session, const ApplyOptions &options)
         return fail(ExitCode::NotFound, name + " has no settings, so nothing was changed");
     for (const QByteArray &remark : settings->remarks)
         printNote(name + ": " + remark);
-    return deploy(session, options, bulk::settingsSource(*std::move(settings), options.prefix));
+    return deploy(session, options, bulk::settingsSource(*std::move(settings), options.prefix),
+                  [](const QByteArray &) { return false; });
 }
 
 } // namespace
@@ -136,7 +137,8 @@ Command applyCommand()
                      .form = Option::Word,
                      .store = into(options->source, console::asPath),
                      .isRequired = true,
-                     .help = "the folder with the files, or one file of settings"},
+                     .help =
+                         "the folder with the files, or one file of settings; - is standard input"},
                     folderOption(options->prefix),
                     dryRunOption(options->plan.isDryRun),
                     toggle("prune", options->prunes, "also delete the keys that the source lacks"),
@@ -156,8 +158,9 @@ Command applyCommand()
                      {"apply settings.yaml shop/", "make a key of each setting"}},
         .synonyms = {"push", "deploy"},
         .run = [options](Session &session) {
-            return QFileInfo(options->source).isFile() ? applyFile(session, *options)
-                                                       : applyFolder(session, *options);
+            const QFileInfo source(options->source);
+            const bool isFile = options->source == u"-" || (source.exists() && !source.isDir());
+            return isFile ? applyFile(session, *options) : applyFolder(session, *options);
         }};
 }
 

@@ -47,7 +47,8 @@ bool choosesCode(const QByteArray &variable)
 
 struct ExecOptions
 {
-    QByteArray firstPrefix = {};
+    QByteArray lastPrefix = {};
+    QByteArrayList prefixes = {};
     std::shared_ptr<QStringList> words = std::make_shared<QStringList>();
     QByteArray namePrefix = {};
     std::vector<QByteArray> allowed = {};
@@ -91,13 +92,8 @@ std::optional<ExitCode> setVariables(const ExecOptions &options, const QByteArra
 
 ExitCode runExec(Session &session, const ExecOptions &options)
 {
-    // The name of a program never ends like a prefix.
-    QByteArrayList prefixes{options.firstPrefix};
-    QStringList words = *options.words;
-    while (!words.isEmpty() && (words.first().endsWith(u'/') || words.first().endsWith(u':')))
-        prefixes += words.takeFirst().toUtf8();
-    if (words.isEmpty())
-        return fail(ExitCode::Usage, "COMMAND is missing; write it after --");
+    const QByteArrayList &prefixes = options.prefixes;
+    const QStringList &words = *options.words;
     Variables variables;
     QByteArrayList empty;
     for (const QByteArray &prefix : prefixes) {
@@ -126,6 +122,13 @@ Command execCommand()
 {
     const auto options = std::make_shared<ExecOptions>();
     const auto asVariable = [](const QByteArray &text) { return base::Result(variableOf(text)); };
+    Option prefixes = folderOption(options->lastPrefix);
+    prefixes.repeatsBeforeDashes = true;
+    prefixes.store = [options, storeOne = prefixes.store](const QByteArray &text) {
+        const auto stored = storeOne(text);
+        options->prefixes += options->lastPrefix;
+        return stored;
+    };
     return {
         .name = "exec",
         .summary = "run a program with the keys of a prefix as environment variables",
@@ -136,7 +139,7 @@ Command execCommand()
             "are dropped. A later prefix\nwins over an earlier one, and both over the "
             "environment. A key is skipped if its variable chooses\nwhich code runs, such as "
             "PATH or LD_PRELOAD. Signals and the exit code are those of the program.",
-        .options = {folderOption(options->firstPrefix),
+        .options = {prefixes,
                     option("name-prefix", "TEXT", into(options->namePrefix, console::asBytes),
                            "begin the name of each variable with TEXT, such as SHOP_"),
                     {.name = "allow",

@@ -54,13 +54,22 @@ QFileDevice::Permissions executable(QFileDevice::Permissions mode)
     return mode | QFileDevice::Permissions::fromInt(readers.toInt() >> 2);
 }
 
+bool removeIfWithoutFiles(const QString &folder)
+{
+    const QStringList inner =
+        QDir(folder).entryList(QDir::Dirs | QDir::NoDotAndDotDot | QDir::NoSymLinks);
+    return std::ranges::all_of(
+               inner, [&](auto &name) { return removeIfWithoutFiles(folder + u'/' + name); }) &&
+           QDir().rmdir(folder);
+}
+
 /// Writes the draft of \a file. Returns why it could not, or nothing.
 QByteArray writeDraft(const NewFile &file, std::optional<QFileDevice::Permissions> mode, bool syncs)
 {
     constexpr auto kNew = QIODevice::WriteOnly | QIODevice::NewOnly | QIODevice::Unbuffered;
-    const QFileInfo model(file.model);
-    if (model.isDir())
+    if (QFileInfo(file.path).isDir() && !removeIfWithoutFiles(file.path))
         return "a folder has this name";
+    const QFileInfo model(file.model);
     QFile draft(draftOf(file.path));
     const auto open = [&] {
         return mode || model.exists() ? draft.open(kNew, QFile::ReadOwner | QFile::WriteOwner)

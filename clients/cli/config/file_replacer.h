@@ -20,9 +20,9 @@ struct NewFile
     bool isExecutable = false; ///< All who may read it may also execute it.
 };
 
-/// Replaces each of the \a files atomically, and creates its folder. All of them are on the disk
-/// before the first gets its name. A file without a model gets \a mode, or else the default of the
-/// system. Returns why some were not replaced, by their indexes.
+/// Replaces each of the \a files atomically, and creates its folder. A folder without files gives
+/// way. All of them are on the disk before the first gets its name. A file without a model gets \a
+/// mode, or else the default of the system. Returns why some were not replaced, by their indexes.
 std::map<std::size_t, QByteArray> replaceFiles(const std::vector<NewFile> &files,
                                                std::optional<QFileDevice::Permissions> mode);
 /// The same, but returns the first fault.

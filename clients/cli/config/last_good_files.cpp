@@ -70,7 +70,7 @@ base::Result<void> LastGoodFiles::restore(const std::function<bool(const QString
         if (QFile::exists(copyOf(line))) {
             if (const auto added = addCopy(copyOf(line), file, files); !added)
                 return added;
-        } else if (QFileInfo(file).isFile() && !removeWithFolders(m_root, paths[line])) {
+        } else if (QFileInfo(file).isFile() && !QFile::remove(file)) {
             return {base::ErrorCode::Denied, "cannot delete " + file.toUtf8()};
         }
     }
@@ -86,17 +86,6 @@ void LastGoodFiles::discard() const
         return;
     QFile::remove(index());
     QDir(m_copies).removeRecursively();
-}
-
-bool removeWithFolders(const QString &root, QString path)
-{
-    if (!QFile::remove(root + u'/' + path))
-        return false;
-    while (path.contains(u'/')) {
-        path.truncate(path.lastIndexOf(u'/'));
-        QDir().rmdir(root + u'/' + path);
-    }
-    return true;
 }
 
 } // namespace dynakv::cli

@@ -36,7 +36,4 @@ private:
     const QString m_copies;
 };
 
-/// Deletes the file \a path below \a root, and the folders that are empty without it.
-bool removeWithFolders(const QString &root, QString path);
-
 } // namespace dynakv::cli

@@ -209,7 +209,7 @@ base::Result<void> PulledFolder::saveLastGood(const Work &work) const
 void PulledFolder::removeUnwanted(Work &work)
 {
     for (const QByteArray &path : work.unwanted) {
-        if (removeWithFolders(m_folder.path(), QString::fromUtf8(path)))
+        if (QFile::remove(fileAt(path)))
             work.outcome.deleted += static_cast<qint64>(m_own.erase(path));
         else
             work.outcome.faults[path] = "cannot delete " + fileAt(path).toUtf8();

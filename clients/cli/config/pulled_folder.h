@@ -39,7 +39,8 @@ public:
     PulledFolder(const QString &path, const QByteArray &prefix, Options options);
 
     /// Writes the \a files that differ, each one atomically. Deletes the files that an earlier call
-    /// has written, and that are no longer wanted. Fails if the folder or its list cannot be used.
+    /// has written, and that are no longer wanted. Their folders stay, because an operator may have
+    /// set their rights. Fails if the folder or its list cannot be used.
     /// With \a only, which needs isKnown(), it deletes none but these.
     base::Result<Outcome> update(const Files &files, const std::optional<Paths> &only = {});
     void confirm() const { m_lastGood.discard(); }

@@ -25,9 +25,10 @@ base::Result<RedisUrl> parseRedisUrl(const QByteArray &text, const QByteArray &d
         return invalid;
     RedisUrl result{.usesTls = scheme == "rediss" || scheme == "valkeys"};
 
-    // People paste passwords without escaping them, so the last `@` ends the password.
+    // People paste passwords without escaping them, so the last `@` before the query ends it.
     const QByteArray rest = text.sliced(text.indexOf("//") + 2);
-    const qsizetype at = rest.lastIndexOf('@', rest.indexOf("password="));
+    static const QRegularExpression query(QStringLiteral(R"(\?\w+=)"));
+    const qsizetype at = rest.lastIndexOf('@', QString::fromLatin1(rest).indexOf(query));
     const QByteArray login = rest.first(qMax<qsizetype>(at, 0));
     const qsizetype colon = login.indexOf(':');
     result.user = QByteArray::fromPercentEncoding(colon < 0 ? login : login.first(colon));

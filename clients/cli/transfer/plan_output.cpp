@@ -6,6 +6,7 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "shared/client/result_reader.h"
+#include "shared/client/selection_reader.h"
 
 #include <QEventLoop>
 
@@ -67,12 +68,10 @@ ExitCode writeChanges(Session &session, std::vector<bulk::Change> changes)
     return print("Changed " + countText(done, "key") + ".\n");
 }
 
-/// Whether a node refuses to store \a key, because its history entries would have too long a name.
-bool isTooLongForHistory(Session &session, const QByteArray &key)
+/// Whether history is on for keys that begin with \a prefix.
+bool hasHistory(Session &session, const QByteArray &prefix)
 {
-    if (key.size() <= base::limits::kHistoryKeyBytesMax)
-        return false;
-    const client::HistoryQuery query{key.first(base::limits::kHistoryKeyBytesMax)};
+    const client::HistoryQuery query{prefix.left(base::limits::kHistoryKeyBytesMax)};
     const auto page =
         client::resultOf(session.ask(client::historyRequest(query)), client::readHistoryPage);
     return page.ok() && page.value->keep > 0;
@@ -85,11 +84,15 @@ bool showChanges(Session &session, const base::api::ClusterStatus &status,
 {
     bulk::Obstacles obstacles(status, *session.rights());
     QByteArrayList refusals;
+    const bool keepsVersions =
+        !changes.empty() &&
+        hasHistory(session, client::commonPrefix(changes.front().key, changes.back().key));
     for (const bulk::Change &change : changes) {
-        QByteArray why = obstacles.add(change);
+        QByteArray why = obstacles.add(change, keepsVersions);
         if (why.isEmpty() || !session.rights()->mayWrite(change.key))
             print(changeText(change));
-        if (change.after && isTooLongForHistory(session, change.key))
+        if (change.after && change.key.size() > base::limits::kHistoryKeyBytesMax &&
+            hasHistory(session, change.key))
             why = "a key with a history has at most 950 bytes";
         if (!why.isEmpty())
             refusals += change.key + " would be refused: " + why;

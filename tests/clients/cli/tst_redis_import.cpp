@@ -98,6 +98,7 @@ void TestRedisImport::urlIsParsed_data()
     row("redis://ada@host/", "secret", "ada|secret|host:6379|-1");
     row("valkeys://:a@host?ssl_cert_reqs=none&db=2", "", "|a|host:6379|2");
     row("REDIS://host/1?username=ada&password=a%26b@c", "", "ada|a&b@c|host:6379|1");
+    row("redis://host?client_name=a@b", "", "||host:6379|-1");
     row("redis://word@host", "", "|word|host:6379|-1");
     row("redis://ada:a%20b@/:#@host", "secret", "ada|a b@/:#|host:6379|-1");
 }

@@ -79,7 +79,7 @@ class RealConfiguration(basics.CommandTest):
         self.dynakv("history", "--keep", "2", "c/")
         cases = {"--max-value-bytes": {"b": "x" * (2 << 20)}, "950 bytes": {"/".join(["n" * 240] * 4): "1"},
                  "1024 bytes": {"/".join(["n" * 240] * 5): "1"},
-                 "of memory": {f"f{number}": b"\xff" * 1_000_000 for number in range(40)}}
+                 "of memory": {f"f{number}": b"\xff" * 1_000_000 for number in range(20)}}
         for number, (cause, files) in enumerate(cases.items()):
             write({"a": "1"} | files, str(number))
             for option in "--dry-run", "--yes":
@@ -118,6 +118,16 @@ class RealConfiguration(basics.CommandTest):
         self.expect(0, "pull", "c/", "out", "--overwrite")
         self.assertEqual({name: mode_of(f"out/{name}") for name in read("out")},
                          {"foreign": 0o644, "equal": 0o664, "run": 0o700, "new": 0o640})
+
+    def test_folder_keeps_its_mode_when_all_its_files_change(self):
+        self.dynakv("put", "c/tls/old", "1")
+        self.expect(0, "pull", "c/", "out")
+        os.chmod("out/tls", 0o750)
+        self.dynakv("delete", "c/tls/old")
+        self.dynakv("put", "c/tls/new", "2")
+        for code, check in (1, "false"), (0, "true"):
+            self.expect(code, "pull", "c/", "out", "--check", check)
+            self.assertEqual(mode_of("out/tls"), 0o750)
 
     def test_failed_or_killed_check_brings_the_good_files_back(self):
         write({"a": "good", "gone": "good"}, "s")
@@ -168,6 +178,7 @@ class RealConfiguration(basics.CommandTest):
         layered = variables("common/", "shop/", "host7/")
         self.assertLessEqual({"DB_HOST=b", "DB_PORT=1", "LD_SDK_KEY=k", "PATH=" + os.environ["PATH"]}, set(layered))
         self.assertNotIn("LD_PRELOAD=x.so", layered)
+        self.assertIn("must end with /", self.expect(2, "exec", "common/", "test", "--", "true"))
         self.assertIn("DB_HOST=a", variables("shop/", "common/"))
         self.assertIn("SHOP_PATH=/shop", variables("shop/", "--name-prefix", "shop_"))
         self.assertIn("PATH=/shop", variables("shop/", "--allow", "PATH"))

@@ -57,7 +57,7 @@ private Q_SLOTS:
                R"(A="007" B="two words" C="a#b" D="" E="null" F="")");
         addRow(".env.local",
                "A=\"x\\n\\\"y\\q\" # c\nB='${A} \\n \\''\nC=\"1\n2\"\nD=\"true\"\nE=\" 1\"",
-               R"(A="x\n\"y\\q" B="${A} \\n '" C="1\n2" D=true E=" 1")");
+               R"(A="x\n\"y\\q" B="${A} \\n '" C="1\n2" D="true" E=" 1")");
         addRow("prod.env", "A=shop\nB=\"${A}-1\"\nC=pa$word\nD=\"\\${A}\"",
                R"(A="shop" B="shop-1" C="pa$word" D="${A}")");
         addRow("a.properties",
@@ -118,6 +118,7 @@ private Q_SLOTS:
         const auto settings = bulk::readSettings("on: 'no'\nb: Off", Format::Yaml);
         QCOMPARE(settings->remarks.size(), 1);
         QVERIFY(settings->remarks.first().startsWith("line 2: Off"));
+        QCOMPARE(bulk::readSettings("A=False\nB=false", Format::Env)->remarks.size(), 1);
     }
 };
 

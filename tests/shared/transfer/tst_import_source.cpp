@@ -148,6 +148,9 @@ void TestImportSource::errorsNameTheLine_data()
     row("blank", "\n\n", "line 3: the file is empty");
     row("no JSON", "a=1\n", "line 1: there is text that is not");
     row("text after a record", good + "hello", "line 3: there is text that is not");
+    row("one level of etcd",
+        R"({"action":"get","node":{"dir":true,"nodes":[{"key":"/a","dir":true}]}})",
+        "line 1: it lacks the keys of its folders");
     row("UTF-16 without a mark", QByteArray("\0{\0\"", 4), "line 1: this is not JSON in UTF-8");
     row("an open string", good + "{\"key\":\"b}\n" + good, "line 3: a string is not closed");
     row("an open object", good + "{\"key\":\"b\"\n" + good, "line 3: it is incomplete");
