@@ -29,7 +29,7 @@ else()
             $<$<CONFIG:Release>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-clash-protection>)
         target_link_options(dynakv_options INTERFACE $<$<CONFIG:Release>:-Wl,-z,relro,-z,now>)
     endif()
-    # g++ 12 reports false uninitialised reads for a moved std::variant, at -O3 and with the thread
+    # g++ reports false uninitialised reads for a moved std::variant, at -O3 and with the thread
     # sanitizer. Debug builds and clang keep the warning, and the address sanitizer finds real errors.
     if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND DYNAKV_SANITIZE)
         target_compile_options(dynakv_options INTERFACE -Wno-maybe-uninitialized)

@@ -6,7 +6,6 @@
 #include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
 
-#include <QDateTime>
 #include <QJsonArray>
 
 #include <algorithm>
@@ -148,7 +147,7 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     member.partitionsEqual = reader.optionalInteger("partitions_equal");
     member.comparedMs = reader.optionalTimestamp("compared_at");
     member.holdsPurgeBack = reader.optionalFlag("holds_purge_back");
-    member.partitions = reader.optionalInteger("partitions").value_or(0);
+    member.partitions = reader.integer("partitions");
     member.zone = reader.optionalText("zone");
     member.isGivingAway = reader.optionalFlag("giving_away");
     member.holdsMovesBack = reader.optionalFlag("holds_moves_back");
@@ -302,8 +301,7 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
     ClusterStatus status;
     status.clusterId = reader.text("cluster_id");
     status.nodeId = reader.text("node_id");
-    // A node of an earlier version does not say it.
-    status.timeMs = reader.optionalTimestamp("time").value_or(QDateTime::currentMSecsSinceEpoch());
+    status.timeMs = reader.timestamp("time");
     status.state = reader.text("state");
     status.detail = reader.optionalText("detail");
     status.takesWrites = reader.optionalFlag("takes_writes");
@@ -313,12 +311,10 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
     const QJsonArray members = reader.array("members");
     if (!reader.ok())
         return reader.error();
-    if (const QJsonValue value = object.value(QLatin1String("placement")); !value.isUndefined()) {
-        const auto placement = placementFromJson(value.toObject());
-        if (!placement)
-            return placement.error();
-        status.placement = *placement;
-    }
+    const auto placement = placementFromJson(object.value(QLatin1String("placement")).toObject());
+    if (!placement)
+        return placement.error();
+    status.placement = *placement;
     if (const QJsonValue groups = object.value(QLatin1String("groups")); groups.isArray())
         status.groups = groupsFromJson(groups.toArray());
     if (status.groups && !status.groups->isEmpty() && status.groups->size() != kPartitions)
