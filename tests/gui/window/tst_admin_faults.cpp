@@ -2,6 +2,7 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/models/member_model.h"
 #include "admin-gui/values/value_editor.h"
+#include "admin-gui/views/value_panel.h"
 #include "admin-gui/widgets/pill.h"
 #include "admin-gui/widgets/text_label.h"
 #include "admin-gui/widgets/tokens.h"
@@ -134,8 +135,11 @@ void AdminFaultsTest::valueWrittenDuringQuestionIsNotDeleted()
     open("a");
     const QSignalSpy messages(m_driver->window().statusBar(), &QStatusBar::messageChanged);
     m_driver->press("deleteButton");
+    const QSignalSpy outdated(
+        &m_driver->window().findChild<dynakv::admin::ValuePanel *>()->document(),
+        &dynakv::admin::KeyDocument::outdated);
     write("a", "2");
-    QTest::qWait(500); // Time for the new value to be loaded behind the question by mistake.
+    VERIFY_SOON(!outdated.isEmpty()); // The new value must not be loaded behind the question.
     QVERIFY(m_driver->answer(0));
     VERIFY_SOON(messages.contains(QVariantList{QStringLiteral("The key was not deleted")}));
     QCOMPARE(rest().value("a?r=all"), "2");
