@@ -10,10 +10,11 @@ namespace {
 /// Returns the round trip that a heartbeat shows, or nothing if its numbers cannot be true.
 std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
 {
-    if (heartbeat.echoMs <= 0 || heartbeat.echoMs > nowMs || heartbeat.echoHeldMs < 0 ||
-        heartbeat.echoHeldMs > nowMs - heartbeat.echoMs)
+    if (heartbeat.timing.echoMs <= 0 || heartbeat.timing.echoMs > nowMs ||
+        heartbeat.timing.echoHeldMs < 0 ||
+        heartbeat.timing.echoHeldMs > nowMs - heartbeat.timing.echoMs)
         return std::nullopt;
-    return nowMs - heartbeat.echoMs - heartbeat.echoHeldMs;
+    return nowMs - heartbeat.timing.echoMs - heartbeat.timing.echoHeldMs;
 }
 
 } // namespace
@@ -51,16 +52,16 @@ void Clocks::heard(Link &link, const Heartbeat &heartbeat, bool isFirst, const T
     const auto rttMs = roundTripOf(heartbeat, turn.now.monoMs);
     if (rttMs)
         link.noteRoundTrip(*rttMs, turn.now.monoMs - link.peerSentAtMs);
-    link.peerSentMs = heartbeat.sentMs;
+    link.peerSentMs = heartbeat.timing.sentMs;
     link.peerSentAtMs = turn.now.monoMs;
-    const qint64 wallMs = std::clamp<qint64>(heartbeat.wallMs, 0, qint64{1} << 48);
+    const qint64 wallMs = std::clamp<qint64>(heartbeat.clocks.wallMs, 0, qint64{1} << 48);
     link.noteClock(wallMs + rttMs.value_or(0) / 2 - turn.now.wallMs,
                    rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, turn.now.monoMs);
     // Until the next tick, values would expire by a time that is known to be wrong.
     if (std::abs(link.clockOffsetMs - offsetMs.value_or(m_node.clockVote.correctionMs())) >=
         Time::kStepMsMin)
         vote(turn);
-    m_node.clock.observe(heartbeat.clock, turn.now);
+    m_node.clock.observe(heartbeat.clocks.clock, turn.now);
 }
 
 void Clocks::renewClockMark(const Turn &turn)

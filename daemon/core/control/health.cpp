@@ -121,7 +121,7 @@ bool Health::hasWrongAddress() const
         const bool isElsewhere =
             link.peerHost != link.localHost && !base::Endpoint{link.peerHost, 0}.isLoopback();
         return member != nullptr && isUp(*member) &&
-               (member->cluster == own || (link.last.problems & kAddressFails) != 0 ||
+               (member->cluster == own || (link.last.health.problems & kAddressFails) != 0 ||
                 (own.isLoopback() && isElsewhere));
     });
 }
@@ -330,7 +330,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
 void Health::addLackOfDisks(MemberView &row, Time now) const
 {
     const auto refuses = [](const auto &each) {
-        return (each.second->last.problems & kRefusesCopies) != 0;
+        return (each.second->last.health.problems & kRefusesCopies) != 0;
     };
     if (std::ranges::none_of(m_node.links.byPeer(), refuses))
         return;
@@ -357,7 +357,9 @@ void Health::addLackOfDisks(MemberView &row, Time now) const
 
 void Health::addMissingCopies(MemberView &row) const
 {
-    const auto isLeaving = [](const auto &each) { return each.second->last.isGivingAway; };
+    const auto isLeaving = [](const auto &each) {
+        return each.second->last.placement.isGivingAway;
+    };
     const auto leaving =
         std::ranges::count_if(m_node.links.byPeer(), isLeaving) + (m_node.isGivingAway ? 1 : 0);
     const int target = std::min(m_node.placement.copies(),
@@ -414,7 +416,7 @@ void Health::addProblemsOfGroups(MemberView &row, Time now) const
 void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const
 {
     const Link *const link = m_node.links.to(member.id);
-    const quint32 told = link != nullptr ? link->last.problems : 0;
+    const quint32 told = link != nullptr ? link->last.health.problems : 0;
     const auto addTold = [told, &row](ProblemKind kind, const QByteArray &text) {
         if ((told & bitOf(kind)) != 0)
             addProblem(row, kind, text);
@@ -429,8 +431,8 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::DiskSlow, kSlowDisk);
     addTold(ProblemKind::CompactionFailed, kNotCompacted);
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
-    addTokenWarning(row, link != nullptr ? link->last.tokenWarning : QByteArray());
-    addDoubtfulFile(row, link != nullptr ? link->last.doubtfulFile : QByteArray());
+    addTokenWarning(row, link != nullptr ? link->last.api.tokenWarning : QByteArray());
+    addDoubtfulFile(row, link != nullptr ? link->last.api.doubtfulFile : QByteArray());
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Importing, kImporting);
     addTold(ProblemKind::Pausing, kPausing);

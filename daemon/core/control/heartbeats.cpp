@@ -16,32 +16,35 @@ constexpr qint64 kSeldomMsMax = 60'000;
 
 void Heartbeats::receive(Link &link, const Heartbeat &heartbeat, const Turn &turn)
 {
-    if (heartbeat.featureLevel <= link.theirs->knownLevel) // Otherwise it would close this link.
-        m_connections.raiseLevel(heartbeat.featureLevel, turn);
-    if (!m_recovery.heardRetirement(link, heartbeat.retirement, heartbeat.holdings.watermark, turn))
+    if (heartbeat.membership.featureLevel <=
+        link.theirs->knownLevel) // Otherwise it would close this link.
+        m_connections.raiseLevel(heartbeat.membership.featureLevel, turn);
+    if (!m_recovery.heardRetirement(link, heartbeat.repair.retirement,
+                                    heartbeat.repair.holdings.watermark, turn))
         return;
-    m_node.due.view |=
-        link.last.problems != heartbeat.problems || link.last.caughtUp != heartbeat.caughtUp;
-    const bool isFirst = link.last.sequence == 0;
-    m_node.due.sync |= heartbeat.caughtUp && !link.last.caughtUp;
-    m_node.due.move |= heartbeat.confirmed != link.last.confirmed;
+    m_node.due.view |= link.last.health.problems != heartbeat.health.problems ||
+                       link.last.repair.caughtUp != heartbeat.repair.caughtUp;
+    const bool isFirst = link.last.timing.sequence == 0;
+    m_node.due.sync |= heartbeat.repair.caughtUp && !link.last.repair.caughtUp;
+    m_node.due.move |= heartbeat.placement.confirmed != link.last.placement.confirmed;
     m_parts.requests.homes().heard(link, heartbeat);
     link.last = heartbeat;
-    if ((heartbeat.problems & kIsStopping) != 0) {
+    if ((heartbeat.health.problems & kIsStopping) != 0) {
         m_parts.leases.peerStops(link.theirs->node, turn);
         m_parts.requests.peerStops(link, turn);
     }
-    if ((heartbeat.problems & kAddressFails) != 0 && m_parts.address.tryOtherIpVersion(link, turn))
+    if ((heartbeat.health.problems & kAddressFails) != 0 &&
+        m_parts.address.tryOtherIpVersion(link, turn))
         m_ownRecord.update(turn);
     if (!m_node.links.isNonMember(link.theirs->node))
-        m_parts.purger.heard(link.theirs->node, heartbeat.holdings);
-    if (!m_identity.heardWatermark(link, heartbeat.holdings.watermark, turn))
+        m_parts.purger.heard(link.theirs->node, heartbeat.repair.holdings);
+    if (!m_identity.heardWatermark(link, heartbeat.repair.holdings.watermark, turn))
         return;
-    m_node.detector.expectWithin(link.theirs->node, heartbeat.intervalMs, turn.now.monoMs);
+    m_node.detector.expectWithin(link.theirs->node, heartbeat.timing.intervalMs, turn.now.monoMs);
     m_clocks.heard(link, heartbeat, isFirst, turn);
     m_syncs.compareTrees(link, heartbeat, turn);
-    m_parts.clusterMemory.heard(heartbeat.memoryUsedPermille);
-    if (heartbeat.tableHash == m_node.members.hash())
+    m_parts.clusterMemory.heard(heartbeat.space.memoryUsedPermille);
+    if (heartbeat.membership.tableHash == m_node.members.hash())
         link.tableMismatches = 0;
     else if (++link.tableMismatches >= Link::kTableMismatchesMax &&
              m_parts.dissemination.sendTable(link.id, turn))
@@ -64,16 +67,17 @@ void Heartbeats::sendDue(const Turn &turn)
         const qint64 intervalMs =
             link->isSeldom ? m_node.random.around(seldomMs) : Link::kHeartbeatMs;
         m_node.links.beatAt(*link, turn.now.monoMs + intervalMs);
-        beat.sequence = ++link->sequence;
-        beat.echoMs = link->peerSentMs;
-        beat.echoHeldMs = turn.now.monoMs - link->peerSentAtMs;
-        beat.intervalMs = static_cast<quint32>(intervalMs);
-        beat.treeHash = treeHashOf(roots, m_syncs.sharedWith(*link));
-        beat.lastForwarded = link->lastForwarded;
-        beat.problems =
+        beat.timing.sequence = ++link->sequence;
+        beat.timing.echoMs = link->peerSentMs;
+        beat.timing.echoHeldMs = turn.now.monoMs - link->peerSentAtMs;
+        beat.timing.intervalMs = static_cast<quint32>(intervalMs);
+        beat.repair.treeHash = treeHashOf(roots, m_syncs.sharedWith(*link));
+        beat.routing.lastForwarded = link->lastForwarded;
+        beat.health.problems =
             m_node.problems | (m_node.isStopping ? kIsStopping : 0) |
             (m_parts.health.addressFault(link->theirs->node).isEmpty() ? 0 : kAddressFails);
-        beat.replaceable = m_parts.replacement.replaceableBy(link->theirs->node, turn.now);
+        beat.membership.replaceable =
+            m_parts.replacement.replaceableBy(link->theirs->node, turn.now);
         turn.send(link->id, beat);
     }
 }
@@ -100,37 +104,37 @@ void Heartbeats::tellProblems(const Turn &turn)
 Heartbeat Heartbeats::commonBeat(const Turn &turn)
 {
     Heartbeat beat;
-    beat.tableHash = m_node.members.hash();
-    beat.clock = m_node.clock.at(turn.now);
-    beat.wallMs = turn.now.wallMs;
-    beat.sentMs = turn.now.monoMs;
-    beat.keys = m_node.records.liveCount();
-    beat.bytes = m_node.records.byteCount();
-    beat.caughtUp = m_node.readiness == Readiness::Ready;
-    beat.memoryUsedPermille = m_node.ownMemory.usedPermille();
-    beat.memory = m_node.records.memoryUse();
-    beat.diskUsedPermille = m_node.disk.usedPermille();
-    beat.diskFreeBytes = m_node.disk.freeBytes(beat.bytes);
-    beat.mayLack = m_node.state.mayLack;
-    beat.wasRetired = m_node.state.wasRetired;
-    beat.holdings = m_parts.purger.holdings();
-    beat.featureLevel = m_node.featureLevel;
-    beat.retirement = m_parts.retiring.stored();
-    beat.consent = m_parts.retiring.consent(turn.now.monoMs);
-    beat.confirmed = m_parts.mover.confirmed();
-    beat.isGivingAway = m_node.isGivingAway;
-    beat.isClockConfirmed = m_node.clockVote.isConfirmed();
-    beat.isClockSteady = m_parts.purger.isClockSteady(turn.now);
-    beat.unreached = m_node.unreached;
-    beat.slow = m_node.slow;
-    beat.unreachable = m_parts.requests.homes().unreachable();
-    beat.homes = m_parts.requests.homes().claims();
-    beat.requestsPerSecond = m_parts.health.apiState().requestsPerSecond;
-    beat.meanLatencyUs = m_parts.health.apiState().meanLatencyUs;
-    beat.redisPort = m_parts.health.apiState().redisPort;
-    beat.tokenWarning = m_parts.health.apiState().tokenWarning;
-    beat.doubtfulFile = m_parts.health.apiState().doubtfulFile;
-    beat.redisRefusals = m_parts.health.apiState().redisRefusals;
+    beat.membership.tableHash = m_node.members.hash();
+    beat.clocks.clock = m_node.clock.at(turn.now);
+    beat.clocks.wallMs = turn.now.wallMs;
+    beat.timing.sentMs = turn.now.monoMs;
+    beat.space.keys = m_node.records.liveCount();
+    beat.space.bytes = m_node.records.byteCount();
+    beat.repair.caughtUp = m_node.readiness == Readiness::Ready;
+    beat.space.memoryUsedPermille = m_node.ownMemory.usedPermille();
+    beat.space.memory = m_node.records.memoryUse();
+    beat.space.diskUsedPermille = m_node.disk.usedPermille();
+    beat.space.diskFreeBytes = m_node.disk.freeBytes(beat.space.bytes);
+    beat.repair.mayLack = m_node.state.mayLack;
+    beat.repair.wasRetired = m_node.state.wasRetired;
+    beat.repair.holdings = m_parts.purger.holdings();
+    beat.membership.featureLevel = m_node.featureLevel;
+    beat.repair.retirement = m_parts.retiring.stored();
+    beat.repair.consent = m_parts.retiring.consent(turn.now.monoMs);
+    beat.placement.confirmed = m_parts.mover.confirmed();
+    beat.placement.isGivingAway = m_node.isGivingAway;
+    beat.clocks.isClockConfirmed = m_node.clockVote.isConfirmed();
+    beat.clocks.isClockSteady = m_parts.purger.isClockSteady(turn.now);
+    beat.health.unreached = m_node.unreached;
+    beat.health.slow = m_node.slow;
+    beat.routing.unreachable = m_parts.requests.homes().unreachable();
+    beat.routing.homes = m_parts.requests.homes().claims();
+    beat.api.requestsPerSecond = m_parts.health.apiState().requestsPerSecond;
+    beat.api.meanLatencyUs = m_parts.health.apiState().meanLatencyUs;
+    beat.api.redisPort = m_parts.health.apiState().redisPort;
+    beat.api.tokenWarning = m_parts.health.apiState().tokenWarning;
+    beat.api.doubtfulFile = m_parts.health.apiState().doubtfulFile;
+    beat.api.redisRefusals = m_parts.health.apiState().redisRefusals;
     return beat;
 }
 

@@ -229,10 +229,10 @@ QByteArray OperatorCommands::whyNotLeave(const Turn &turn) const
     if (m_parts.health.apiState().isImporting)
         return "this node is still importing the keys that it had when it ran alone; wait with "
                "`dynakv status --wait 5m`";
-    const auto stays = [](const auto &each) { return !each.second->last.isGivingAway; };
+    const auto stays = [](const auto &each) { return !each.second->last.placement.isGivingAway; };
     const quint32 diskFaults = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
     const auto cannotStore = [diskFaults](const auto &each) {
-        return (each.second->last.problems & diskFaults) != 0;
+        return (each.second->last.health.problems & diskFaults) != 0;
     };
     if (m_node.members.memberCount() <= 1)
         return "this node is the only member: nobody could take its data over; stop it";

@@ -43,12 +43,12 @@ void SyncScheduler::compareTrees(Link &link, const Heartbeat &heartbeat, const T
 {
     constexpr int kMismatchesMax = 3; // Fewer can be a write in flight.
     // In a large cluster, the members that share partitions with this node send rare heartbeats.
-    const bool isFrequent = heartbeat.intervalMs <= Link::kHeartbeatMs;
-    if (heartbeat.treeHash == 0)
+    const bool isFrequent = heartbeat.timing.intervalMs <= Link::kHeartbeatMs;
+    if (heartbeat.repair.treeHash == 0)
         return;
-    const bool areCaughtUp = heartbeat.caughtUp && m_node.readiness == Readiness::Ready;
+    const bool areCaughtUp = heartbeat.repair.caughtUp && m_node.readiness == Readiness::Ready;
     if (!areCaughtUp ||
-        heartbeat.treeHash == treeHashOf(m_node.records.treeRoots(), sharedWith(link))) {
+        heartbeat.repair.treeHash == treeHashOf(m_node.records.treeRoots(), sharedWith(link))) {
         link.treeMismatches = 0;
         return;
     }
@@ -113,14 +113,14 @@ void SyncScheduler::beginNext(const Turn &turn)
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
     const Heartbeat &heartbeat = link->last;
-    if (m_node.readiness == Readiness::Ready && !heartbeat.caughtUp) {
+    if (m_node.readiness == Readiness::Ready && !heartbeat.repair.caughtUp) {
         // The peer is catching up, or has sent no heartbeat yet. Compare with it later.
-        const bool isUnknown = heartbeat.sequence == 0;
+        const bool isUnknown = heartbeat.timing.sequence == 0;
         schedule(peer, isUnknown ? AntiEntropy::kSoonMs : AntiEntropy::kPeriodMs / 2, turn);
         return;
     }
     // A new member copies only from members that hold everything.
-    if (!m_node.state.caughtUpOnce && !heartbeat.caughtUp)
+    if (!m_node.state.caughtUpOnce && !heartbeat.repair.caughtUp)
         return;
     link->comparedMs = turn.now.monoMs;
     SyncSession::Terms terms = m_parts.purger.syncTerms(turn.now);
@@ -217,7 +217,7 @@ void SyncScheduler::scheduleCatchUp(const Turn &turn)
     if (m_node.readiness != Readiness::Joining && m_node.readiness != Readiness::CatchingUp)
         return;
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (link->last.caughtUp && !m_parts.catchUp.hasAsked(peer) &&
+        if (link->last.repair.caughtUp && !m_parts.catchUp.hasAsked(peer) &&
             !m_parts.sync.isPlanned(peer) && !m_parts.sync.isRunningWith(peer))
             schedule(peer, 0, turn);
     }
@@ -240,7 +240,7 @@ void SyncScheduler::scheduleNeeded(const Turn &turn)
         if (link->unstoredId != 0 && !isUnderWay)
             schedule(peer, AntiEntropy::kPeriodMs, turn); // Freeing space takes time.
         const auto id = std::max(neededSync(peer), m_parts.mover.neededSync(peer));
-        if (id && link->last.caughtUp && m_parts.leases.isReachable(peer, turn.now.monoMs) &&
+        if (id && link->last.repair.caughtUp && m_parts.leases.isReachable(peer, turn.now.monoMs) &&
             (std::exchange(link->plannedId, *id) != *id || !isUnderWay))
             schedule(peer, 0, turn);
     }

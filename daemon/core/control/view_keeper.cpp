@@ -13,23 +13,23 @@ void showPeer(const Link &link, const HintedHandoff::Backlog &backlog, MemberVie
     row.rttMs = link.rttMs;
     row.pushLagMs = backlog.ageMs;
     row.pushesPending = backlog.pushes;
-    if (link.last.sequence == 0)
+    if (link.last.timing.sequence == 0)
         return;
     row.clockOffsetMs = link.clockOffsetMs;
-    row.keys = link.last.keys;
-    row.bytes = link.last.bytes;
-    row.mayLack = link.last.mayLack;
-    row.requestsPerSecond = link.last.requestsPerSecond;
-    row.meanLatencyUs = link.last.meanLatencyUs;
-    row.redisPort = link.last.redisPort;
-    row.redisRefusals = link.last.redisRefusals;
-    row.unreached = link.last.unreached;
-    row.slow = link.last.slow;
-    row.memory = link.last.memory;
-    if (link.last.memoryUsedPermille != 0)
-        row.memoryUsedPermille = link.last.memoryUsedPermille;
-    if (link.last.diskUsedPermille != 0)
-        row.diskUsedPermille = link.last.diskUsedPermille;
+    row.keys = link.last.space.keys;
+    row.bytes = link.last.space.bytes;
+    row.mayLack = link.last.repair.mayLack;
+    row.requestsPerSecond = link.last.api.requestsPerSecond;
+    row.meanLatencyUs = link.last.api.meanLatencyUs;
+    row.redisPort = link.last.api.redisPort;
+    row.redisRefusals = link.last.api.redisRefusals;
+    row.unreached = link.last.health.unreached;
+    row.slow = link.last.health.slow;
+    row.memory = link.last.space.memory;
+    if (link.last.space.memoryUsedPermille != 0)
+        row.memoryUsedPermille = link.last.space.memoryUsedPermille;
+    if (link.last.space.diskUsedPermille != 0)
+        row.diskUsedPermille = link.last.space.diskUsedPermille;
 }
 
 } // namespace

@@ -101,52 +101,108 @@ struct Consent
 /// Shows that the sender is alive, and what its peers need to know of it all the time.
 struct Heartbeat
 {
-    quint64 sequence = 0;
-    quint64 tableHash = 0; ///< Hash of the member table. If it differs, the tables are exchanged.
-    quint64 clock = 0;
-    qint64 wallMs = 0;
-    qint64 sentMs = 0;     ///< The sender's monotonic clock. The peer returns it as `echoMs`.
-    qint64 echoMs = 0;     ///< The last `sentMs` of the receiver, 0: none.
-    qint64 echoHeldMs = 0; ///< Time since that one arrived.
-    qint64 keys = 0;
-    qint64 bytes = 0;
-    bool caughtUp = false;
-    /// The used share of the sender's memory limit. 0: it has none.
-    quint32 memoryUsedPermille = 0;
-    bool mayLack = false;   ///< The sender may have lost records, and is being repaired.
-    quint32 intervalMs = 0; ///< Time until the next heartbeat.
-    /// See treeHashOf(), for the partitions that both nodes have. If it differs, the records are
-    /// compared. 0: none.
-    quint64 treeHash = 0;
-    Holdings holdings = {};
-    quint32 diskUsedPermille = 0; ///< The used share of the sender's disk. 0: not known.
-    /// The member that was at the receiver's address and has been down for a minute. The receiver
-    /// is new and may replace it. 0: none.
-    NodeId replaceable = 0;
-    quint32 problems = 0;  ///< What is wrong with the sender, see ProblemKind.
-    quint64 confirmed = 0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
-    bool isGivingAway = false;     ///< It wants to leave, and takes no places.
-    qint64 diskFreeBytes = -1;     ///< See DiskUse::freeBytes.
-    bool isClockConfirmed = false; ///< See ClockVote.
-    bool isClockSteady = false;    ///< See Purger::isClockSteady().
-    /// The id of the last ForwardedGroup that it has taken on this link. With kIsStopping, it takes
-    /// no later one.
-    quint64 lastForwarded = 0;
-    std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
-    std::vector<NodeId> slow = {};      ///< See Health::slowMembers().
-    quint32 requestsPerSecond = 0;      ///< See ApiState.
-    quint32 meanLatencyUs = 0;
-    quint16 redisPort = 0;
-    std::vector<NodeId> unreachable = {}; ///< The peers that it does not hear, see Homes.
-    PartitionSet homes = {};              ///< The partitions whose updates it judges.
-    MemoryUse memory = {};
-    Retirement retirement = {}; ///< See Hello.
-    Consent consent = {};
-    QByteArray tokenWarning = {};            ///< See ApiState.
-    FeatureLevel featureLevel = kFirstLevel; ///< See Hello.
-    bool wasRetired = false;                 ///< See PersistedState.
-    QByteArray doubtfulFile = {};            ///< See ApiState.
-    base::api::RedisRefusals redisRefusals = {};
+    /// The link and the failure detector.
+    struct TimingPart
+    {
+        quint64 sequence = 0;
+        qint64 sentMs = 0;      ///< The sender's monotonic clock. The peer returns it as `echoMs`.
+        qint64 echoMs = 0;      ///< The last `sentMs` of the receiver, 0: none.
+        qint64 echoHeldMs = 0;  ///< Time since that one arrived.
+        quint32 intervalMs = 0; ///< Time until the next heartbeat.
+        bool operator==(const TimingPart &) const = default;
+    } timing = {};
+
+    /// See Clocks.
+    struct ClocksPart
+    {
+        quint64 clock = 0;
+        qint64 wallMs = 0;
+        bool isClockConfirmed = false; ///< See ClockVote.
+        bool isClockSteady = false;    ///< See Purger::isClockSteady().
+        bool operator==(const ClocksPart &) const = default;
+    } clocks = {};
+
+    /// See Roster.
+    struct MembershipPart
+    {
+        quint64 tableHash =
+            0; ///< Hash of the member table. If it differs, the tables are exchanged.
+        /// The member that was at the receiver's address and has been down for a minute. The
+        /// receiver is new and may replace it. 0: none.
+        NodeId replaceable = 0;
+        FeatureLevel featureLevel = kFirstLevel; ///< See Hello.
+        bool operator==(const MembershipPart &) const = default;
+    } membership = {};
+
+    /// Catching up, anti-entropy, purging and retiring.
+    struct RepairPart
+    {
+        bool caughtUp = false;
+        bool mayLack = false;    ///< The sender may have lost records, and is being repaired.
+        bool wasRetired = false; ///< See PersistedState.
+        /// See treeHashOf(), for the partitions that both nodes have. If it differs, the records
+        /// are compared. 0: none.
+        quint64 treeHash = 0;
+        Holdings holdings = {};
+        Retirement retirement = {}; ///< See Hello.
+        Consent consent = {};
+        bool operator==(const RepairPart &) const = default;
+    } repair = {};
+
+    /// See ClusterMemory and Capacity.
+    struct SpacePart
+    {
+        qint64 keys = 0;
+        qint64 bytes = 0;
+        /// The used share of the sender's memory limit. 0: it has none.
+        quint32 memoryUsedPermille = 0;
+        MemoryUse memory = {};
+        quint32 diskUsedPermille = 0; ///< The used share of the sender's disk. 0: not known.
+        qint64 diskFreeBytes = -1;    ///< See DiskUse::freeBytes.
+        bool operator==(const SpacePart &) const = default;
+    } space = {};
+
+    /// See Mover.
+    struct PlacementPart
+    {
+        quint64 confirmed =
+            0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
+        bool isGivingAway = false; ///< It wants to leave, and takes no places.
+        bool operator==(const PlacementPart &) const = default;
+    } placement = {};
+
+    /// See Homes and Forwarder.
+    struct RoutingPart
+    {
+        /// The id of the last ForwardedGroup that it has taken on this link. With kIsStopping, it
+        /// takes no later one.
+        quint64 lastForwarded = 0;
+        std::vector<NodeId> unreachable = {}; ///< The peers that it does not hear, see Homes.
+        PartitionSet homes = {};              ///< The partitions whose updates it judges.
+        bool operator==(const RoutingPart &) const = default;
+    } routing = {};
+
+    /// See Health.
+    struct HealthPart
+    {
+        quint32 problems = 0;               ///< What is wrong with the sender, see ProblemKind.
+        std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
+        std::vector<NodeId> slow = {};      ///< See Health::slowMembers().
+        bool operator==(const HealthPart &) const = default;
+    } health = {};
+
+    /// See ApiState.
+    struct ApiPart
+    {
+        quint32 requestsPerSecond = 0;
+        quint32 meanLatencyUs = 0;
+        quint16 redisPort = 0;
+        QByteArray tokenWarning = {};
+        QByteArray doubtfulFile = {};
+        base::api::RedisRefusals redisRefusals = {};
+        bool operator==(const ApiPart &) const = default;
+    } api = {};
+
     bool operator==(const Heartbeat &) const = default;
 };
 

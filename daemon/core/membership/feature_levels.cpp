@@ -16,7 +16,7 @@ FeatureLevel FeatureLevels::common() const
     // An old table can lack a member, or the last start of one.
     int agreeing = 1;
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        agreeing += link->last.tableHash == m_node.members.hash() ? 1 : 0;
+        agreeing += link->last.membership.tableHash == m_node.members.hash() ? 1 : 0;
         lowest = std::min(lowest, link->theirs->knownLevel);
     }
     for (const auto &[id, member] : m_node.members.all())

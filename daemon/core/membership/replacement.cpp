@@ -28,7 +28,9 @@ bool Replacement::mayReplace(const MemberRecord &lost, Time now) const
         const MemberRecord &member = each.second;
         return isReplica(member) && isGone(m_node, member, now.monoMs);
     };
-    const auto saysSo = [&](const auto &each) { return each.second->last.replaceable == lost.id; };
+    const auto saysSo = [&](const auto &each) {
+        return each.second->last.membership.replaceable == lost.id;
+    };
     const auto down = std::ranges::count_if(m_node.members.all(), isDown);
     const auto isAway = [&](NodeId id) {
         const MemberRecord *const member = m_node.members.find(id);

@@ -25,14 +25,14 @@ Capacity::Capacity(const NodeContext &node)
         // disk, a record takes at least this much beside its content.
         constexpr double kRecordBytesMin = 30;
         const double used =
-            link ? std::max(limit * (link->last.memoryUsedPermille - 1.0) / 1000,
-                            static_cast<double>(std::max<qint64>(link->last.bytes, 0)) +
+            link ? std::max(limit * (link->last.space.memoryUsedPermille - 1.0) / 1000,
+                            static_cast<double>(std::max<qint64>(link->last.space.bytes, 0)) +
                                 kRecordBytesMin *
-                                    static_cast<double>(std::max<qint64>(link->last.keys, 0)))
+                                    static_cast<double>(std::max<qint64>(link->last.space.keys, 0)))
                  : static_cast<double>(node.records.memoryBytes());
         usedBytes += used;
         const qint64 diskSpace =
-            link ? link->last.diskFreeBytes : node.disk.freeBytes(node.records.byteCount());
+            link ? link->last.space.diskFreeBytes : node.disk.freeBytes(node.records.byteCount());
         double full = limit * OwnMemory::kFullPermille / 1000;
         if (diskSpace >=
             0) { // A small disk acts like a smaller limit, but refuses only at its end.
@@ -42,8 +42,8 @@ Capacity::Capacity(const NodeContext &node)
         const auto places =
             static_cast<double>(node.placement.partitionsOf(id, Role::Incoming).count());
         allPlaces += places;
-        m_members.push_back(
-            {id, limit, full, places, link ? link->last.isGivingAway : node.isGivingAway});
+        m_members.push_back({id, limit, full, places,
+                             link ? link->last.placement.isGivingAway : node.isGivingAway});
     }
     m_dataBytes = usedBytes * kPartitionCount / std::max(allPlaces, 1.0);
 }

@@ -90,7 +90,7 @@ bool Departure::areAllLeaving() const
     return std::ranges::all_of(m_node.members.all(), [this](const auto &each) {
         const Link *const link = m_node.links.to(each.first);
         return each.first == m_node.state.node || each.second.state == MemberState::Leaving ||
-               (link != nullptr ? link->last.isGivingAway : !isReplica(each.second));
+               (link != nullptr ? link->last.placement.isGivingAway : !isReplica(each.second));
     });
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/placement/layout_writer.h"
 
+#include "daemon/core/data/invariant.h"
 #include "daemon/core/placement/capacity.h"
 
 #include <algorithm>
@@ -28,7 +29,7 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
     // A node that replaces a lost one is about to serve, and should get its places.
     const auto isEntering = [&](const auto &each) {
         const MemberRecord *const member = m_node.members.find(each.first);
-        return member != nullptr && isReplica(*member) && !each.second->last.caughtUp &&
+        return member != nullptr && isReplica(*member) && !each.second->last.repair.caughtUp &&
                placement.partitionsOf(each.first, Role::Learner).none();
     };
     if (!isAgreed && (std::ranges::any_of(m_node.links.byPeer(), isEntering) ||
@@ -61,6 +62,9 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
         planLostCopies(next.groups, offered, placement.copies());
         ++next.revision;
     }
+    // Only a layout that all members have confirmed may be followed by other voters.
+    DYNAKV_INVARIANT(isAgreed || std::ranges::equal(next.groups, placement.layout().groups, {},
+                                                    &Group::voters, &Group::voters));
     if (next.groups != placement.layout().groups)
         m_saver.edit().layout.merge(next);
 }
@@ -99,7 +103,7 @@ Offers LayoutWriter::offers() const
             takesPlaces = !m_node.isGivingAway;
         } else if (link != nullptr) {
             offer = {link->theirs->memoryBytesMax, link->theirs->zone};
-            takesPlaces = link->last.caughtUp && !link->last.isGivingAway;
+            takesPlaces = link->last.repair.caughtUp && !link->last.placement.isGivingAway;
         }
         areEqual |= takesPlaces && offer.share <= 0;
         offer.share = takesPlaces ? std::max<qint64>(offer.share, 1) : 0;
@@ -122,11 +126,11 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
         const Link *const link = m_node.links.to(id);
         if (link == nullptr && id != m_node.state.node)
             continue;
-        const quint32 problems = link ? link->last.problems : m_node.problems;
+        const quint32 problems = link ? link->last.health.problems : m_node.problems;
         offer.needsSpace = (problems & kNeedsSpace) != 0;
         const bool hasFullDisk = (problems & bitOf(ProblemKind::DiskFull)) != 0;
         const bool hasFullMemory =
-            (link ? link->last.memoryUsedPermille : m_node.ownMemory.usedPermille()) >=
+            (link ? link->last.space.memoryUsedPermille : m_node.ownMemory.usedPermille()) >=
             OwnMemory::kFullPermille;
         const auto isResting = [&, member = id] {
             return m_fullLearners.contains(member) && nowMs < m_fullLearners.at(member).untilMs;
@@ -136,8 +140,8 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
             rest.lengthMs = std::clamp(2 * rest.lengthMs, kRestMsMin, kRestMsMax);
             rest.untilMs = nowMs + rest.lengthMs;
         }
-        const bool takesNone =
-            hasFullDisk || isResting() || (link ? link->last.isGivingAway : m_node.isGivingAway);
+        const bool takesNone = hasFullDisk || isResting() ||
+                               (link ? link->last.placement.isGivingAway : m_node.isGivingAway);
         offer.placesMax = takesNone ? 0 : capacity.placesMax(id);
         offer.placesKept = hasFullDisk ? capacity.placesMax(id) : kAmplePlaces;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/placement/mover.h"
 
+#include "daemon/core/data/invariant.h"
 #include "daemon/core/membership/feature_levels.h"
 #include "daemon/core/placement/capacity.h"
 
@@ -98,6 +99,8 @@ void Mover::confirm(const Turn &turn)
         m_saver.edit().owedPartitions = owed;
     if ((owed & ~m_saver.stored().owedPartitions).any())
         return;
+    // A confirmation says that this node serves, and has no write of an earlier epoch under way.
+    DYNAKV_INVARIANT(m_node.readiness == Readiness::Ready && m_drainedId > m_epochId);
     m_isConfirmed = true;
     m_links.beatToAll(nowMs);
 }
@@ -207,7 +210,7 @@ bool Mover::hasConfirmed(const MemberRecord &member) const
 {
     const Link *const link = m_node.links.to(member.id);
     return !isReplica(member) ||
-           (link != nullptr ? link->last.confirmed == m_epoch
+           (link != nullptr ? link->last.placement.confirmed == m_epoch
                             : member.id == m_node.state.node && m_isConfirmed);
 }
 
@@ -340,7 +343,8 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
         row.zone = row.isSelf ? m_node.config.zone
                    : link     ? link->theirs->zone
                               : m_node.historyOf(row.id).zone;
-        row.isGivingAway = row.isSelf ? m_node.isGivingAway : link && link->last.isGivingAway;
+        row.isGivingAway =
+            row.isSelf ? m_node.isGivingAway : link && link->last.placement.isGivingAway;
         row.holdsMovesBack = !hasConfirmed(member);
         if (row.memoryUsedPermille > qint64{OwnMemory::kFullPermille})
             full |= places;

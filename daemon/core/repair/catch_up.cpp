@@ -45,7 +45,7 @@ bool CatchUp::hasHeardAll(qint64 sinceStartMs) const
         const auto &[id, member] = each;
         const Link *const link = m_node.links.to(id);
         return id == m_node.state.node || !isUp(member) || m_gone.contains(id) ||
-               (link != nullptr && link->last.sequence != 0);
+               (link != nullptr && link->last.timing.sequence != 0);
     };
     return sinceStartMs >= kPatienceMs || std::ranges::all_of(m_node.members.all(), isHeard);
 }
@@ -126,7 +126,7 @@ bool CatchUp::mustPostpone(NodeId peer) const
     const auto heardStanding = [this](NodeId id) -> std::optional<Standing> {
         const MemberRecord *const member = m_node.members.find(id);
         const Link *const link = m_node.links.to(id);
-        if (member == nullptr || link == nullptr || link->last.sequence == 0)
+        if (member == nullptr || link == nullptr || link->last.timing.sequence == 0)
             return std::nullopt;
         return member->standing;
     };
@@ -146,7 +146,7 @@ bool CatchUp::mayAnswer(NodeId peer) const
         return m_compared.contains(peer);
     // Two retired members would wait for each other.
     const Link *const link = m_node.links.to(peer);
-    if (m_node.state.wasRetired && !(link != nullptr && link->last.wasRetired)) {
+    if (m_node.state.wasRetired && !(link != nullptr && link->last.repair.wasRetired)) {
         const auto groups = othersByGroup([this](NodeId id) { return m_compared.contains(id); });
         if (std::ranges::any_of(groups, [](const Others &each) { return each.among < each.all; }))
             return false;

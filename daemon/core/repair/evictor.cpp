@@ -60,7 +60,7 @@ Evictor::Shortage Evictor::shortage() const
     if (excess > m_freeingBytes)
         return {excess - m_freeingBytes + stepOf(m_node.config.memoryBytesMax)};
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (m_groups == 0 && link->last.memoryUsedPermille > OwnMemory::kCacheFullPermille)
+        if (m_groups == 0 && link->last.space.memoryUsedPermille > OwnMemory::kCacheFullPermille)
             return {stepOf(link->theirs->memoryBytesMax),
                     m_node.placement.partitionsOf(peer, Role::Learner), true};
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/purger.h"
 
+#include "daemon/core/data/invariant.h"
+
 #include <algorithm>
 
 namespace dynakv::core {
@@ -84,6 +86,8 @@ quint64 Purger::promise(Time now)
     const quint64 before = m_clock.before(now, m_node.config.purgeDelayMs);
     const quint64 wanted = std::max<quint64>(1, std::min(before, m_saver.stored().clockFloor));
     m_clock.observe(wanted, now);
+    // Later versions of this node are above the promise.
+    DYNAKV_INVARIANT(m_clock.at(now) >= wanted);
     return m_requests.replicator().promise(wanted, now.monoMs);
 }
 
@@ -133,7 +137,7 @@ void Purger::deleteExpired(const Turn &turn)
     const bool isMemoryShort = m_node.ownMemory.usedPermille() >= kShortPermille;
     // A full peer may hold older values of these keys, and takes only tombstones.
     const auto isFull = [](const auto &each) {
-        return (each.second->last.problems & kRefusesCopies) != 0;
+        return (each.second->last.health.problems & kRefusesCopies) != 0;
     };
     const bool isDiskShort = m_node.disk.usedPermille() >= kShortPermille ||
                              std::ranges::any_of(m_node.links.byPeer(), isFull);
@@ -183,6 +187,9 @@ void Purger::purge(quint64 watermark, const Turn &turn)
 {
     const PurgeBound upTo{std::max(watermark, m_purged.clock),
                           expiredUpToMs(m_node.state.watermark, turn.now)};
+    // After a restart, this node must still refuse what it has purged.
+    DYNAKV_INVARIANT(upTo.clock <=
+                     (m_saver.storedRevision() == 0 ? m_node.state : m_saver.stored()).watermark);
     // A bound that is too high would make the next start purge live values.
     StateSaver &saver = m_saver;
     (upTo.expiredMs < m_node.state.expiredMs ? saver.edit() : saver.editLazily()).expiredMs =
@@ -209,7 +216,7 @@ bool Purger::isStartTrusted(Time now) const
 bool Purger::hasSteadyPeer() const
 {
     return std::ranges::any_of(m_node.links.byPeer(), [](const auto &each) {
-        return each.second->last.isClockSteady &&
+        return each.second->last.clocks.isClockSteady &&
                std::abs(each.second->clockOffsetMs) < Time::kStepMsMin;
     });
 }

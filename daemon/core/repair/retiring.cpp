@@ -83,7 +83,7 @@ bool Retiring::tick(const Turn &turn)
         return false;
     quint64 lastId = m_node.state.retirement.id;
     for (const auto &[peer, link] : m_node.links.byPeer())
-        lastId = std::max(lastId, link->last.retirement.id);
+        lastId = std::max(lastId, link->last.repair.retirement.id);
     set({member, lastId + 1}, turn);
     return true;
 }
@@ -187,11 +187,12 @@ QByteArray Retiring::obstacle(NodeId member, Time now) const
             continue;
         const MemberRecord *const other = m_node.members.find(peer);
         const bool isOutdated = // This node may have been paused.
-            nowMs - link->peerSentAtMs > link->last.intervalMs + FailureDetector::kProbeAfterMs;
-        if (other == nullptr || link->last.consent.member != member || isOutdated)
+            nowMs - link->peerSentAtMs >
+            link->last.timing.intervalMs + FailureDetector::kProbeAfterMs;
+        if (other == nullptr || link->last.repair.consent.member != member || isOutdated)
             return (other ? other->api.toString() : "a new node") +
                    " does not agree; ask that node why";
-        downMs = std::max(downMs, link->last.consent.downMs);
+        downMs = std::max(downMs, link->last.repair.consent.downMs);
     }
     if (!isSpaceShort(member))
         return "the others have enough memory and disk space";
@@ -222,8 +223,9 @@ bool Retiring::isSpaceShort(NodeId member) const
                    m_node.disk.freeBytes(m_node.records.byteCount())) ||
            std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
                const Link &link = *each.second;
-               return each.first != member && isShort(link.last.memory, link.theirs->memoryBytesMax,
-                                                      link.last.diskFreeBytes);
+               return each.first != member &&
+                      isShort(link.last.space.memory, link.theirs->memoryBytesMax,
+                              link.last.space.diskFreeBytes);
            });
 }
 

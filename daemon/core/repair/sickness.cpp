@@ -35,13 +35,13 @@ NodeId onlySickMember(const NodeContext &node)
     };
     examine(node.state.node, node.problems, node.unreached);
     for (const auto &[peer, link] : node.links.byPeer())
-        examine(peer, link->last.problems, link->last.unreached);
+        examine(peer, link->last.health.problems, link->last.health.unreached);
     if (!suspects || suspects->empty())
         return 0;
     // One end of a broken link does not hear of other faults of the other end. Its peers do.
     const NodeId smaller = *suspects->begin();
     const auto blamesSmaller = [smaller](const auto &each) {
-        return each.second->last.consent.member == smaller;
+        return each.second->last.repair.consent.member == smaller;
     };
     const bool followsPeers = *suspects->rbegin() == node.state.node &&
                               std::ranges::any_of(node.links.byPeer(), blamesSmaller);
@@ -52,7 +52,7 @@ NodeId onlySickMember(const NodeContext &node)
 QByteArray sicknessOf(const NodeContext &node, NodeId member)
 {
     const Link *const link = node.links.to(member);
-    const quint32 problems = link != nullptr ? link->last.problems : 0;
+    const quint32 problems = link != nullptr ? link->last.health.problems : 0;
     if (cannotStore(problems))
         return "its disk is full or fails";
     return hasWrongClock(problems) ? "its clock is wrong" : "it does not reach all members";

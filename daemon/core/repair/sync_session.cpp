@@ -400,8 +400,9 @@ void SyncSession::give(Partition &partition, const Turn &turn)
         m_totals.declined += std::ssize(std::exchange(partition.given, {}));
     // A full peer that has refused records gets only deletes. It fetches the values that fit.
     const Link *const link = m_node.links.to(m_terms.peer);
-    const bool isPeerFull = link && ((link->last.problems & kRefusesCopies) != 0 ||
-                                     link->last.memoryUsedPermille > OwnMemory::kLimitPermille);
+    const bool isPeerFull =
+        link && ((link->last.health.problems & kRefusesCopies) != 0 ||
+                 link->last.space.memoryUsedPermille > OwnMemory::kLimitPermille);
     if (isPeerFull && m_totals.declined > 0) {
         const auto isValue = [this](const QByteArray &key) { return m_node.records.hasValue(key); };
         m_totals.declined += static_cast<qint64>(std::erase_if(partition.given, isValue));

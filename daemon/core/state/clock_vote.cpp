@@ -6,7 +6,7 @@ namespace dynakv::core {
 void ClockVote::update(int members)
 {
     const auto agrees = [](const auto &each) {
-        return each.second->last.sequence != 0 && !each.second->isClockOff();
+        return each.second->last.timing.sequence != 0 && !each.second->isClockOff();
     };
     const auto agreeing = std::ranges::count_if(m_links.byPeer(), agrees);
     m_isConfirmed |= members > 0 && agreeing + 1 >= majorityOf(members);
@@ -41,7 +41,7 @@ qint64 ClockVote::medianMs(qint64 inDoubtMs, int votesMin) const
 {
     std::vector<qint64> offsets{0}; // This node's own clock.
     for (const auto &[peer, link] : m_links.byPeer()) {
-        if (link->last.sequence != 0)
+        if (link->last.timing.sequence != 0)
             offsets.push_back(link->clockOffsetMs);
     }
     if (offsets.size() == 1)
@@ -55,7 +55,7 @@ bool ClockVote::isOff() const
 {
     int surplus = 0;
     for (const auto &[peer, link] : m_links.byPeer()) {
-        if (link->last.sequence != 0)
+        if (link->last.timing.sequence != 0)
             surplus += link->isClockOff() ? 1 : -1;
     }
     const bool isBacked = m_isConfirmed || confirmedPeer(false) != nullptr;
@@ -66,7 +66,7 @@ bool ClockVote::isOff() const
 const Link *ClockVote::confirmedPeer(bool isOff) const
 {
     for (const auto &[peer, link] : m_links.byPeer()) {
-        if (link->last.isClockConfirmed && link->isClockOff() == isOff)
+        if (link->last.clocks.isClockConfirmed && link->isClockOff() == isOff)
             return link;
     }
     return nullptr;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/state/state_saver.h"
 
+#include "daemon/core/data/invariant.h"
+
 #include <utility>
 
 namespace dynakv::core {
@@ -19,6 +21,15 @@ bool StateSaver::isDue(qint64 nowMs) const
 
 void StateSaver::save(const MemberTable &members, const Turn &turn)
 {
+    DYNAKV_INVARIANT(!m_saving);
+    // What the other members rely on is never taken back.
+    DYNAKV_INVARIANT(m_stored.clusterId == 0 || m_state.clusterId == m_stored.clusterId);
+    DYNAKV_INVARIANT(m_state.ballotLimit >= m_stored.ballotLimit);
+    DYNAKV_INVARIANT(m_state.watermark >= m_stored.watermark);
+    DYNAKV_INVARIANT(m_state.clockFloor >= m_stored.clockFloor);
+    DYNAKV_INVARIANT(m_state.featureLevel >= m_stored.featureLevel);
+    DYNAKV_INVARIANT(m_state.layout.number() >= m_stored.layout.number());
+    DYNAKV_INVARIANT(m_state.isOut() || !m_stored.isOut());
     m_isChanged = false;
     m_membersDueMs.reset();
     m_state.members = members.records();

@@ -256,32 +256,35 @@ core::Message RandomMessages::message(std::size_t index)
                            host()};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no"};
-    case 2:
-        return core::Heartbeat{number(),
-                               number(),
-                               number(),
-                               signedNumber(),
-                               signedNumber(),
-                               signedNumber(),
-                               signedNumber(),
-                               signedNumber(),
-                               signedNumber(),
-                               coin(),
-                               static_cast<quint32>(number()),
-                               coin(),
-                               static_cast<quint32>(number()),
-                               number(),
-                               {number(), number(), number()},
-                               static_cast<quint32>(number()),
-                               number(),
-                               static_cast<quint32>(number()),
-                               number(),
-                               coin(),
-                               signedNumber(),
-                               coin(),
-                               coin(),
-                               number(),
-                               std::vector(m_random.bounded(3U), number())};
+    case 2: {
+        core::Heartbeat beat;
+        beat.timing.sequence = number();
+        beat.membership.tableHash = number();
+        beat.clocks.clock = number();
+        beat.clocks.wallMs = signedNumber();
+        beat.timing.sentMs = signedNumber();
+        beat.timing.echoMs = signedNumber();
+        beat.timing.echoHeldMs = signedNumber();
+        beat.space.keys = signedNumber();
+        beat.space.bytes = signedNumber();
+        beat.repair.caughtUp = coin();
+        beat.space.memoryUsedPermille = static_cast<quint32>(number());
+        beat.repair.mayLack = coin();
+        beat.timing.intervalMs = static_cast<quint32>(number());
+        beat.repair.treeHash = number();
+        beat.repair.holdings = {number(), number(), number()};
+        beat.space.diskUsedPermille = static_cast<quint32>(number());
+        beat.membership.replaceable = number();
+        beat.health.problems = static_cast<quint32>(number());
+        beat.placement.confirmed = number();
+        beat.placement.isGivingAway = coin();
+        beat.space.diskFreeBytes = signedNumber();
+        beat.clocks.isClockConfirmed = coin();
+        beat.clocks.isClockSteady = coin();
+        beat.routing.lastForwarded = number();
+        beat.health.unreached = std::vector(m_random.bounded(3U), number());
+        return beat;
+    }
     case 3:
         return core::Gossip{members, coin(), std::vector(m_random.bounded(3U), number())};
     case 4:

@@ -127,34 +127,34 @@ void TestMessageCodec::helloMatchesDocumentation()
 void TestMessageCodec::heartbeatMatchesGoldenBytes()
 {
     core::Heartbeat beat;
-    beat.sequence = 7;
-    beat.tableHash = 0x0123456789abcdef;
-    beat.clock = 0xfffffffffffffffe;
-    beat.wallMs = 1'700'000'000'000;
-    beat.sentMs = 5000;
-    beat.echoMs = 0;
-    beat.echoHeldMs = -1;
-    beat.keys = 3;
-    beat.bytes = 300;
-    beat.caughtUp = true;
-    beat.memoryUsedPermille = 951;
-    beat.mayLack = true;
-    beat.intervalMs = 500;
-    beat.treeHash = 0x1122334455667789;
-    beat.holdings = {7, 8, 9};
-    beat.diskUsedPermille = 900;
-    beat.replaceable = 7;
-    beat.problems = 4;
-    beat.slow = {5};
-    beat.requestsPerSecond = 2;
-    beat.meanLatencyUs = 3;
-    beat.redisPort = 6379;
-    beat.unreachable = {6};
-    beat.homes.set(1);
-    beat.memory = {1, 2, 3};
-    beat.retirement = {4, 5, 6};
-    beat.consent = {7, 8};
-    beat.tokenWarning = "t";
+    beat.timing.sequence = 7;
+    beat.membership.tableHash = 0x0123456789abcdef;
+    beat.clocks.clock = 0xfffffffffffffffe;
+    beat.clocks.wallMs = 1'700'000'000'000;
+    beat.timing.sentMs = 5000;
+    beat.timing.echoMs = 0;
+    beat.timing.echoHeldMs = -1;
+    beat.space.keys = 3;
+    beat.space.bytes = 300;
+    beat.repair.caughtUp = true;
+    beat.space.memoryUsedPermille = 951;
+    beat.repair.mayLack = true;
+    beat.timing.intervalMs = 500;
+    beat.repair.treeHash = 0x1122334455667789;
+    beat.repair.holdings = {7, 8, 9};
+    beat.space.diskUsedPermille = 900;
+    beat.membership.replaceable = 7;
+    beat.health.problems = 4;
+    beat.health.slow = {5};
+    beat.api.requestsPerSecond = 2;
+    beat.api.meanLatencyUs = 3;
+    beat.api.redisPort = 6379;
+    beat.routing.unreachable = {6};
+    beat.routing.homes.set(1);
+    beat.space.memory = {1, 2, 3};
+    beat.repair.retirement = {4, 5, 6};
+    beat.repair.consent = {7, 8};
+    beat.api.tokenWarning = "t";
     checkReleasedBytes(beat, "000000bc0300b82a"
                              "0107021b0123456789abcdef031bfffffffffffffffe"
                              "041b0000018bcfe56800051913880600072008030919012c0af5"
@@ -166,7 +166,7 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
                              "00000000000000000000000000000000"
                              "182401182502182603182704182805182906182a07182b08"
                              "182c4174");
-    beat.redisRefusals = {{"CLIENT LIST", 3}};
+    beat.api.redisRefusals = {{"CLIENT LIST", 3}};
     QVERIFY(decodeMessage(frameOf(beat)).value() == core::Message(beat));
 }
 

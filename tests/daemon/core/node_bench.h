@@ -163,11 +163,11 @@ struct NodeBench
     void beat(Peer &peer, qint64 echoMs = 0, qint64 wallOffsetMs = 0)
     {
         core::Heartbeat beat;
-        beat.memoryUsedPermille = peer.memoryUsedPermille;
-        beat.sequence = ++peer.sequence;
-        beat.wallMs = now.wallMs + wallOffsetMs;
-        beat.sentMs = 1;
-        beat.echoMs = echoMs;
+        beat.space.memoryUsedPermille = peer.memoryUsedPermille;
+        beat.timing.sequence = ++peer.sequence;
+        beat.clocks.wallMs = now.wallMs + wallOffsetMs;
+        beat.timing.sentMs = 1;
+        beat.timing.echoMs = echoMs;
         receive(peer, beat);
     }
     void advance(qint64 ms)
@@ -234,8 +234,9 @@ struct NodeBench
     }
     void beatCaughtUp(Peer &peer)
     {
-        receive(peer, core::Heartbeat{
-                          .sequence = ++peer.sequence, .wallMs = now.wallMs, .caughtUp = true});
+        receive(peer, core::Heartbeat{.timing = {.sequence = ++peer.sequence},
+                                      .clocks = {.wallMs = now.wallMs},
+                                      .repair = {.caughtUp = true}});
     }
     /// Counts log lines of \a level that contain \a part.
     [[nodiscard]] qsizetype logged(core::Log::Level level, const QByteArray &part) const

@@ -224,10 +224,10 @@ void TestNode::memberWithFastClockDoesNotBlockWrites()
     bench.start();
     const Bench::Peer peer = bench.join(20);
     for (quint64 beat = 1; beat <= 5; ++beat) {
-        bench.receive(peer, Heartbeat{.sequence = beat,
-                                      .clock = clockAt(bench.now.wallMs + 45'000),
-                                      .wallMs = bench.now.wallMs,
-                                      .caughtUp = true});
+        bench.receive(peer, Heartbeat{.timing = {.sequence = beat},
+                                      .clocks = {.clock = clockAt(bench.now.wallMs + 45'000),
+                                                 .wallMs = bench.now.wallMs},
+                                      .repair = {.caughtUp = true}});
         QCOMPARE(bench.write("k").status, Status::Done);
         bench.tick();
         QCOMPARE(bench.write("k").status, Status::Done);
@@ -250,8 +250,9 @@ void TestNode::fetchedRecordsMoveTheClock()
     bench.isDiskHeld = true;
     for (size_t i = 0; bench.appends.empty() && i < 100; ++i) {
         bench.tick();
-        bench.receive(peer,
-                      Heartbeat{.sequence = i + 1, .wallMs = bench.now.wallMs, .caughtUp = true});
+        bench.receive(peer, Heartbeat{.timing = {.sequence = i + 1},
+                                      .clocks = {.wallMs = bench.now.wallMs},
+                                      .repair = {.caughtUp = true}});
         for (const Send &each : std::exchange(bench.sent, {})) {
             if (const auto *roots = std::get_if<RootsRequest>(&each.message))
                 bench.receive(peer, RootsReply{roots->id, theirs.treeRoots(), true, 1});

@@ -72,8 +72,8 @@ void TestNodeAnswers::stoppingNodeEndsForwardedWritesAndTakesNoMore()
     bench.receive(peer, ForwardedWrite{{{7, {write}}}});
     bench.feed(Stopping{});
     const Heartbeat told = bench.sentOn<Heartbeat>(peer.link).back();
-    QVERIFY((told.problems & kIsStopping) != 0);
-    QCOMPARE(told.lastForwarded, 7U);
+    QVERIFY((told.health.problems & kIsStopping) != 0);
+    QCOMPARE(told.routing.lastForwarded, 7U);
 
     bench.receive(peer, ForwardedWrite{{{8, {write}}}});
     QVERIFY(bench.node->hasWritesOfPeers());
@@ -96,10 +96,10 @@ void TestNodeAnswers::writeThatStoppingPeerHasNotTakenIsRefused()
         bench.submit(request, {.key = "k", .value = "1"});
     const auto sent = bench.sentOn<ForwardedWrite>(standIn.link);
     QCOMPARE(sent.size(), 2U);
-    bench.receive(standIn, Heartbeat{.sequence = 2,
-                                     .wallMs = bench.now.wallMs,
-                                     .problems = kIsStopping,
-                                     .lastForwarded = sent[0].groups[0].id});
+    bench.receive(standIn, Heartbeat{.timing = {.sequence = 2},
+                                     .clocks = {.wallMs = bench.now.wallMs},
+                                     .routing = {.lastForwarded = sent[0].groups[0].id},
+                                     .health = {.problems = kIsStopping}});
     bench.feed(LinkClosed{standIn.link});
     QCOMPARE(bench.replies.size(), 2U);
     QCOMPARE(bench.replies[0].request, 2U);

@@ -224,9 +224,9 @@ void TestNodeClock::writesAreAboveWhatOthersHavePurged()
     bench.start();
     Bench::Peer peer = bench.join(20);
     const quint64 watermark = clockAt(bench.now.wallMs + kDayMs);
-    bench.receive(peer, Heartbeat{.sequence = ++peer.sequence,
-                                  .wallMs = bench.now.wallMs,
-                                  .holdings = {.watermark = watermark}});
+    bench.receive(peer, Heartbeat{.timing = {.sequence = ++peer.sequence},
+                                  .clocks = {.wallMs = bench.now.wallMs},
+                                  .repair = {.holdings = {.watermark = watermark}}});
     const WriteOutcome outcome = bench.write("k");
     QCOMPARE(outcome.status, Status::Done);
     QVERIFY(outcome.version.clock > watermark);

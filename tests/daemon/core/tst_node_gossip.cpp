@@ -13,7 +13,8 @@ constexpr quint64 kOtherHash = 0xd1ff;
 
 void beat(Bench &bench, const Bench::Peer &peer, quint64 tableHash)
 {
-    bench.receive(peer, Heartbeat{.tableHash = tableHash, .wallMs = bench.now.wallMs});
+    bench.receive(peer, Heartbeat{.clocks = {.wallMs = bench.now.wallMs},
+                                  .membership = {.tableHash = tableHash}});
 }
 
 qsizetype tablesSentTo(const Bench &bench, const Bench::Peer &peer)
@@ -27,7 +28,7 @@ qsizetype tablesSentTo(const Bench &bench, const Bench::Peer &peer)
 quint64 ownHash(Bench &bench, const Bench::Peer &peer)
 {
     bench.tick(6);
-    return bench.sentOn<Heartbeat>(peer.link).back().tableHash;
+    return bench.sentOn<Heartbeat>(peer.link).back().membership.tableHash;
 }
 
 /// Counts the messages with a record of \a id.

@@ -70,8 +70,9 @@ void TestNodeNonMembers::watermarkOfNonMemberIsIgnored()
     bench.start();
     const Bench::Peer nonMember = bench.connect(20, 0, 0);
     const Holdings ahead{.watermark = quint64{2 * testing::kWallMs} << 16};
-    bench.receive(nonMember,
-                  Heartbeat{.sequence = 1, .wallMs = bench.now.wallMs, .holdings = ahead});
+    bench.receive(nonMember, Heartbeat{.timing = {.sequence = 1},
+                                       .clocks = {.wallMs = bench.now.wallMs},
+                                       .repair = {.holdings = ahead}});
     bench.receive(nonMember, RootsReply{.id = 1, .holdings = ahead});
     bench.receive(nonMember, StampsReply{.id = 1, .watermark = ahead.watermark});
     QCOMPARE(bench.write("k").status, WriteOutcome::Status::Done);

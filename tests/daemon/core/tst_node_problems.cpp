@@ -42,9 +42,9 @@ struct Cluster
         for (qint64 passed = 0; passed < ms; passed += kTickMs) {
             bench.advance(kTickMs);
             for (std::size_t i = 0; i < (isCutOff ? 1 : peers.size()); ++i) {
-                beats[i].sequence = ++peers[i].sequence;
-                beats[i].wallMs = startWallMs + bench.now.monoMs; // Their clocks are right.
-                beats[i].caughtUp = true;
+                beats[i].timing.sequence = ++peers[i].sequence;
+                beats[i].clocks.wallMs = startWallMs + bench.now.monoMs; // Their clocks are right.
+                beats[i].repair.caughtUp = true;
                 bench.receive(peers[i], beats[i]);
             }
             for (const ProbeRequest &probe : bench.sentOn<ProbeRequest>(peers[0].link))
@@ -136,9 +136,9 @@ void TestNodeProblems::nodeBehindFirewallStaysWithIpv4()
     QCOMPARE(bench.row(kSelf).address, "10.0.0.10:6660");
     const auto hear = [&bench](Bench::Peer &peer, quint32 problems) {
         Heartbeat beat;
-        beat.sequence = ++peer.sequence;
-        beat.wallMs = bench.now.wallMs;
-        beat.problems = problems;
+        beat.timing.sequence = ++peer.sequence;
+        beat.clocks.wallMs = bench.now.wallMs;
+        beat.health.problems = problems;
         bench.receive(peer, beat);
         bench.tick(1);
     };
@@ -279,8 +279,8 @@ void TestNodeProblems::memberWithoutSpaceForDeletesNeedsMoreMemory()
     for (const char *key : {"a", "b"})
         cluster.bench.records.apply({.key = key, .kind = RecordKind::Tombstone, .version = {2, 1}});
     for (const bool hasNoSpace : {false, true}) {
-        cluster.beats[0].memoryUsedPermille = hasNoSpace ? 1100 : 960;
-        cluster.beats[0].memory = {10, 20, 30};
+        cluster.beats[0].space.memoryUsedPermille = hasNoSpace ? 1100 : 960;
+        cluster.beats[0].space.memory = {10, 20, 30};
         cluster.pass(2000);
         const QByteArray text = cluster.bench.row(20).problems.at(0).text;
         QCOMPARE(text.contains("lower --purge-after-s"), !hasNoSpace);
@@ -338,7 +338,7 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     };
     const auto told = [](Kind kind) {
         return [kind](Cluster &cluster) {
-            cluster.beats[1].problems = 1U << static_cast<quint32>(kind);
+            cluster.beats[1].health.problems = 1U << static_cast<quint32>(kind);
         };
     };
     row("disk full", Kind::DiskFull, "refuses values, because its disk is full",
@@ -346,7 +346,7 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     row("file broken", Kind::FileBroken, "refuses writes", told(Kind::FileBroken));
     row("certificate", Kind::CertificateExpiring, "--tls-cert", told(Kind::CertificateExpiring));
     row("token", Kind::TokenExpiring, "has clients with token ab",
-        [](Cluster &cluster) { cluster.beats[1].tokenWarning = "token ab"; });
+        [](Cluster &cluster) { cluster.beats[1].api.tokenWarning = "token ab"; });
     row("connections", Kind::ConnectionsFull, "--max-connections", told(Kind::ConnectionsFull));
     row("pausing", Kind::Pausing, "swaps", told(Kind::Pausing));
     row("not joined", Kind::NotJoined, "another cluster", told(Kind::NotJoined));
@@ -357,11 +357,11 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     row("cut off from this node", Kind::ConnectionBroken, "cannot be reached from 10.0.0.10:6660",
         [](Cluster &cluster) { cluster.isCutOff = true; });
     row("memory nearly full", Kind::MemoryNearlyFull, "uses 91 % of its memory",
-        [](Cluster &cluster) { cluster.beats[1].memoryUsedPermille = 905; });
+        [](Cluster &cluster) { cluster.beats[1].space.memoryUsedPermille = 905; });
     row("disk nearly full", Kind::DiskNearlyFull, "uses 91 % of its disk",
-        [](Cluster &cluster) { cluster.beats[1].diskUsedPermille = 905; });
+        [](Cluster &cluster) { cluster.beats[1].space.diskUsedPermille = 905; });
     row("repairing", Kind::Repairing, "is being repaired",
-        [](Cluster &cluster) { cluster.beats[1].mayLack = true; });
+        [](Cluster &cluster) { cluster.beats[1].repair.mayLack = true; });
     row("down", Kind::Down, "has been down for", [](Cluster &cluster) {
         auto record = Bench::memberRecord(21, MemberState::Down);
         cluster.isCutOff = true;
@@ -409,7 +409,7 @@ void TestNodeProblems::peersAreToldAtOnce()
     cluster.disk.whyFull = "the disk is full";
     cluster.pass(1200);
     for (const Bench::Peer &peer : cluster.peers)
-        QCOMPARE(cluster.bench.sentOn<Heartbeat>(peer.link).back().problems, 1U);
+        QCOMPARE(cluster.bench.sentOn<Heartbeat>(peer.link).back().health.problems, 1U);
 }
 
 void TestNodeProblems::ownCertificateNeedsAttention()
@@ -493,8 +493,8 @@ void TestNodeProblems::fullLineIsNoClockOffset()
     cluster.pass(8000);
     Bench &bench = cluster.bench;
     Heartbeat late = cluster.beats[0]; // It was on its way for 8 seconds.
-    late.wallMs -= 8000;
-    late.echoMs = bench.now.monoMs - 8000;
+    late.clocks.wallMs -= 8000;
+    late.timing.echoMs = bench.now.monoMs - 8000;
     for (const Bench::Peer &peer : cluster.peers)
         bench.receive(peer, late);
     QVERIFY(cluster.problemsOf(kSelf).empty() && cluster.problemsOf(20).empty());
@@ -553,17 +553,17 @@ void TestNodeProblems::tooFewDisksAreShown()
         Cluster cluster(isQuorumTheDefault ? WriteConcern{WriteConcern::Kind::Quorum}
                                            : NodeConfig().writeConcern);
         Bench &bench = cluster.bench;
-        cluster.beats[0].problems = kRefusesCopies;
-        cluster.beats[1].problems = bitOf(Kind::DiskFull); // It still has its reserve.
+        cluster.beats[0].health.problems = kRefusesCopies;
+        cluster.beats[1].health.problems = bitOf(Kind::DiskFull); // It still has its reserve.
         cluster.pass(1000);
         QVERIFY(cluster.problemsOf(kSelf).empty());
 
-        cluster.beats[1].problems |= kRefusesCopies;
+        cluster.beats[1].health.problems |= kRefusesCopies;
         cluster.pass(1000);
         QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::TooFewDisks});
         QCOMPARE(bench.node->view().takesWrites(), !isQuorumTheDefault);
 
-        cluster.beats[1].problems = 0;
+        cluster.beats[1].health.problems = 0;
         cluster.pass(1000);
         QVERIFY(cluster.problemsOf(kSelf).empty());
     }
@@ -575,8 +575,8 @@ void TestNodeProblems::diskThatRefusesCopiesIsTold()
     Bench &bench = cluster.bench;
     const auto isTold = [&] {
         cluster.pass(2000);
-        return (bench.sentOn<Heartbeat>(cluster.peers[0].link).back().problems & kRefusesCopies) !=
-               0;
+        return (bench.sentOn<Heartbeat>(cluster.peers[0].link).back().health.problems &
+                kRefusesCopies) != 0;
     };
     cluster.disk.whyFull = "the disk is full";
     cluster.disk.refusesCopies = true;

@@ -41,9 +41,9 @@ void TestNodeRepairing::incompleteNodeIsNotReadyAfterTimeout()
     QVERIFY(bench.row(kSelf).mayLack);
     QCOMPARE(bench.write("k").status, Status::NotReady);
     const auto beats = bench.sentOn<Heartbeat>(peer.link);
-    QVERIFY(!beats.empty() && beats.back().mayLack && !beats.back().caughtUp);
+    QVERIFY(!beats.empty() && beats.back().repair.mayLack && !beats.back().repair.caughtUp);
     // The view shows the same for another member.
-    bench.receive(peer, Heartbeat{.sequence = 1000, .mayLack = true});
+    bench.receive(peer, Heartbeat{.timing = {.sequence = 1000}, .repair = {.mayLack = true}});
     QVERIFY(bench.row(20).mayLack);
 }
 

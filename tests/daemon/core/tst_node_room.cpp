@@ -149,7 +149,7 @@ void TestNodeSpace::viewShowsUsedMemory()
     limited.tick(6);
     const auto beats = limited.sentOn<Heartbeat>(peer.link);
     QVERIFY(!beats.empty());
-    QCOMPARE(beats.back().memoryUsedPermille, 50U);
+    QCOMPARE(beats.back().space.memoryUsedPermille, 50U);
     QCOMPARE(limited.row(kSelf).memoryUsedPermille, std::optional<qint64>(50));
 }
 

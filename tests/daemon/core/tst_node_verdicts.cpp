@@ -91,7 +91,7 @@ void TestNodeVerdicts::rarelyHeardMemberNeedsTwoReports()
     const Bench::Peer rare = bench.join(20);
     Bench::Peer one = bench.join(30);
     Bench::Peer other = bench.join(31);
-    bench.receive(rare, Heartbeat{.sequence = 1, .intervalMs = 10'000});
+    bench.receive(rare, Heartbeat{.timing = {.sequence = 1, .intervalMs = 10'000}});
     const auto pass = [&](int ms) {
         for (; ms > 0; ms -= 100) {
             bench.tick();
@@ -119,7 +119,7 @@ void TestNodeVerdicts::refutationBeatsSingleReport()
     const Bench::Peer rare = bench.join(20);
     Bench::Peer one = bench.join(30);
     Bench::Peer other = bench.join(31);
-    bench.receive(rare, Heartbeat{.sequence = 1, .intervalMs = 10'000});
+    bench.receive(rare, Heartbeat{.timing = {.sequence = 1, .intervalMs = 10'000}});
     for (int i = 0; i < 30; ++i) {
         bench.tick();
         bench.beat(one);
@@ -196,20 +196,20 @@ void TestNodeVerdicts::invalidHeartbeatGivesNoRoundTripTime_data()
     QTest::addColumn<Heartbeat>("beat");
     const auto row = [](const char *name, auto change) {
         Heartbeat beat;
-        beat.sequence = 1;
-        beat.wallMs = kWallMs;
-        beat.echoMs = 900;
+        beat.timing.sequence = 1;
+        beat.clocks.wallMs = kWallMs;
+        beat.timing.echoMs = 900;
         change(beat);
         QTest::newRow(name) << beat;
     };
     constexpr qint64 lowest = std::numeric_limits<qint64>::min();
     constexpr qint64 greatest = std::numeric_limits<qint64>::max();
-    row("lowest echo", [](Heartbeat &b) { b.echoMs = lowest; });
-    row("old echo", [](Heartbeat &b) { b.echoMs = -1'000'000'000; });
-    row("echo from the future", [](Heartbeat &b) { b.echoMs = greatest; });
-    row("greatest hold time", [](Heartbeat &b) { b.echoHeldMs = greatest; });
-    row("negative hold time", [](Heartbeat &b) { b.echoHeldMs = lowest; });
-    row("held longer than the round trip", [](Heartbeat &b) { b.echoHeldMs = 101; });
+    row("lowest echo", [](Heartbeat &b) { b.timing.echoMs = lowest; });
+    row("old echo", [](Heartbeat &b) { b.timing.echoMs = -1'000'000'000; });
+    row("echo from the future", [](Heartbeat &b) { b.timing.echoMs = greatest; });
+    row("greatest hold time", [](Heartbeat &b) { b.timing.echoHeldMs = greatest; });
+    row("negative hold time", [](Heartbeat &b) { b.timing.echoHeldMs = lowest; });
+    row("held longer than the round trip", [](Heartbeat &b) { b.timing.echoHeldMs = 101; });
 }
 
 void TestNodeVerdicts::invalidHeartbeatGivesNoRoundTripTime()
@@ -220,15 +220,15 @@ void TestNodeVerdicts::invalidHeartbeatGivesNoRoundTripTime()
     const Bench::Peer peer = bench.join(20);
     for (const qint64 wallMs : {std::numeric_limits<qint64>::min(), qint64{-1}, kWallMs,
                                 std::numeric_limits<qint64>::max()}) {
-        beat.wallMs = wallMs;
+        beat.clocks.wallMs = wallMs;
         bench.receive(peer, beat);
         QVERIFY(!bench.row(20).rttMs);
     }
     beat = {};
-    beat.sequence = 2;
-    beat.wallMs = kWallMs;
-    beat.echoMs = 900;
-    beat.echoHeldMs = 30;
+    beat.timing.sequence = 2;
+    beat.clocks.wallMs = kWallMs;
+    beat.timing.echoMs = 900;
+    beat.timing.echoHeldMs = 30;
     bench.receive(peer, beat);
     QCOMPARE(bench.row(20).rttMs, std::optional(70.0));
 }

@@ -477,7 +477,7 @@ private Q_SLOTS:
         Split cluster;
         cluster.setCodec([](LinkId, Message message) {
             if (auto *const beat = std::get_if<Heartbeat>(&message))
-                beat->problems &= ~kNeedsSpace;
+                beat->health.problems &= ~kNeedsSpace;
             return message;
         });
         QVERIFY(missWritesOfFourCopies(cluster, {1, 2, 3}));

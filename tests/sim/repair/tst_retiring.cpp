@@ -99,7 +99,7 @@ private Q_SLOTS:
         int toldEarly = 0;
         cluster.onSend([&](const Message &message) {
             const auto *const heartbeat = std::get_if<Heartbeat>(&message);
-            if (heartbeat != nullptr && heartbeat->retirement.isOpen())
+            if (heartbeat != nullptr && heartbeat->repair.retirement.isOpen())
                 ++(cluster.hasRetired(0, kDead) || cluster.hasRetired(1, kDead) ? told : toldEarly);
             return 0;
         });

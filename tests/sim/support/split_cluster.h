@@ -116,7 +116,8 @@ struct Move : Split
         setCodec([this](LinkId, Message message) {
             auto *const beat = std::get_if<Heartbeat>(&message);
             for (int node = 0; beat != nullptr && node < count(); ++node)
-                beat->confirmed = diskState(node).layout.step < lastStep ? beat->confirmed : 0;
+                beat->placement.confirmed =
+                    diskState(node).layout.step < lastStep ? beat->placement.confirmed : 0;
             return message;
         });
         lastStep = stepAt(0) + 1;

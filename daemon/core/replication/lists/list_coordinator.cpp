@@ -79,11 +79,11 @@ std::vector<const Link *> ListCoordinator::servingLinks() const
 {
     std::vector<const Link *> links;
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (link->last.caughtUp)
+        if (link->last.repair.caughtUp)
             links.push_back(link);
     }
     std::ranges::sort(links, {}, [](const Link *link) {
-        return std::tuple((link->last.problems & kRefusesWrites) != 0,
+        return std::tuple((link->last.health.problems & kRefusesWrites) != 0,
                           link->rttMs.value_or(std::numeric_limits<double>::infinity()), link->id);
     });
     return links;

@@ -85,7 +85,7 @@ void Leases::tick(const Tick &tick, const std::function<bool(NodeId)> &lacksWrit
     for (auto &[id, untilMs] : m_lateUntilMs) {
         const Link *const link = m_node.links.to(id);
         if (m_partners.contains(id) &&
-            (link == nullptr || (link->last.problems & kIsStopping) != 0 || lacksWrites(id)))
+            (link == nullptr || (link->last.health.problems & kIsStopping) != 0 || lacksWrites(id)))
             untilMs = nowMs + kLeaseMs;
     }
     std::erase_if(m_lateUntilMs, [nowMs](const auto &each) { return each.second <= nowMs; });
@@ -122,6 +122,8 @@ void Leases::receive(const Link &link, const LeaseStatus &status, const Turn &tu
 
 void Leases::compared(NodeId peer, quint64 beganId)
 {
+    // Rule 4: a session counts only on the link on which it has begun.
+    DYNAKV_INVARIANT(m_node.links.isLinked(peer) && beganId <= m_node.ids);
     m_peers.at(peer).comparedId = beganId;
     updateLease();
 }
@@ -239,6 +241,8 @@ void Leases::review(const Turn &turn)
             (granted != m_grantedUntilMs.end() ? granted->second : m_startMs + kLeaseMs))
             status.excluded.push_back(member);
     }
+    // Rule 3: only other voters are excluded.
+    DYNAKV_INVARIANT(!isAmong(status.excluded, m_node.state.node));
     if (status == m_status)
         return;
     m_news.exclusions |= status.excluded != m_status.excluded;

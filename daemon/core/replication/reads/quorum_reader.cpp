@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/reads/quorum_reader.h"
 
+#include "daemon/core/data/invariant.h"
+
 #include <algorithm>
 
 namespace dynakv::core {
@@ -43,6 +45,7 @@ void QuorumReader::begin(ReadJob read, const std::vector<LinkId> &links, bool is
     if (isReady) {
         Answer &own = open.answers[kOwnLink] = {m_acceptor.replyTo(request, turn)};
         own.hasLease = m_leases.lease().covers(partition, turn.now.monoMs);
+        DYNAKV_INVARIANT(!own.hasLease || m_node.placement.ownRole(partition) == Role::Reader);
     }
     request.wantsRecord = m_node.placement.ownRole(partition) != Role::Reader;
     const bool asksOne =
@@ -259,7 +262,7 @@ bool QuorumReader::reaches(const Stamp &newest, const Version &version) const
     if (newest != Stamp{})
         return newest.version >= version;
     const auto hasPurged = [&version](const auto &each) {
-        return version.clock <= each.second->last.holdings.watermark;
+        return version.clock <= each.second->last.repair.holdings.watermark;
     };
     return version.clock <= m_node.state.watermark ||
            std::ranges::any_of(m_node.links.byPeer(), hasPurged);
@@ -337,6 +340,7 @@ void QuorumReader::fetch(Reads::iterator at, LinkId from, const Turn &turn)
 void QuorumReader::endFetch(Open &open)
 {
     m_fetchBytes -= std::exchange(open.fetch, {}).value_or(Fetch{}).bytes;
+    DYNAKV_INVARIANT(m_fetchBytes >= 0);
 }
 
 void QuorumReader::choose(Reads::iterator at, std::optional<Record> newest, const Turn &turn)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/replica/acceptor.h"
 
+#include "daemon/core/data/invariant.h"
 #include "daemon/core/replication/replica/replica_inquiry.h"
 
 #include <algorithm>
@@ -111,6 +112,7 @@ bool Acceptor::committed(const Committed &event, const Turn &turn)
         return false;
     Received &push = received.mapped();
     m_receivedBytes -= push.bytes;
+    DYNAKV_INVARIANT(m_receivedBytes >= 0);
     if (!isDone && push.link)
         m_links.noteUnstored(*push.link, m_node.ids);
     push.ack.isStored &= isDone;
@@ -170,6 +172,9 @@ bool Acceptor::answerIfStored(const Promised &promised, const Turn &turn)
 
 void Acceptor::answer(LinkId link, const Prepare &prepare, bool isGiven, const Turn &turn)
 {
+    // Paxos: a promise holds when it is sent, so a lower ballot is no longer accepted.
+    DYNAKV_INVARIANT(!isGiven || prepare.ballot.clock == 0 ||
+                     !m_promises.allows(prepare.key, {prepare.ballot.clock - 1, 0}));
     const CopyReply held = replyTo({prepare.id, prepare.key}, turn);
     const Promise promise{prepare.id,           isGiven,         held.copy.stamp,
                           held.copy.valueBytes, held.isAccepted, held.isStoring};
@@ -230,9 +235,11 @@ void Acceptor::beginStoring(const Record &record)
 
 void Acceptor::endStoring(const Record &record, const Turn &turn)
 {
-    if (const auto at = m_inFlight.find(record.key); --at->second.count == 0) {
-        m_ownMemory.expect(-at->second.growthBytes);
-        m_inFlight.erase(at);
+    const auto flying = m_inFlight.find(record.key);
+    DYNAKV_INVARIANT(flying != m_inFlight.end());
+    if (--flying->second.count == 0) {
+        m_ownMemory.expect(-flying->second.growthBytes);
+        m_inFlight.erase(flying);
     }
     for (auto [at, end] = m_promised.equal_range(record.key); at != end;)
         at = answerIfStored(at->second, turn) ? m_promised.erase(at) : std::next(at);

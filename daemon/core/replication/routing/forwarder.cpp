@@ -129,7 +129,7 @@ std::set<LinkId> Forwarder::awaitedLinks() const
 void Forwarder::peerStops(const Link &link, const Turn &turn)
 {
     const auto isNotTaken = [&link](quint64 id, const Outgoing &group) {
-        return group.link == link.id && id > link.last.lastForwarded;
+        return group.link == link.id && id > link.last.routing.lastForwarded;
     };
     end(isNotTaken, refusalOf(WriteRequest(), kPeerStops), turn);
 }

@@ -43,9 +43,10 @@ void Homes::tick(const Tick &tick, const std::set<LinkId> &awaited, const Turn &
 void Homes::heard(const Link &link, const Heartbeat &heartbeat)
 {
     const auto inputsOf = [](const Heartbeat &each) {
-        return std::tie(each.caughtUp, each.problems, each.homes, each.unreachable, each.unreached);
+        return std::tie(each.repair.caughtUp, each.health.problems, each.routing.homes,
+                        each.routing.unreachable, each.health.unreached);
     };
-    m_isOutdated |= link.last.sequence == 0 || inputsOf(link.last) != inputsOf(heartbeat);
+    m_isOutdated |= link.last.timing.sequence == 0 || inputsOf(link.last) != inputsOf(heartbeat);
 }
 
 void Homes::follow(const PartitionSet &busy, qint64 nowMs)
@@ -149,8 +150,9 @@ Homes::Fitness Homes::fitnessOf(NodeId member) const
     if (member == m_node.state.node)
         return fitnessBy(m_node.readiness == Readiness::Ready && !m_node.isStopping,
                          m_node.problems);
-    if (const Link *const link = m_links.to(member); link != nullptr && link->last.sequence != 0)
-        return fitnessBy(link->last.caughtUp, link->last.problems);
+    if (const Link *const link = m_links.to(member);
+        link != nullptr && link->last.timing.sequence != 0)
+        return fitnessBy(link->last.repair.caughtUp, link->last.health.problems);
     const MemberRecord *const known = m_node.members.find(member);
     return fitnessBy(known != nullptr && isUp(*known), 0);
 }
@@ -160,7 +162,7 @@ std::span<const NodeId> Homes::reportOf(NodeId member) const
     if (member == m_node.state.node)
         return m_unreachable;
     const Link *const link = m_links.to(member);
-    return link != nullptr ? link->last.unreachable : std::span<const NodeId>();
+    return link != nullptr ? link->last.routing.unreachable : std::span<const NodeId>();
 }
 
 /// See Health::unreachedMembers().
@@ -169,7 +171,7 @@ std::span<const NodeId> Homes::lastingReportOf(NodeId member) const
     if (member == m_node.state.node)
         return m_node.unreached;
     const Link *const link = m_links.to(member);
-    return link != nullptr ? link->last.unreached : std::span<const NodeId>();
+    return link != nullptr ? link->last.health.unreached : std::span<const NodeId>();
 }
 
 bool Homes::reports(NodeId reporter, NodeId member) const
@@ -185,7 +187,7 @@ bool Homes::isBroken(NodeId one, NodeId other) const
 bool Homes::isConnected(NodeId peer) const
 {
     const Link *const link = m_links.to(peer);
-    return link != nullptr && link->last.sequence != 0 && !isBroken(m_node.state.node, peer);
+    return link != nullptr && link->last.timing.sequence != 0 && !isBroken(m_node.state.node, peer);
 }
 
 bool Homes::isSilent(const Link &link) const
@@ -197,8 +199,8 @@ bool Homes::isSilent(const Link &link) const
 bool Homes::mayBeClaimed(quint8 partition) const
 {
     return std::ranges::any_of(reachableVoters(partition), [&](const Voter &voter) -> bool {
-        if (const Link *const link = m_links.to(voter.id); link && link->last.sequence != 0)
-            return link->last.homes[partition];
+        if (const Link *const link = m_links.to(voter.id); link && link->last.timing.sequence != 0)
+            return link->last.routing.homes[partition];
         return voter.id != m_node.state.node && fitnessOf(voter.id) != Fitness::None;
     });
 }
@@ -238,7 +240,7 @@ Route Homes::routeOf(quint8 partition, bool isUpdate, bool mayRelay) const
                          m_node.placement.isVoter(partition, m_node.state.node);
     const auto heard = std::ranges::count_if(voters, [this](NodeId voter) {
         const Link *const link = m_links.to(voter);
-        return link != nullptr && link->last.caughtUp && link->silentTicks <= kSilentTicks;
+        return link != nullptr && link->last.repair.caughtUp && link->silentTicks <= kSilentTicks;
     });
     if (heard < (isUpdate && isVoter ? majorityOf(static_cast<int>(voters.size())) - 1 : 1))
         return {Kind::Nowhere};
@@ -248,7 +250,8 @@ Route Homes::routeOf(quint8 partition, bool isUpdate, bool mayRelay) const
         return {isUpdate ? Kind::Wait : Kind::Here};
     const Link *link = nullptr;
     if (isConnected(home))
-        link = !isUpdate || m_links.to(home)->last.homes[partition] ? m_links.to(home) : nullptr;
+        link = !isUpdate || m_links.to(home)->last.routing.homes[partition] ? m_links.to(home)
+                                                                            : nullptr;
     else if ((mayRelay || !isVoter) && !wasJustLost(home))
         link = relayTo(home, partition, isUpdate && isVoter);
     return link != nullptr ? Route{Kind::Peer, link->id} : Route{Kind::Wait};

@@ -120,7 +120,8 @@ bool Router::hasStandIn(qint64 nowMs) const
         m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
     return isComing && !m_gate.wasPaused(nowMs) && (m_node.problems & kRefusesWrites) == 0 &&
            std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
-               return each.second->last.caughtUp && m_node.detector.isOnTime(each.first, nowMs);
+               return each.second->last.repair.caughtUp &&
+                      m_node.detector.isOnTime(each.first, nowMs);
            });
 }
 

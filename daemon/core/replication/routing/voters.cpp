@@ -17,7 +17,7 @@ bool Voters::isCaughtUp(const Link &link) const
 {
     const MemberRecord *const member = m_node.members.find(link.theirs->node);
     const bool isAlive = member != nullptr && member->state == MemberState::Alive;
-    return link.last.caughtUp || (link.last.sequence != 0 && isAlive);
+    return link.last.repair.caughtUp || (link.last.timing.sequence != 0 && isAlive);
 }
 
 bool Voters::countsItself(quint8 partition) const
@@ -72,7 +72,7 @@ int Voters::reachableVoters(quint8 partition, qint64 nowMs) const
 int Voters::votersWithout(quint32 problems, quint8 partition, qint64 nowMs) const
 {
     const auto refuses = [&](const auto &each) {
-        return (each.second->last.problems & problems) != 0 &&
+        return (each.second->last.health.problems & problems) != 0 &&
                m_node.placement.isVoter(partition, each.first) && isIntact(each.first) &&
                m_node.detector.isOnTime(each.first, nowMs);
     };

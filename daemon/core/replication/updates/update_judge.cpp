@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/updates/update_judge.h"
 
+#include "daemon/core/data/invariant.h"
 #include "daemon/core/replication/writes/clock_round.h"
 
 #include <algorithm>
@@ -191,6 +192,10 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
                            const Found &found, const Turn &turn)
 {
     Queue &queue = at->second;
+    // Updates are judged only on the newest record of a majority.
+    DYNAKV_INVARIANT(queue.state == Queue::State::InRound && queue.proposed.empty());
+    DYNAKV_INVARIANT(found.outcome.status == ReadOutcome::Status::Done &&
+                     found.outcome.required >= majorityOf(found.outcome.replicas));
     const auto &old = found.outcome.record;
     const Version oldVersion = old ? old->version : Version{};
     const bool mayPropose = found.promised && oldVersion.clock < found.promised->clock;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/data/invariant.h"
 #include "daemon/core/replication/updates/update_judge.h"
 
 #include <algorithm>
@@ -58,6 +59,8 @@ void UpdateJudge::lineUp(Queues::iterator at, const Turn &turn)
 
 void UpdateJudge::remove(Queues::iterator at)
 {
+    // Each update is answered.
+    DYNAKV_INVARIANT(at->second.waiting.empty() && at->second.proposed.empty());
     const quint8 partition = at->second.partition;
     m_busy[partition] = --m_queueCounts[partition] > 0;
     m_queues.erase(at);
@@ -80,6 +83,8 @@ std::vector<Question> UpdateJudge::takeQuestions(const Turn &turn)
 void UpdateJudge::begin(Queues::iterator at, const Turn &turn)
 {
     Queue &queue = at->second;
+    // A key has one round at a time, and a change enters at most one proposal.
+    DYNAKV_INVARIANT(queue.state == Queue::State::InLine && queue.proposed.empty());
     qsizetype weight = 0;
     std::size_t count = 0;
     RequestId last = 0;
@@ -133,6 +138,7 @@ WriteOutcome UpdateJudge::tooLate(const Update &update)
 void UpdateJudge::goOn(Queues::iterator at, const Turn &turn)
 {
     Queue &queue = at->second;
+    DYNAKV_INVARIANT(queue.state == Queue::State::InRound && queue.proposed.empty());
     laneOf(queue).weight -= std::exchange(queue.weight, 0);
     if (queue.rounds == 0)
         queue.begunUpTo = 0;

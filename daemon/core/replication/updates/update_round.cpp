@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/updates/update_round.h"
 
+#include "daemon/core/data/invariant.h"
+
 namespace dynakv::core {
 namespace {
 
@@ -49,6 +51,8 @@ bool UpdateRound::mayChange(const WriteRequest &write, const std::optional<Recor
 
 UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFunctions &functions)
 {
+    // Otherwise two values would get the same tag.
+    DYNAKV_INVARIANT(m_updatesLeft > 0);
     --m_updatesLeft;
     if (const Effort needed = effortOf(write, m_record ? m_record->value.size() : 0);
         needed > write.effort)

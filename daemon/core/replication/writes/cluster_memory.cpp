@@ -23,7 +23,7 @@ QByteArray explainMemory(const MemoryUse &use, const QByteArray &forValues)
 bool ClusterMemory::counts(const Link &link) const
 {
     const MemberRecord *member = m_node.members.find(link.theirs->node);
-    return member != nullptr && member->state < MemberState::Down && !link.last.mayLack;
+    return member != nullptr && member->state < MemberState::Down && !link.last.repair.mayLack;
 }
 
 /// Returns a text about the first member that counts and uses more than \a permille of its limit.
@@ -40,14 +40,14 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
     if (m_peersPermille <= permille)
         return std::nullopt;
     for (const auto &[id, link] : m_node.links.all()) {
-        const quint32 used = link.last.memoryUsedPermille;
+        const quint32 used = link.last.space.memoryUsedPermille;
         if (used <= permille || !link.isEstablished)
             continue;
         const MemberRecord *member = m_node.members.find(link.theirs->node);
         if (counts(link) && (partition ? m_node.placement.isVoter(*partition, member->id)
                                        : m_node.placement.isVoter(member->id)))
             return text("member " + toHex16(member->id) + " at " + member->api.toString(), used,
-                        link.last.memory);
+                        link.last.space.memory);
     }
     return std::nullopt;
 }
@@ -68,7 +68,7 @@ bool ClusterMemory::hasSpaceForCache(quint8 partition, qint64 bytes, qint64 unfi
                         m_node.config.memoryBytesMax);
         const Link *const link = m_node.links.to(voter);
         return link == nullptr || !counts(*link) ||
-               fits(link->last.memoryUsedPermille, comingBytes, link->theirs->memoryBytesMax);
+               fits(link->last.space.memoryUsedPermille, comingBytes, link->theirs->memoryBytesMax);
     };
     return std::ranges::all_of(voters, hasSpace);
 }
@@ -136,7 +136,7 @@ bool ClusterMemory::tick(const Turn &turn)
     if (m_peersPermille > OwnMemory::kEasedPermille) {
         m_peersPermille = 0; // The fullest peer may have more space now, or be gone.
         for (const auto &[id, link] : m_node.links.all())
-            m_peersPermille = std::max(m_peersPermille, link.last.memoryUsedPermille);
+            m_peersPermille = std::max(m_peersPermille, link.last.space.memoryUsedPermille);
     }
     const auto full = fullMember(m_isFull ? OwnMemory::kEasedPermille : OwnMemory::kFullPermille);
     if (full.has_value() == m_isFull)

@@ -172,7 +172,8 @@ bool HistoryWriter::isAnyVoterFull(quint8 partition) const
     return isFull(m_node.ownMemory.usedPermille(), m_node.problems) ||
            std::ranges::any_of(m_node.placement.votersOf(partition), [&](NodeId voter) {
                const Link *const link = m_node.links.to(voter);
-               return link != nullptr && isFull(link->last.memoryUsedPermille, link->last.problems);
+               return link != nullptr &&
+                      isFull(link->last.space.memoryUsedPermille, link->last.health.problems);
            });
 }
 

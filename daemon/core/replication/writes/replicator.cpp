@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/writes/replicator.h"
 
+#include "daemon/core/data/invariant.h"
+
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
@@ -89,6 +91,8 @@ bool Replicator::propose(Job<WriteRequest> write, Record record,
                          const std::optional<Record> &judged, bool keepsValue,
                          std::span<const Revision> revisions, const Turn &turn)
 {
+    // Paxos: a proposal has a ballot above the record that it was computed from.
+    DYNAKV_INVARIANT(!judged || judged->version < record.version);
     if ((judged ? judged->version : Version{}) < m_acceptor.stateOf(record.key, 0).version)
         return false;
     if (!m_acceptor.accepts(record.key, record.version) || record.version.clock <= m_purgePromise)
@@ -188,6 +192,9 @@ void Replicator::stamp(Pending &pending, WriteRequest &&request, bool isAlone, c
     outcome.version = {asOfClock ? std::max(*asOfClock, newest.version.clock + 1)
                                  : m_clock.next(now, newest.version.clock),
                        m_node.config.bootId};
+    // A write beats all that this node knows of its key, and keeps the promise for purging.
+    DYNAKV_INVARIANT(newest.version < outcome.version);
+    DYNAKV_INVARIANT(outcome.version.clock > m_purgePromise);
     Record &record =
         pending.records.emplace_back(recordOf(std::move(request), outcome.version, turn));
     if (asOfClock && outcome.version.clock > *asOfClock)
@@ -227,6 +234,7 @@ void Replicator::append(Pending pending, const Turn &turn)
 void Replicator::remove(Writes::iterator write)
 {
     m_unfinishedBytes -= valueMemoryOf(write->second.records);
+    DYNAKV_INVARIANT(m_unfinishedBytes >= 0);
     m_pending.erase(write);
 }
 
@@ -244,6 +252,7 @@ std::optional<std::vector<SentPush>> Replicator::committed(const Committed &even
     if (write == m_pending.end())
         return std::nullopt;
     Pending &pending = write->second;
+    DYNAKV_INVARIANT(pending.state != State::Spreading);
     for (const Record &record : pending.records)
         m_acceptor.endStoring(record, turn);
     const bool isDone = event.result == Committed::Result::Done;
@@ -385,6 +394,9 @@ std::optional<int> Replicator::answerAccepted(Pending &pending, bool hasCopies,
 void Replicator::proceed(Writes::iterator write, const Turn &turn)
 {
     Pending &pending = write->second;
+    // No write is acknowledged before it is on the disk of its coordinator.
+    DYNAKV_INVARIANT(pending.state == State::Spreading &&
+                     pending.holders.contains(m_node.state.node));
     updateReplicas(pending);
     const qint64 nowMs = turn.now.monoMs;
     const bool isDue = nowMs >= pending.deadlineMs;
@@ -419,6 +431,8 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
         if (!majorityCounts && !isDue && pending.concern.kind == WriteConcern::Kind::Reachable &&
             hasHope(pending, nowMs))
             return;
+        // Rule 2 of Leases: each later read sees a strong write.
+        DYNAKV_INVARIANT(!pending.isStrong || (held >= majority && majorityCounts));
         if (isOutbid && pending.proposers.empty())
             handOver(pending);
         else
@@ -439,6 +453,8 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
 
 void Replicator::handOver(Pending &pending)
 {
+    // An outbid change is never repeated, because a later round may have adopted it.
+    DYNAKV_INVARIANT(pending.proposers.empty());
     Outbid group{std::move(pending.answer), takeOutcomes(pending, WriteOutcome::Status::Done, {})};
     group.deadlineMs = pending.deadlineMs;
     for (std::size_t place = 0, record = 0; place < group.outcomes.size(); ++place) {

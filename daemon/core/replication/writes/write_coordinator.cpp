@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/writes/write_coordinator.h"
 
+#include "daemon/core/data/invariant.h"
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -13,6 +15,8 @@ void WriteCoordinator::write(Job<WriteGroup> group, const Turn &turn)
     const qint64 nowMs = turn.now.monoMs;
     const quint8 partition = m_node.placement.groupOf(first.key);
     const bool hasLease = m_leases.lease().covers(partition, nowMs);
+    // The leases have followed the layout, so only a voter that all writes wait for has one.
+    DYNAKV_INVARIANT(!hasLease || m_node.placement.ownRole(partition) == Role::Reader);
     const bool asksForClocks = m_voters.isStrong(first)
                                    ? m_node.placement.votersOf(partition).size() > 1
                                    : first.concern == kDefaultWriteConcern && !hasLease &&
