@@ -202,7 +202,7 @@ void Node::Impl::on(const Tick &tick)
     m_view.tick(turn());
 }
 
-/// Links are closed before the dials, so that a dead link is dialled again in the same tick.
+/// Links are closed before the dials, so that those do not count a dead link as a connection.
 void Node::Impl::tickMembership(const Turn &turn)
 {
     m_roster.judgeMembers(turn);
@@ -212,8 +212,7 @@ void Node::Impl::tickMembership(const Turn &turn)
     m_dials.dialDue(turn);
 }
 
-/// Heartbeats come after the parts whose state they carry. A session begins last, when all parts
-/// have said which ones they need.
+/// A session begins last, when all parts have said which ones they need.
 void Node::Impl::tickData(const Tick &tick, const Turn &turn)
 {
     m_parts.mover.tick(turn);

@@ -7,8 +7,8 @@ namespace dynakv::core {
 
 /// Keeps the hybrid clock and the vote on the wall clocks current.
 ///
-/// The hybrid clock never goes back, also across a restart. A step of this node's wall clock counts
-/// before the event at which it is noticed.
+/// After a restart, the hybrid clock is above all that was stored. A step of this node's wall clock
+/// counts before the event at which it is noticed.
 class Clocks : Controller
 {
 public:

@@ -229,8 +229,8 @@ std::optional<quint64> SyncScheduler::neededSync(NodeId peer)
     return std::max(m_parts.leases.neededSync(peer), m_parts.requests.waits().neededSync(peer));
 }
 
-/// Plans each anti-entropy session that reads or moves need, once. If it fails, finishSync() plans
-/// the next attempt.
+/// Plans each anti-entropy session that reads or moves need, once. After a failure, finishEnded()
+/// plans the next attempt.
 void SyncScheduler::scheduleNeeded(const Turn &turn)
 {
     if (m_node.readiness != Readiness::Ready)

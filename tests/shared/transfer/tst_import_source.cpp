@@ -76,7 +76,8 @@ void TestImportSource::recordsAreFound_data()
         "a=1 b=\"two\"");
     row("no last line feed", R"({"key":"a","value":1})", "a=1");
     row("the HTTP API of Consul",
-        R"([{"LockIndex":0,"Key":"a/","Flags":0,"Value":null},{"Key":"a/b","Flags":0,"Value":"MQ=="}])",
+        R"([{"LockIndex":0,"Key":"a/","Flags":0,"Value":null},)"
+        R"({"Key":"a/b","Flags":0,"Value":"MQ=="}])",
         R"(a/="" a/b=1)");
     row("the API v2 of etcd",
         R"({"action":"get","node":{"dir":true,"nodes":[{"key":"/a","dir":true,"nodes":[)"

@@ -13,7 +13,7 @@ namespace dynakv::core {
 /// refuse it. Replicator gives it a version and stores it. committed() pushes it to the members of
 /// its key, and leaves hints for the absent ones (HintedHandoff).
 ///
-/// Two writes of one key reach Replicator in the order in which they came.
+/// Two writes of one key with the same concern reach Replicator in the order in which they came.
 class WriteCoordinator : Part
 {
 public:
