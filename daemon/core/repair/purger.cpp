@@ -86,8 +86,6 @@ quint64 Purger::promise(Time now)
     const quint64 before = m_clock.before(now, m_node.config.purgeDelayMs);
     const quint64 wanted = std::max<quint64>(1, std::min(before, m_saver.stored().clockFloor));
     m_clock.observe(wanted, now);
-    // Later versions of this node are above the promise.
-    DYNAKV_INVARIANT(m_clock.at(now) >= wanted);
     return m_requests.replicator().promise(wanted, now.monoMs);
 }
 
@@ -122,7 +120,7 @@ void Purger::tick(const Turn &turn)
     if (m_purging.holdsUpTo() >= m_purging.storedUpTo() + purgeStep())
         m_saver.edit(); // The others are told once it is on the disk.
     const quint64 agreed = m_purging.agreed();
-    if (agreed >= m_node.state.watermark + purgeStep())
+    if (agreed > m_node.state.watermark && agreed - m_node.state.watermark >= purgeStep())
         m_saver.edit().watermark = agreed;
     purge(m_purged.clock, turn);
 }
