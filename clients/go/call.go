@@ -35,6 +35,7 @@ type request struct {
 	body           []byte
 	headers        map[string]string
 	isRepeatable   bool // A renewal or a release. These do not wait behind other requests.
+	onlyReads      bool // A transaction without changes, which can be repeated.
 	acceptsStale   bool
 	receipt        *Receipt
 }
@@ -56,7 +57,7 @@ func (c *Client) request(ctx context.Context, r request) (result answer, err err
 		result, err = c.send(ctx, silence, at, r)
 		return err
 	}
-	err = c.call(ctx, silence, r.isRepeatable, attempt)
+	err = c.call(ctx, silence, r.isRepeatable || r.onlyReads, attempt)
 	if r.receipt != nil {
 		*r.receipt = result.receipt
 	}
@@ -197,7 +198,9 @@ func (c *Client) send(ctx context.Context, silence time.Duration, at node, r req
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, answerBytesMax))
-	if err == nil && string(bytes.TrimSpace(text)) != "ok" {
+	if err == nil && response.Header.Get("Content-Type") == linesType {
+		result.lines, err = parseLines(text)
+	} else if err == nil && string(bytes.TrimSpace(text)) != "ok" {
 		err = json.Unmarshal(text, &result)
 	}
 	if err != nil {
@@ -254,6 +257,7 @@ func (c *Client) openOnce(ctx context.Context, silence time.Duration, at node, r
 	var problem struct {
 		Code, Detail, Outcome string
 		RequestID             string `json:"request_id"`
+		Line                  int
 	}
 	text, _ := io.ReadAll(io.LimitReader(body, answerBytesMax))
 	if json.Unmarshal(text, &problem) != nil || problem.RequestID == "" { // A proxy may answer with HTML.
@@ -263,7 +267,7 @@ func (c *Client) openOnce(ctx context.Context, silence time.Duration, at node, r
 		c.Transport.CloseIdleConnections() // Behind a load balancer, a new connection can lead to another node.
 	}
 	return nil, &Error{Code: problem.Code, Detail: problem.Detail, Outcome: problem.Outcome, Status: response.StatusCode,
-		isStale: response.Header.Get("DynaKV-Stale") != ""}
+		Line: problem.Line, isStale: response.Header.Get("DynaKV-Stale") != ""}
 }
 
 func (r request) toHTTP(ctx context.Context, at node) (*http.Request, error) {

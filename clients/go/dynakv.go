@@ -31,6 +31,8 @@ var (
 type Error struct {
 	Code, Detail, Outcome string
 	Status                int
+	Line                  int    // The number of the operation that has failed in a transaction, from 1. Otherwise 0.
+	Key                   string // The key of that operation.
 	cause                 error
 	isStale               bool
 }
@@ -255,6 +257,8 @@ func takeUpdateTurn(ctx context.Context, key string) (release func(), err error)
 type answer struct {
 	isStale                      bool
 	receipt                      Receipt
+	lines                        []answer // Of a batch.
+	Status                       int
 	Key, Version, Encoding, Next string
 	KeyBytes                     []byte `json:"key_b64"`
 	ContentType                  string `json:"content_type"`

@@ -53,6 +53,19 @@ export interface PutOptions extends WriteOptions {
   ifAbsent?: boolean;
 }
 
+export type Integer = number | bigint;
+
+/** An operation of a transaction. Its members are the arguments of the method with the same name. */
+export type Operation = { key: string } & (
+  | { op: "get" }
+  | { op: "check"; ifVersion: string }
+  | { op: "check"; ifAbsent: true }
+  | { op: "put"; value: Json | object; ttl?: number; ifVersion?: string; ifAbsent?: boolean }
+  | { op: "delete"; ifVersion?: string }
+  | { op: "add"; amount: Integer; min?: Integer; max?: Integer; ttl?: number; ifVersion?: string }
+  | { op: "merge"; patch: object; ttl?: number; ifVersion?: string }
+);
+
 /** A copy of all keys with a prefix, which stays current. It returns copies of its values. */
 export interface Cache<T = Json> {
   /** Why the values may be old. The cache recovers by itself. */
@@ -66,6 +79,10 @@ export class DynaKVError extends Error {
   /** The code of the REST API, or `unavailable` if no node answered. */
   code: string;
   status: number;
+  /** The number of the operation that has failed in a transaction, from 1. */
+  line?: number;
+  /** The key of that operation. */
+  key?: string;
 }
 /** A condition did not hold, or a lock stayed taken. Nothing was changed. */
 export class Conflict extends DynaKVError {}
@@ -118,6 +135,14 @@ export class Client {
   merge<T = Json>(key: string, patch: object, options?: { ttl?: number; ifVersion?: string }): Promise<Entry<T>>;
   /** Stores and returns the result of `change`. Starts again if another client wrote in between. */
   update<T = Json>(key: string, change: (old: T | undefined) => T | Promise<T>, options?: { ttl?: number }): Promise<T>;
+  /**
+   * Runs the operations in their order, all or none of them. Returns an entry for each, or undefined if a get or a
+   * check finds no key. Only get, add and merge return a value. If an operation fails, the error has `line` and `key`.
+   */
+  transaction<T = Json>(
+    operations: readonly Operation[],
+    options?: { r?: Replicas; w?: WriteOptions["w"] },
+  ): Promise<(Entry<T | undefined> | undefined)[]>;
   /**
    * Each page has its own timeout. Fails with `stale` if keys may be missing, unless you accept that.
    * Fails with `not_utf8` if a key is not text.

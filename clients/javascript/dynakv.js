@@ -12,6 +12,7 @@ const LOCK_TURN_MS = 2000; // A client that has held a lock this long without a 
 const LOCK_PAUSE_MS = 400; // Long enough for each waiting client to make an attempt.
 const REQUESTS_MAX = 64; // Further calls wait for their turn.
 const ANSWER_LENGTH_MAX = 32 << 20;
+const LINES_TYPE = "application/x-ndjson";
 
 export class DynaKVError extends Error {
   constructor(code, detail, status = 503) {
@@ -143,9 +144,13 @@ function target(path, query) {
   return `${path}?${pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&")}`;
 }
 
+function checkKey(key) {
+  if (typeof key !== "string" || !key.isWellFormed()) throw new TypeError("a key must be a well-formed string");
+}
+
 // Browsers and proxies change keys such as ".." in a path.
 function keyTarget(key, query) {
-  if (typeof key !== "string" || !key.isWellFormed()) throw new TypeError("a key must be a well-formed string");
+  checkKey(key);
   const k64 = new TextEncoder().encode(key).toBase64({ alphabet: "base64url", omitPadding: true });
   return target("/key", { k64, ...query });
 }
@@ -158,11 +163,20 @@ function conditions(ifVersion, ifAbsent) {
   return ifAbsent ? { ...headers, "If-None-Match": "*" } : headers;
 }
 
+// Returns an operation of a transaction as a line of a batch. The node refuses members that it does not know.
+function lineOf({ value, ifVersion, ifAbsent, ...members }) {
+  checkKey(members.key);
+  const raw = value instanceof Raw && { value_b64: value.data.toBase64(), content_type: value.contentType };
+  const line = { if_match: ifVersion, if_none_match: ifAbsent ? "*" : undefined, ...members, ...(raw || { value }) };
+  return `${toJson(line, line)}\n`;
+}
+
 function refusalOf(status, text) {
   const problem = text.startsWith("{") ? JSON.parse(text) : {}; // A proxy may answer with HTML.
   if (!problem.request_id) throw new Error(`status ${status} did not come from a node`);
   const Kind = problem.outcome === "unknown" ? OutcomeUnknown : status === 412 ? Conflict : DynaKVError;
-  return new (problem.code === "out_of_bounds" ? OutOfBounds : Kind)(problem.code, problem.detail, status);
+  const refusal = new (problem.code === "out_of_bounds" ? OutOfBounds : Kind)(problem.code, problem.detail, status);
+  return Object.assign(refusal, problem.line && { line: problem.line, key: problem.key });
 }
 
 // Yields the name and the data of each server-sent event. Both are empty for a heartbeat.
@@ -336,14 +350,15 @@ class Node {
     try {
       const answer = await this.open(limit, request);
       const text = await answer.text();
-      const json = text.trim() === "ok" ? {} : fromJson(text);
+      const lines = answer.headers["content-type"] === LINES_TYPE && text.trimEnd().split("\n").map(fromJson);
+      const json = lines ? { lines } : text.trim() === "ok" ? {} : fromJson(text);
       const [, copies, replicas] = /replicas=(\d+)\/(\d+)/.exec(answer.headers["dynakv-durability"] ?? "") ?? [];
       if (copies) return { ...json, copies: Number(copies), minority: 2 * copies <= replicas };
       if (!answer.headers["dynakv-stale"]) return json;
       if (request.isProbe) answer.reconnect?.(); // A load balancer may then choose another node.
       return { ...json, stale: true };
     } catch (error) {
-      if (error.code === "not_found") return { code: error.code, stale: error.stale };
+      if (error.code === "not_found" && !error.line) return { code: error.code, stale: error.stale };
       throw this.failureOf(error, request.method);
     }
   }
@@ -586,6 +601,20 @@ export class Client {
     return turns.run(attempt).finally(() => turns.isIdle && updateTurns.delete(key));
   }
 
+  async transaction(operations, { r, w } = {}) {
+    if (operations.length === 0) return [];
+    const path = target("/v1/batch", { atomic: true, r, w });
+    const body = operations.map(lineOf).join("");
+    const request = { key: operations[0].key, method: "POST", path, body, headers: { "Content-Type": LINES_TYPE } };
+    const onlyReads = operations.every(({ op }) => op === "get" || op === "check");
+    const answer = await this.#request(request, undefined, onlyReads);
+    const lines = answer?.lines?.filter(({ status }) => status === 200 || status === 404);
+    if (lines?.length !== operations.length) {
+      throw new OutcomeUnknown("unavailable", "the response lacks the result of an operation");
+    }
+    return lines.map((line) => (line.version ? entryOf(line) : undefined));
+  }
+
   async list(prefix = "", { acceptStale = false } = {}) {
     return listAll(prefix, (path) => this.#request({ key: prefix, path, acceptStale }));
   }
@@ -656,8 +685,8 @@ export class Client {
     return this.#request({ key, method: "PUT", path, body, headers }, limit);
   }
 
-  #request(request, limit = limitOf(this.#timeoutMs)) {
-    return this.#turns.run(() => this.#send(request, limit));
+  #request(request, limit = limitOf(this.#timeoutMs), isRepeatable = false) {
+    return this.#turns.run(() => this.#send(request, limit, isRepeatable));
   }
 
   // Sends a renewal or a release. These requests do not wait behind others.

@@ -34,13 +34,18 @@ _LOCK_POLL_SECONDS = 0.3  # The longest time between two attempts of a waiting c
 _LOCK_TURN_SECONDS = 2  # A client that has held a lock this long without a pause must make one.
 _LOCK_PAUSE_SECONDS = 0.4  # Long enough for each waiting client to make an attempt.
 _ANSWER_BYTES_MAX = 32 << 20
+_LINES_TYPE = "application/x-ndjson"
 _NO_LINGER = struct.pack("hh" if os.name == "nt" else "ii", 1, 0)
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
 
 
 class Error(Exception):
-    """A request failed. `code` is that of the REST API, or `unavailable` if no node answered."""
+    """A request failed. `code` is that of the REST API, or `unavailable` if no node answered.
 
+    If an operation of a transaction has failed, `line` is its number, from 1, and `key` is its key.
+    """
+
+    line = key = None
     _is_stale = False
 
     def __init__(self, code, detail, status=503):
@@ -163,6 +168,17 @@ def _conditions(if_version, if_absent=False):
     return {**headers, "If-None-Match": "*"} if if_absent else headers
 
 
+def _line_of(key: str, if_version=None, if_absent=False, ttl=None, **members) -> str:
+    """Returns an operation of a transaction as a line of a batch. The node refuses members that it does not know."""
+    options = {"if_match": if_version, "if_none_match": "*" if if_absent else None,
+               "ttl": ttl and math.ceil(_seconds(ttl)), **members}
+    line = {name: value for name, value in options.items() if value is not None or name == "value"}
+    if isinstance(line.get("value"), Raw):
+        raw = line.pop("value")
+        line.update(value_b64=base64.b64encode(raw.data).decode(), content_type=raw.content_type)
+    return _to_json({**line, "key_b64": base64.b64encode(key.encode(errors="surrogateescape")).decode()}) + "\n"
+
+
 def _refusal_of(status, body):
     problem = json.loads(body) if body.startswith(b"{") else {}  # A proxy may answer with HTML.
     if "request_id" not in problem:
@@ -170,7 +186,9 @@ def _refusal_of(status, body):
     kind = OutcomeUnknown if problem.get("outcome") == "unknown" else Conflict if status == 412 else Error
     if problem.get("code") == "out_of_bounds":
         kind = OutOfBounds
-    return kind(problem.get("code"), problem.get("detail"), status)
+    refusal = kind(problem.get("code"), problem.get("detail"), status)
+    refusal.line = problem.get("line")
+    return refusal
 
 
 def _is_open(connection):
@@ -296,12 +314,15 @@ class _Node:
         try:
             sock, connection, response = self.open(limit, method, *request)
         except Error as error:
-            if error.code == "not_found":
+            if error.code == "not_found" and not error.line:
                 return {"code": error.code, "stale": True} if error._is_stale else {"code": error.code}
             raise
         try:
             body = self._read(limit, sock, connection, response)
-            answer = {} if body.strip() == b"ok" else _from_json(body)
+            if response.getheader("Content-Type") == _LINES_TYPE:
+                answer = {"lines": [_from_json(line) for line in body.splitlines()]}
+            else:
+                answer = {} if body.strip() == b"ok" else _from_json(body)
         except _TRANSPORT_ERRORS as error:
             raise self._failure(connection, method, error) from error
         if counts := re.search(r"replicas=(\d+)/(\d+)", response.getheader("DynaKV-Durability", "")):
@@ -463,6 +484,28 @@ class Client:
                 time.sleep(random.uniform(0, 0.05))
         finally:
             turn.release()
+
+    def transaction(self, operations, *, r=None, w=None):
+        """Runs operations such as {"op": "put", "key": "a", "value": 1} in their order, all or none of them.
+
+        `op` is get, put, delete, add, merge or check. The other members are the arguments of those methods, and a
+        check has `if_version` or `if_absent`. Returns an Entry for each operation, or None if a get or a check finds
+        no key. Only get, add and merge return a value. If an operation fails, the Error has its `line` and `key`.
+        """
+        if not (operations := [*operations]):
+            return []
+        body = "".join(_line_of(**each) for each in operations).encode()
+        only_reads = all(each.get("op") in ("get", "check") for each in operations)
+        try:
+            answer = self._request(None, operations[0]["key"], "POST", _target("/v1/batch", atomic="true", r=r, w=w),
+                                   body, {"Content-Type": _LINES_TYPE}, is_repeatable=only_reads)
+        except Error as error:
+            error.key = error.line and operations[error.line - 1]["key"]
+            raise
+        lines = [line for line in (answer or {}).get("lines", []) if line["status"] in (200, 404)]
+        if len(lines) != len(operations):
+            raise OutcomeUnknown("unavailable", "the response lacks the result of an operation")
+        return [_entry_of({"value": None, **line}) if "version" in line else None for line in lines]
 
     def list(self, prefix="", *, accept_stale=False):
         """Returns a dictionary with an Entry for each key that begins with `prefix`. Each page has its own timeout.

@@ -34,6 +34,8 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Length", len(text))
+        if status == 200 and self.path.startswith("/v1/batch"):
+            self.send_header("Content-Type", "application/x-ndjson")
         if self.server.is_cut_off and self.command == "GET" and self.path.startswith(("/v1/keys", "/key")):
             self.send_header("DynaKV-Stale", "true")
         if self.command != "GET":
@@ -90,6 +92,10 @@ def cluster_of(*servers):
 
 def values_of(server):
     return [body["value"] for body, _, _ in server.writes]
+
+
+def operation(op, key, **members):
+    return {"op": op, "key": key, **members}
 
 
 class ClientTests:
@@ -349,6 +355,60 @@ class ClientTests:
         self.assertIs(self.call("isStale", "k"), False)
         server.is_cut_off = True
         self.assertIs(self.call("isStale", "k"), True)
+
+    # Transactions.
+
+    def transaction(self, *operations):
+        return self.call("transaction", operations=operations)
+
+    def test_transaction_returns_result_of_each_operation(self):
+        self.connect_to_cluster(1)
+        old = self.write("put", "app/old", value={"a": 1})
+        results = self.transaction(
+            operation("check", "app/old", ifVersion=old), operation("check", "app/ü?", ifAbsent=True),
+            operation("get", "app/ü?"), operation("put", "app/ü?", value=["é\n<"], ifAbsent=True),
+            operation("get", "app/ü?"), operation("add", "app/n", amount=2, min=0, max=2),
+            operation("merge", "app/old", patch={"b": 2}), operation("delete", "app/n"),
+            operation("put", "app/null", value=None, ttl=3600))
+        new = self.call("get", "app/ü?")[1]
+        self.assertEqual(results, [[None, old], None, None, [None, new], [["é\n<"], new], [2, new],
+                                   [{"a": 1, "b": 2}, new], [None, new], [None, new]])
+        self.assertEqual([self.call("get", "app/n"), self.call("get", "app/null")], [None, [None, new]])
+        self.assertIn("expires_at", json.loads(self.curl("/key/app/null?meta=true")))
+        self.assertEqual(self.transaction(), [])
+
+    def test_failed_transaction_names_its_line_and_changes_nothing(self):
+        self.connect_to_cluster(1)
+        old, _ = self.write("put", "app/k", value=1), self.write("put", "app/k", value=2)
+        for error, failing in [("conflict", operation("check", "app/k", ifVersion=old)),
+                               ("conflict", operation("put", "app/k", value=3, ifAbsent=True)),
+                               ("bounds", operation("add", "app/k", amount=-3, min=0)),
+                               ("not_found", operation("merge", "app/none", patch={})),
+                               ("forbidden", operation("delete", "other")),
+                               ("bad_line", operation("check", "app/k"))]:
+            self.assertEqual(self.transaction(operation("put", "app/first", value=1), failing),
+                             {"error": error, "line": 2, "key": failing["key"]})
+        too_many = [operation("put", f"app/{number}", value=1) for number in range(257)]
+        self.assertEqual(self.transaction(*too_many), "transaction_too_large")
+        self.assertEqual(self.call("count", "app/"), 1)
+
+    def test_transaction_keeps_raw_values_and_numbers(self):
+        self.connect_to_cluster(1)
+        pathlib.Path("bytes").write_bytes(bytes(range(256)))
+        self.dynakv("put", "app/logo", "--file", "bytes", "--type", "image/png")
+        self.dynakv("put", "app/json", "[7205759403792793601,\n3.14159265358979323846,1.0]", "--type", "json")
+        self.assertEqual([self.call("copyAtomically", key, value=key + "2") for key in ("app/logo", "app/json")],
+                         [None, None])
+        self.assertEqual(self.curl("/key/app/logo2?raw", "-w", "%{content_type}"), bytes(range(256)) + b"image/png")
+        self.assertIn(b"[7205759403792793601,3.14159265358979323846,1.0]", self.curl("/key/app/json2"))
+
+    def test_transaction_with_unknown_outcome_is_repeated_only_if_it_has_no_changes(self):
+        done, lost = (200, {"status": 200, "version": "v"}), (200, {"status": 413})
+        server = self.connect_to_script(REFUSAL, done, None, UNKNOWN, lost, None, done)
+        self.assertEqual([self.transaction(operation("delete", "k")) for _ in range(4)],
+                         [[[None, "v"]], "unknown", "unknown", "unknown"])
+        self.assertEqual(server.replies, [None, done])
+        self.assertEqual(self.transaction(operation("check", "k", ifVersion="v")), [[None, "v"]])
 
     # Without a majority.
 

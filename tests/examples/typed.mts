@@ -21,3 +21,9 @@ const own = new Client();
 check(await own.put("a", 1, { ttl: 3600 }), await own.get<number>("a", { r: "quorum" }));
 const receipt = await own.put("a", 1, { receipt: true });
 check(receipt.copies > 0 ? receipt.version : undefined, await own.get<number>("a", { acceptStale: true }));
+const [, written, read] = await own.transaction<number>([
+  { op: "check", key: "a", ifVersion: receipt.version },
+  { op: "put", key: "b", value: 1, ttl: 3600 },
+  { op: "get", key: "b" },
+]);
+check(written?.version, read);

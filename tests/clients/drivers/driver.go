@@ -46,10 +46,14 @@ func main() {
 	var mutex sync.Mutex
 	for input := json.NewDecoder(os.Stdin); input.More(); {
 		var call struct {
-			Op, Key string
-			Value   any
-			TTL     int
-			Amount  int64 `json:",string"`
+			Op, Key    string
+			Value      any
+			TTL        int
+			Amount     int64 `json:",string"`
+			Operations []struct {
+				dynakv.Operation
+				TTL int
+			}
 			dynakv.Options
 		}
 		var result any
@@ -99,6 +103,30 @@ func main() {
 			entry, failure := client.Merge(ctx, call.Key, call.Value, call.Options)
 			if result, err = []any{entry.Value, entry.Version}, failure; errors.Is(err, dynakv.ErrNotFound) {
 				result, err = "not_found", nil
+			}
+		case "transaction":
+			var operations []dynakv.Operation
+			for _, each := range call.Operations {
+				each.TTLSeconds = each.TTL
+				operations = append(operations, each.Operation)
+			}
+			entries, failure := client.Transaction(ctx, operations, call.Options)
+			results := make([]any, len(entries))
+			for i, entry := range entries {
+				if entry.Version != "" {
+					results[i] = []any{entry.Value, entry.Version}
+				}
+			}
+			result, err = results, failure
+		case "copyAtomically":
+			var entries []dynakv.Entry
+			entries, err = client.Transaction(ctx, []dynakv.Operation{{Op: "get", Key: call.Key}}, call.Options)
+			if err == nil {
+				put := dynakv.Operation{Op: "put", Key: call.Value.(string), Value: entries[0].Value}
+				if entries[0].ContentType != "" {
+					put.Value = dynakv.Raw{Data: entries[0].Value, ContentType: entries[0].ContentType}
+				}
+				_, err = client.Transaction(ctx, []dynakv.Operation{put}, call.Options)
 			}
 		case "increment":
 			result, err = dynakv.Update(ctx, client, call.Key, func(old int) int { return old + 1 }, call.Options)
@@ -182,7 +210,7 @@ func main() {
 		}
 		var refusal *dynakv.Error
 		switch {
-		case errors.Is(err, dynakv.ErrNotFound):
+		case errors.Is(err, dynakv.ErrNotFound) && call.Op != "transaction":
 			result = nil
 		case errors.Is(err, dynakv.ErrConflict):
 			result = "conflict"
@@ -196,6 +224,9 @@ func main() {
 			result = refusal.Code
 		case err != nil:
 			result = err.Error()
+		}
+		if errors.As(err, &refusal) && refusal.Line != 0 {
+			result = map[string]any{"error": result, "line": refusal.Line, "key": refusal.Key}
 		}
 		json.NewEncoder(os.Stdout).Encode(result)
 	}

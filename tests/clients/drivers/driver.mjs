@@ -37,6 +37,15 @@ for await (const line of createInterface({ input: process.stdin })) {
     touch: () => client.touch(key, options.ttl),
     add: () => client.add(key, BigInt(options.amount), options).then(String),
     merge: () => client.merge(key, value, options).then((entry) => [entry.value, entry.version]),
+    transaction: () =>
+      client.transaction(options.operations).then(
+        (entries) => entries.map((entry) => entry && [entry.value, entry.version]),
+        (error) => (error.line ? { error: nameOf(error), line: error.line, key: error.key } : nameOf(error)),
+      ),
+    copyAtomically: async () => {
+      const [entry] = await client.transaction([{ op: "get", key }]);
+      await client.transaction([{ op: "put", key: value, value: entry.value }]);
+    },
     increment: () => client.update(key, (old = 0) => old + 1),
     addMember: async () => void (await client.update(key, (old) => ({ ...old, new: 1 }))),
     countChanges: async () => {

@@ -54,6 +54,29 @@ def hold_until_lost(key, ttl):
             time.sleep(0.01)
 
 
+def transaction(operations):
+    """Returns the value and the version for each operation, or the code, the line and the key of the failure."""
+    names = {"ifVersion": "if_version", "ifAbsent": "if_absent"}
+    try:
+        entries = client.transaction({names.get(name, name): each[name] for name in each} for each in operations)
+    except dynakv.Error as raised:
+        if not raised.line:
+            raise
+        error = pickle.loads(pickle.dumps(raised))
+        return {"error": name_of(error), "line": error.line, "key": error.key}
+    return [entry and entry[:2] for entry in entries]
+
+
+def copy_atomically(source, target):
+    [entry] = client.transaction([{"op": "get", "key": source}])
+    client.transaction([{"op": "put", "key": target, "value": entry.value}])
+
+
+def name_of(error):
+    names = {dynakv.Conflict: "conflict", dynakv.OutcomeUnknown: "unknown", dynakv.OutOfBounds: "bounds"}
+    return names.get(type(error), error.code)
+
+
 def change_copy(key):
     caches[0].get(key).append(0)
     caches[0].snapshot()[key].append(0)
@@ -92,6 +115,8 @@ for line in sys.stdin:
         "touch": lambda: client.touch(key, ttl),
         "add": lambda: str(client.add(key, int(call["amount"]), min=call.get("min"), max=call.get("max"), ttl=ttl)),
         "merge": lambda: client.merge(key, value, if_version=version)[:2],
+        "transaction": lambda: transaction(call["operations"]),
+        "copyAtomically": lambda: copy_atomically(key, value),
         "increment": lambda: client.update(key, lambda old: (old or 0) + 1),
         "addMember": lambda: client.update(key, lambda old: {**old, "new": 1}) and None,
         "countChanges": lambda: count_changes(key, value),
@@ -116,6 +141,5 @@ for line in sys.stdin:
         result = operations[call["op"]]()
     except dynakv.Error as raised:
         error = pickle.loads(pickle.dumps(raised))  # As a pool of processes does.
-        names = {dynakv.Conflict: "conflict", dynakv.OutcomeUnknown: "unknown", dynakv.OutOfBounds: "bounds"}
-        result = names.get(type(error), error.code)
+        result = name_of(error)
     print(json.dumps(result), flush=True)
