@@ -16,6 +16,8 @@ import (
 const (
 	heartbeatTime = 2 * time.Second         // Of a watch.
 	checkTime     = 1500 * time.Millisecond // A cache checks its node at the first event or heartbeat after this time.
+	relistPause   = 50 * time.Millisecond   // After it has listed a transaction, a cache lets further ones gather.
+	lagTime       = 2 * time.Second         // A listing can lack a write for this time after its event.
 )
 
 // Cache is a copy of all keys with a prefix, which a goroutine keeps current. It returns copies of its values.
@@ -29,9 +31,14 @@ type Cache struct {
 	options  Options
 	watched  node
 	stream   *guardedBody
-	mutex    sync.RWMutex // For the fields below. Only the goroutine of the cache writes them.
-	entries  map[string]Entry
-	err      error
+
+	pageKeys    int                  // With more entries than this, transactions are applied key by key.
+	isAhead     bool                 // The next events may be older than the last listing.
+	unconfirmed map[string]time.Time // For each key that waits for an event: when to list again if it does not come.
+
+	mutex   sync.RWMutex // For the fields below. Only the goroutine of the cache writes them.
+	entries map[string]Entry
+	err     error
 }
 
 // Watch returns a loaded cache that stays current until ctx ends. onChange may be nil. It is called for each key, then
@@ -39,7 +46,8 @@ type Cache struct {
 // unless options accept that.
 func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string, Entry),
 	options ...Options) (*Cache, error) {
-	cache := &Cache{client: c, prefix: prefix, onChange: onChange, entries: map[string]Entry{}}
+	cache := &Cache{client: c, prefix: prefix, onChange: onChange, entries: map[string]Entry{},
+		unconfirmed: map[string]time.Time{}}
 	for _, each := range options {
 		cache.options = each
 	}
@@ -71,7 +79,7 @@ func (c *Cache) Get(key string) Entry {
 	return c.entries[key].clone()
 }
 
-// Snapshot returns all keys and their entries.
+// Snapshot returns all keys and their entries. Use it for keys that change together.
 func (c *Cache) Snapshot() map[string]Entry {
 	c.mutex.RLock()
 	defer c.mutex.RUnlock()
@@ -110,7 +118,7 @@ func (c *Cache) open(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.watched, c.stream = at, response.Body.(*guardedBody)
+		c.watched, c.stream, c.isAhead = at, response.Body.(*guardedBody), false
 		c.stream.silence = 3 * heartbeatTime
 		if problem := c.problemOf(ctx, at); problem != nil && c.isLoaded {
 			c.setErr(problem)
@@ -159,6 +167,8 @@ func (c *Cache) check(ctx context.Context) error {
 		}
 	} else if c.err != nil {
 		return c.load(ctx, nil)
+	} else if c.fitsPage() && c.dropOverdueKeys() {
+		return c.relist(ctx)
 	} else if c.client.areMembersDue() {
 		c.client.learnMembers(ctx, c.client.Timeout/3, c.watched)
 	}
@@ -212,9 +222,7 @@ func (c *Cache) load(ctx context.Context, problem error) error {
 	} else if err != nil {
 		return err
 	}
-	listed, err := listAll(c.prefix, func(target string) (answer, error) {
-		return c.ask(ctx, at, request{target: target, acceptsStale: problem != nil && c.options.AcceptStale})
-	})
+	listed, err := c.list(ctx, at, problem != nil && c.options.AcceptStale)
 	if err != nil {
 		return err
 	}
@@ -228,17 +236,54 @@ func (c *Cache) load(ctx context.Context, problem error) error {
 		c.setErr(waiting)
 		return nil
 	}
-	for _, keys := range []map[string]Entry{c.entries, listed} {
-		for key := range keys {
-			c.store(key, listed[key])
-		}
-	}
-	c.cluster, c.isLoaded = status.ClusterID, true
+	c.swap(listed)
+	c.cluster, c.isLoaded, c.unconfirmed = status.ClusterID, true, map[string]time.Time{}
 	c.setErr(problem)
 	return nil
 }
 
-// apply reads the key again if the event is older than the cached value, or lacks its value.
+func (c *Cache) list(ctx context.Context, at node, acceptsStale bool) (map[string]Entry, error) {
+	listed, pageKeys, err := listAll(c.prefix, acceptsStale, func(r request) (answer, error) { return c.ask(ctx, at, r) })
+	if err == nil {
+		c.pageKeys = pageKeys
+	}
+	return listed, err
+}
+
+func (c *Cache) fitsPage() bool { return len(c.entries) <= c.pageKeys }
+
+// dropOverdueKeys stops waiting for events that are overdue, and returns whether there were any. A listing must follow.
+func (c *Cache) dropOverdueKeys() bool {
+	count := len(c.unconfirmed)
+	for key, due := range c.unconfirmed {
+		if time.Now().After(due) {
+			delete(c.unconfirmed, key)
+		}
+	}
+	return len(c.unconfirmed) < count
+}
+
+// relist replaces the entries. The page can lack a write whose event has come. So newer values stay, and each change
+// needs its event.
+func (c *Cache) relist(ctx context.Context) error {
+	c.dropOverdueKeys()
+	listed, err := c.list(ctx, node{c.watched.url, c.cluster}, false)
+	if err != nil {
+		return err
+	}
+	for key, entry := range listed {
+		if old := c.entries[key]; old.Version > entry.Version {
+			listed[key] = old
+		}
+	}
+	for key := range c.swap(listed) {
+		c.unconfirmed[key] = time.Now().Add(lagTime)
+	}
+	sleep(ctx, relistPause)
+	return nil
+}
+
+// apply lists all keys for a transaction. It reads the key again if the event may be old, or lacks its value.
 func (c *Cache) apply(ctx context.Context, name, data string) error {
 	if name == "reset" {
 		c.setErr(&Error{Code: "reset", Detail: "changes are missing until the next listing", Status: 503})
@@ -250,8 +295,15 @@ func (c *Cache) apply(ctx context.Context, name, data string) error {
 	if err := json.Unmarshal([]byte(data), &event); err != nil {
 		return err
 	}
-	key, found := event.key(), event
-	if event.Version < c.entries[key].Version || name == "put" && event.Value == nil {
+	key, found, fitsPage := event.key(), event, c.fitsPage()
+	old, isMarked := c.entries[key].Version, fitsPage && event.Transaction
+	delete(c.unconfirmed, key)
+	if isMarked && event.Version <= old {
+		return nil
+	}
+	mayBeDeleted := fitsPage && c.isAhead && old == "" // A listing has no versions of deleted keys.
+	mustRead := event.Version < old || name == "put" && (mayBeDeleted || event.Value == nil && !isMarked)
+	if mustRead {
 		get := keyRequest("GET", key, Options{AcceptStale: true}, "meta", "true")
 		get.headers["DynaKV-At-Least"] = event.Version
 		var err error
@@ -261,19 +313,50 @@ func (c *Cache) apply(ctx context.Context, name, data string) error {
 	} else if name != "put" {
 		found = answer{}
 	}
-	c.store(key, found.entry())
+	switch {
+	case found.Version == old:
+	case isMarked && c.err == nil:
+		err := c.relist(ctx)
+		if delete(c.unconfirmed, key); c.entries[key].Version == old {
+			c.unconfirmed[key] = time.Now().Add(lagTime)
+		}
+		return err
+	case isMarked || fitsPage && mustRead && found.Version != event.Version:
+		c.unconfirmed[key] = time.Now() // A transaction may have made this change.
+	default:
+		c.store(key, found.entry())
+	}
 	return nil
 }
 
-func (c *Cache) store(key string, entry Entry) {
-	if entry.Version == c.entries[key].Version {
-		return
+// swap replaces all entries before it reports the first change. It returns the keys that have changed.
+func (c *Cache) swap(entries map[string]Entry) map[string]bool {
+	old, changed := c.entries, map[string]bool{}
+	c.mutex.Lock()
+	c.entries, c.isAhead = entries, true
+	c.mutex.Unlock()
+	for _, keys := range []map[string]Entry{old, entries} {
+		for key := range keys {
+			if old[key].Version != entries[key].Version && !changed[key] {
+				changed[key] = true
+				c.report(key, entries[key])
+			}
+		}
 	}
+	return changed
+}
+
+func (c *Cache) store(key string, entry Entry) {
 	c.mutex.Lock()
 	if c.entries[key] = entry; entry.Version == "" {
 		delete(c.entries, key)
 	}
 	c.mutex.Unlock()
+	c.isAhead = false // The last listing did not have this change, so the events have passed it.
+	c.report(key, entry)
+}
+
+func (c *Cache) report(key string, entry Entry) {
 	if c.onChange != nil {
 		c.onChange(key, entry.clone())
 	}

@@ -22,6 +22,7 @@ const (
 	idleTime       = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	membersTime    = 10 * time.Second // A client in use asks for the members again after this time.
 	requestsMax    = 64               // Further calls wait for their turn.
+	pageKeysMax    = 1000
 	answerBytesMax = 32 << 20
 )
 

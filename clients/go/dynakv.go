@@ -214,24 +214,30 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 // List returns all keys that begin with prefix. Each page has its own Timeout. The error has the code "stale" if keys
 // may be missing, unless options accept that.
 func (c *Client) List(ctx context.Context, prefix string, options Options) (map[string]Entry, error) {
-	return listAll(prefix, func(target string) (answer, error) {
-		return c.request(ctx, request{method: "GET", key: prefix, target: target, acceptsStale: options.AcceptStale})
-	})
+	entries, _, err := listAll(prefix, options.AcceptStale, func(r request) (answer, error) { return c.request(ctx, r) })
+	return entries, err
 }
 
-func listAll(prefix string, readPage func(target string) (answer, error)) (map[string]Entry, error) {
-	entries := map[string]Entry{}
+// listAll returns the entries, and how many of them fit into one page. A single page shows only whole transactions.
+func listAll(prefix string, acceptsStale bool, readPage func(request) (answer, error)) (map[string]Entry, int, error) {
+	entries, pageKeys := map[string]Entry{}, pageKeysMax
+	r := request{method: "GET", key: prefix, headers: map[string]string{"DynaKV-Snapshot": "true"},
+		acceptsStale: acceptsStale}
 	for after := ""; ; {
-		page, err := readPage(target("/v1/keys", "prefix", prefix, "values", "true", "limit", "1000", "after", after))
+		r.target = target("/v1/keys", "prefix", prefix, "values", "true", "limit", fmt.Sprint(pageKeysMax), "after", after)
+		page, err := readPage(r)
 		if err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 		for _, row := range page.Keys {
 			row.isStale = page.isStale
 			entries[row.key()] = row.entry()
 		}
 		if after = page.Next; after == "" {
-			return entries, nil
+			return entries, pageKeys, nil
+		}
+		if len(entries) < pageKeys {
+			pageKeys = len(entries)
 		}
 	}
 }
@@ -264,6 +270,7 @@ type answer struct {
 	ContentType                  string `json:"content_type"`
 	Value                        json.RawMessage
 	Existed, Restored            bool
+	Transaction                  bool
 	Keys                         []answer
 	ClusterID                    string `json:"cluster_id"`
 	Members                      []struct {

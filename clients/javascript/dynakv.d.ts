@@ -71,6 +71,7 @@ export interface Cache<T = Json> {
   /** Why the values may be old. The cache recovers by itself. */
   readonly error: Error | undefined;
   get(key: string): T | undefined;
+  /** Returns all keys. Use it for keys that change together. */
   snapshot(): Map<string, T>;
   close(): void;
 }

@@ -4,6 +4,8 @@
 const IDLE_MS = 30_000; // A node closes an idle connection after 75 seconds.
 const HEARTBEAT_SECONDS = 2; // Of a watch.
 const CHECK_MS = 1500; // A cache checks its node at the first event or heartbeat after this time.
+const RELIST_PAUSE_MS = 50; // After it has listed a transaction, a cache lets further ones gather for this time.
+const LAG_MS = 2000; // A listing can lack a write for this time after its event. A longer lag repeats the event.
 const MEMBERS_MS = 10_000; // A client in use asks for the members again after this time.
 const SEARCH_MS = 3000; // The longest search for a node with a majority.
 const SEARCH_PAUSE_MS = 5000; // After a search, calls that have their result do not search for this time.
@@ -11,6 +13,7 @@ const LOCK_POLL_MS = 300; // The longest time between two attempts of a waiting 
 const LOCK_TURN_MS = 2000; // A client that has held a lock this long without a pause must make one.
 const LOCK_PAUSE_MS = 400; // Long enough for each waiting client to make an attempt.
 const REQUESTS_MAX = 64; // Further calls wait for their turn.
+const PAGE_KEYS_MAX = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
 const LINES_TYPE = "application/x-ndjson";
 
@@ -485,15 +488,19 @@ class Route {
   }
 }
 
+// Returns the entries, and how many of them fit into one page. A single page shows only whole transactions.
 async function listAll(prefix, readPage) {
   const entries = new Map();
+  let pageKeys = PAGE_KEYS_MAX;
   let after;
   do {
-    const page = await readPage(target("/v1/keys", { prefix, values: true, limit: 1000, after }));
+    const path = target("/v1/keys", { prefix, values: true, limit: PAGE_KEYS_MAX, after });
+    const page = await readPage(path, { "DynaKV-Snapshot": "true" });
     for (const row of page.keys) entries.set(keyOf(row), entryOf({ ...row, stale: page.stale }));
     after = page.next;
+    if (after) pageKeys = Math.min(pageKeys, entries.size);
   } while (after);
-  return entries;
+  return { entries, pageKeys };
 }
 
 // Makes a client pause if it takes a lock again and again, so that others get it too.
@@ -616,7 +623,8 @@ export class Client {
   }
 
   async list(prefix = "", { acceptStale = false } = {}) {
-    return listAll(prefix, (path) => this.#request({ key: prefix, path, acceptStale }));
+    const readPage = (path, headers) => this.#request({ key: prefix, path, headers, acceptStale });
+    return (await listAll(prefix, readPage)).entries;
   }
 
   async watch(prefix = "", onChange, { acceptStale = false } = {}) {
@@ -710,6 +718,9 @@ class Cache {
   #entries = new Map();
   #cluster; // The id of the cluster that the entries were listed from.
   #awaited; // An old key that a new cluster lacks. While there is one, the entries do not change.
+  #pageKeys = PAGE_KEYS_MAX; // With more entries than this, transactions are applied key by key.
+  #isAhead = false; // The next events may be older than the last listing.
+  #unconfirmed = new Map(); // For each key that waits for an event: when to list again if it does not come.
   #acceptStale;
   #isLoaded = false;
   #isClosed = false;
@@ -761,6 +772,7 @@ class Cache {
       try {
         if (this.#isClosed) return node;
         this.#stream = await node.open(limit, { path }, () => 3000 * HEARTBEAT_SECONDS);
+        this.#isAhead = false;
         let problem = await this.#problemOf(node);
         if (!problem || !this.#isLoaded) problem = (await this.#load(node, problem && this.#acceptStale)) ?? problem;
         this.error = problem;
@@ -787,6 +799,8 @@ class Cache {
         if (!(await this.#problemOf(this.#route.nodes[place]))) return void (this.#route.place = place);
       } else if (this.error) {
         this.error = await this.#load(node);
+      } else if (this.#fitsPage && [...this.#unconfirmed.values()].some((dueMs) => dueMs <= performance.now())) {
+        await this.#relist(node);
       } else if (this.#route.areMembersDue) {
         await this.#route.learnMembers(node, limitOf(this.#timeoutMs));
       }
@@ -826,28 +840,78 @@ class Cache {
     if (isNew && this.#awaited && !(await this.#ask(node, keyTarget(this.#awaited), headers))) {
       return new DynaKVError("new_cluster", detail);
     }
-    const listed = await listAll(this.#prefix, (path) => this.#ask(node, path, headers, acceptStale));
+    const listed = await this.#list(node, cluster, acceptStale);
     // A restore writes the greatest key last.
     this.#awaited = isNew ? [...this.#entries.keys()].filter((key) => !listed.has(key)).sort().pop() : undefined;
     if (this.#awaited) return new DynaKVError("new_cluster", detail);
-    for (const key of new Set([...this.#entries.keys(), ...listed.keys()])) this.#store(key, listed.get(key));
-    [this.#cluster, this.#isLoaded] = [cluster, true];
+    this.#swap(listed);
+    [this.#cluster, this.#isLoaded, this.#unconfirmed] = [cluster, true, new Map()];
   }
 
-  // Reads the key again if the event is older than the cached value, or lacks its value.
+  async #list(node, cluster, acceptStale) {
+    const only = cluster && { "DynaKV-Cluster": cluster };
+    const readPage = (path, headers) => this.#ask(node, path, { ...headers, ...only }, acceptStale);
+    const { entries, pageKeys } = await listAll(this.#prefix, readPage);
+    this.#pageKeys = pageKeys;
+    return entries;
+  }
+
+  get #fitsPage() {
+    return this.#entries.size <= this.#pageKeys;
+  }
+
+  // The page can lack a write whose event has come. So newer values stay, and each change needs its event.
+  async #relist(node) {
+    for (const [key, dueMs] of this.#unconfirmed) if (dueMs <= performance.now()) this.#unconfirmed.delete(key);
+    const listed = await this.#list(node, this.#cluster);
+    for (const [key, old] of this.#entries) if (old.version > listed.get(key)?.version) listed.set(key, old);
+    for (const key of this.#swap(listed)) this.#unconfirmed.set(key, performance.now() + LAG_MS);
+    await sleep(RELIST_PAUSE_MS);
+  }
+
+  // Lists all keys for a transaction. Reads the key again if the event may be old, or lacks its value.
   async #apply(node, name, event) {
-    const key = keyOf(event);
+    const [key, { version }, fitsPage] = [keyOf(event), event, this.#fitsPage];
+    const [old, isMarked] = [this.#entries.get(key)?.version, fitsPage && event.transaction];
+    this.#unconfirmed.delete(key);
+    if (isMarked && version <= old) return;
+    const mayBeDeleted = fitsPage && this.#isAhead && !old; // A listing has no versions of deleted keys.
+    const mustRead = version < old || (name === "put" && (mayBeDeleted || (!("value" in event) && !isMarked)));
     let found = name === "put" ? event : undefined;
-    if (event.version < this.#entries.get(key)?.version || (found && !("value" in found))) {
-      found = await this.#ask(node, keyTarget(key, { meta: true }), { "DynaKV-At-Least": event.version }, true);
+    if (mustRead) found = await this.#ask(node, keyTarget(key, { meta: true }), { "DynaKV-At-Least": version }, true);
+    if (found?.version === old) return;
+    if (isMarked && !this.error) {
+      await this.#relist(node);
+      if (this.#entries.get(key)?.version === old) this.#unconfirmed.set(key, performance.now() + LAG_MS);
+      else this.#unconfirmed.delete(key);
+    } else if (isMarked || (fitsPage && mustRead && found?.version !== version)) {
+      this.#unconfirmed.set(key, 0); // A transaction may have made this change.
+    } else {
+      this.#store(key, found && entryOf(found));
     }
-    this.#store(key, found && entryOf(found));
+  }
+
+  // Replaces all entries before it reports the first change. Returns the keys that have changed.
+  #swap(entries) {
+    if (this.#isClosed) return [];
+    const old = this.#entries;
+    [this.#entries, this.#isAhead] = [entries, true];
+    const keys = [...new Set([...old.keys(), ...entries.keys()])];
+    const changed = keys.filter((key) => old.get(key)?.version !== entries.get(key)?.version);
+    for (const key of changed) this.#report(key, entries.get(key));
+    return changed;
   }
 
   #store(key, entry) {
-    if (entry?.version === this.#entries.get(key)?.version || this.#isClosed) return;
+    if (this.#isClosed) return;
     if (entry) this.#entries.set(key, entry);
     else this.#entries.delete(key);
+    this.#isAhead = false; // The last listing did not have this change, so the events have passed it.
+    this.#report(key, entry);
+  }
+
+  #report(key, entry) {
+    if (this.#isClosed) return;
     const notify = async () => this.#onChange?.(key, copyOf(entry));
     notify().catch((error) => console.error("dynakv: onChange failed:", error));
   }

@@ -27,12 +27,15 @@ from urllib.parse import quote, urlencode, urlsplit
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _HEARTBEAT_SECONDS = 2  # Of a watch.
 _CHECK_SECONDS = 1.5  # A cache checks its node at the first event or heartbeat after this time.
+_RELIST_PAUSE_SECONDS = 0.05  # After it has listed a transaction, a cache lets further ones gather for this time.
+_LAG_SECONDS = 2  # A listing can lack a write for this time after its event. A longer lag repeats the event.
 _MEMBERS_SECONDS = 10  # A client in use asks for the members again after this time.
 _SEARCH_SECONDS = 3  # The longest search for a node with a majority.
 _SEARCH_PAUSE_SECONDS = 5  # After a search, calls that have their result do not search for this time.
 _LOCK_POLL_SECONDS = 0.3  # The longest time between two attempts of a waiting client.
 _LOCK_TURN_SECONDS = 2  # A client that has held a lock this long without a pause must make one.
 _LOCK_PAUSE_SECONDS = 0.4  # Long enough for each waiting client to make an attempt.
+_PAGE_KEYS_MAX = 1000
 _ANSWER_BYTES_MAX = 32 << 20
 _LINES_TYPE = "application/x-ndjson"
 _NO_LINGER = struct.pack("hh" if os.name == "nt" else "ii", 1, 0)
@@ -128,6 +131,10 @@ def _entry_of(row, page=None):
 
 def _receipt_of(answer: dict) -> Receipt:
     return Receipt(answer["version"], answer["copies"], not answer["minority"], answer.get("existed", False))
+
+
+def _version_of(entry: "Entry | None") -> str:
+    return entry.version if entry else ""
 
 
 def _is_unsure(answer: dict) -> bool:
@@ -512,7 +519,8 @@ class Client:
 
         Raises an Error with the code `stale` if keys may be missing, unless you accept that.
         """
-        return _list(prefix, lambda target: self._request(None, prefix, "GET", target, accepts_stale=accept_stale))
+        return _list(prefix, lambda target, headers: self._request(None, prefix, "GET", target, None, headers,
+                                                                   accepts_stale=accept_stale))[0]
 
     def watch(self, prefix="", on_change=None, *, accept_stale=False):
         """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change.
@@ -635,12 +643,15 @@ class Client:
 
 
 def _list(prefix, read_page):
-    entries, after = {}, None
+    """Returns the entries, and how many of them fit into one page. A single page shows only whole transactions."""
+    entries, after, page_keys = {}, None, _PAGE_KEYS_MAX
     while True:
-        page = read_page(_target("/v1/keys", prefix=prefix, values="true", limit=1000, after=after))
+        target = _target("/v1/keys", prefix=prefix, values="true", limit=_PAGE_KEYS_MAX, after=after)
+        page = read_page(target, {"DynaKV-Snapshot": "true"})
         entries.update((_key_of(row), _entry_of(row, page)) for row in page["keys"])
         if not (after := page.get("next")):
-            return entries
+            return entries, page_keys
+        page_keys = min(page_keys, len(entries))
 
 
 class Lock:
@@ -734,6 +745,9 @@ class Cache:
         self._entries = {}
         self._cluster = None  # The id of the cluster that the entries were listed from.
         self._awaited = None  # An old key that a new cluster lacks. While there is one, the entries do not change.
+        self._page_keys = _PAGE_KEYS_MAX  # With more entries than this, transactions are applied key by key.
+        self._is_ahead = False  # The next events may be older than the last listing.
+        self._unconfirmed = {}  # For each key that waits for an event: when to list again if it does not come.
         self._accepts_stale = accepts_stale
         self._is_loaded = self._is_closed = False
         self._socket = None
@@ -746,7 +760,7 @@ class Cache:
         return copy.deepcopy(entry.value) if entry else default
 
     def snapshot(self):
-        """Returns a dictionary of all keys, with copies of their values."""
+        """Returns a dictionary of all keys, with copies of their values. Use it for keys that change together."""
         return {key: copy.deepcopy(entry.value) for key, entry in self._entries.copy().items()}
 
     def close(self):
@@ -777,6 +791,7 @@ class Cache:
             ends.callback(connection.close)
             ends.callback(stream.close)
             self._socket.settimeout(3 * _HEARTBEAT_SECONDS)
+            self._is_ahead = False
             problem = self._problem_of(node)
             if not problem or not self._is_loaded:
                 problem = self._load(node, accepts_stale=bool(problem) and self._accepts_stale) or problem
@@ -804,6 +819,8 @@ class Cache:
                         return
                 elif self.error:
                     self.error = self._load(node)
+                elif self._fits_page() and any(due <= time.monotonic() for due in self._unconfirmed.values()):
+                    self._relist(node)
                 elif self._client._are_members_due():
                     self._client._learn_members(node, _Limit.of(self._client._timeout))
                 checked = time.monotonic()
@@ -831,35 +848,81 @@ class Cache:
         is_new = self._entries and cluster != self._cluster and not self._is_restored(node, headers)
         if is_new and self._awaited and not self._ask(node, _key_target(self._awaited), headers):
             return waiting
-        listed = _list(self._prefix, lambda target: self._ask(node, target, headers, accepts_stale))
+        listed = self._list(node, cluster, accepts_stale)
         # A restore writes the greatest key last.
         self._awaited = max(self._entries.keys() - listed.keys(), default=None) if is_new else None
         if self._awaited:
             return waiting
-        for key in {**self._entries, **listed}:
-            self._store(key, listed.get(key))
-        self._cluster, self._is_loaded = cluster, True
+        self._swap(listed)
+        self._cluster, self._is_loaded, self._unconfirmed = cluster, True, {}
+
+    def _list(self, node, cluster, accepts_stale=False):
+        only = {"DynaKV-Cluster": cluster} if cluster else {}
+        listed, self._page_keys = _list(
+            self._prefix, lambda target, headers: self._ask(node, target, {**headers, **only}, accepts_stale))
+        return listed
+
+    def _fits_page(self):
+        return len(self._entries) <= self._page_keys
+
+    def _relist(self, node):
+        """The page can lack a write whose event has come. So newer values stay, and each change needs its event."""
+        self._unconfirmed = {key: due for key, due in self._unconfirmed.items() if due > time.monotonic()}
+        listed = self._list(node, self._cluster)
+        newer = {key: old for key, old in self._entries.items() if key in listed and old.version > listed[key].version}
+        self._unconfirmed.update(dict.fromkeys(self._swap({**listed, **newer}), time.monotonic() + _LAG_SECONDS))
+        time.sleep(_RELIST_PAUSE_SECONDS)
 
     def _apply(self, node, name, event):
-        """Reads the key again if the event is older than the cached value, or lacks its value."""
-        key = _key_of(event)
-        old = self._entries.get(key)
-        if (old and event["version"] < old.version) or (name == "put" and "value" not in event):
-            found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": event["version"]}, True)
+        """Lists all keys for a transaction. Reads the key again if the event may be old, or lacks its value."""
+        key, version, fits_page = _key_of(event), event["version"], self._fits_page()
+        old, is_marked = _version_of(self._entries.get(key)), fits_page and event.get("transaction")
+        self._unconfirmed.pop(key, None)
+        if is_marked and version <= old:
+            return
+        may_be_deleted = fits_page and self._is_ahead and not old  # A listing has no versions of deleted keys.
+        must_read = version < old or (name == "put" and (may_be_deleted or ("value" not in event and not is_marked)))
+        if must_read:
+            found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": version}, True)
         else:
             found = event if name == "put" else None
-        self._store(key, found and _entry_of(found))
+        new = found["version"] if found else ""
+        if new == old:
+            return
+        if is_marked and not self.error:
+            self._relist(node)
+            if _version_of(self._entries.get(key)) == old:
+                self._unconfirmed[key] = time.monotonic() + _LAG_SECONDS
+            else:
+                self._unconfirmed.pop(key, None)
+        elif is_marked or (fits_page and must_read and new != version):  # A transaction may have made this change.
+            self._unconfirmed[key] = 0
+        else:
+            self._store(key, found and _entry_of(found))
+
+    def _swap(self, entries):
+        """Replaces all entries before it reports the first change. Returns the keys that have changed."""
+        if self._is_closed:
+            return []
+        old, self._entries, self._is_ahead = self._entries, entries, True
+        changed = [key for key in {**old, **entries} if _version_of(old.get(key)) != _version_of(entries.get(key))]
+        for key in changed:
+            self._report(key, entries.get(key))
+        return changed
 
     def _store(self, key, entry):
-        old = self._entries.get(key)
-        if (entry and entry.version) == (old and old.version) or self._is_closed:
+        if self._is_closed:
             return
         if entry:
             self._entries[key] = entry
         else:
             del self._entries[key]
+        self._is_ahead = False  # The last listing did not have this change, so the events have passed it.
+        self._report(key, entry)
+
+    def _report(self, key, entry):
         try:
-            if self._on_change:
+            if self._on_change and not self._is_closed:
                 self._on_change(key, copy.deepcopy(entry))
         except Exception:
             logging.getLogger("dynakv").exception("on_change failed")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the same tests with each client. A driver reads one call per line, and prints the result or the error."""
 
+import base64
 import decimal
 import http.server
 import json
@@ -25,6 +26,7 @@ from real_nodes import ADDRESSES, wait_for
 REFUSAL = 503, {"code": "not_ready", "request_id": "1"}
 UNKNOWN = 503, {"code": "too_few_replicas", "outcome": "unknown", "request_id": "1"}
 STORED = 200, {"version": "v", "value": 1}
+PLAIN, MARKED = {}, {"transaction": True}
 
 
 class ScriptedNode(http.server.BaseHTTPRequestHandler):
@@ -79,6 +81,32 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+
+class ListingNode(ScriptedNode):
+    """Answers reads from its `keys`, and lists them in pages of three. The next lists show its `old_lists`, if any."""
+
+    def do_GET(self):
+        keys = self.server.keys
+        if found := re.search("k64=([^&]*)", self.path):
+            rows = [row for row in keys if row["key"].encode() == base64.urlsafe_b64decode(found[1] + "==")]
+            return self.answer(200, rows[0]) if rows else self.answer(404, {"code": "not_found", "request_id": "1"})
+        if not self.path.startswith("/v1/keys") or "values=true" not in self.path:
+            return super().do_GET()
+        if "after=" in self.path:
+            return self.answer(200, {"keys": keys[3:]})
+        self.server.lists.append(self.headers["DynaKV-Snapshot"])
+        keys = self.server.old_lists.pop(0) if self.server.old_lists else keys
+        self.answer(200, {"keys": keys[:3], "next": "rest"} if keys[3:] else {"keys": keys})
+
+
+def rows_of(**values):
+    """Returns the rows of a list. Each value is also the number of its version."""
+    return [{"key": key, "value": value, "version": f"{value:04}"} for key, value in values.items()]
+
+
+def events_of(name, marks, **values):
+    return "".join(f"event: {name}\ndata: {json.dumps({**row, **marks})}\n\n" for row in rows_of(**values)).encode()
 
 
 def url_of(server):
@@ -142,6 +170,7 @@ class ClientTests:
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored, server.cluster, server.keys = {"value": 1, "version": "a"}, {"members": []}, []
         server.is_cut_off, server.watches = False, 0
+        server.lists, server.old_lists = [], []
         server.restored, server.restore_checks = (200, {"restored": False}), 0
         server.named_members = []  # The number of members in each response to /v1/cluster.
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
@@ -585,19 +614,79 @@ class ClientTests:
     # The cache.
 
     def test_cache_handles_reset_and_old_event(self):
-        server = self.connect_to_script()
+        server = self.connect_to_script(handler=ListingNode)
         server.keys = [{"key": "a", "value": 1, "version": "v"}]
         self.call("watch")
         server.keys = [{"key": "b", "value": [1], "version": "v"}]
         server.events.put(b"event: reset\ndata: {}\n\n")
         wait_for(lambda: self.call("snapshot"), {"b": [1]})
-        server.stored = server.keys[0]
+        server.keys.append({"key": "c", "value": 2, "version": "w"})
         server.events.put(b'event: delete\ndata: {"key":"b","version":"u"}\n\n'
                           b'event: put\ndata: {"key":"c","version":"w","value":2}\n\n')
         wait_for(lambda: sorted(self.call("changes"), key=lambda change: change[0]),
                  [["a", 1], ["a", None], ["b", [1]], ["c", 2]])
         self.call("changeCopy", "b")
         self.assertEqual([self.call("snapshot"), server.watches], [{"b": [1], "c": 2}, 1])
+        self.assertEqual([self.call("count"), set(server.lists)], [2, {"true"}])
+
+    def test_cache_never_shows_part_of_transaction(self):
+        def deployment(number):
+            return {"app/host": number, "app/user": number, f"app/only-{number % 3}": number}
+
+        self.connect_to_cluster(3, named=1)
+        self.call("watchStates", "app/")
+        watcher, access = self.driver, pathlib.Path("app.access").read_text()
+        pathlib.Path("writer.access").write_text(access.replace(ADDRESSES[0], ADDRESSES[1]))
+        self.connect("writer.access")
+        for number in range(300):
+            operations = [*(operation("delete", f"app/only-{each}") for each in range(3)),
+                          *(operation("put", key, value=value) for key, value in deployment(number).items())]
+            self.assertIsInstance(self.write("transaction", "", w=None, operations=operations), list)
+        self.driver = watcher
+        wait_for(lambda: deployment(299) in self.call("states"))
+        self.assertEqual([state for state in self.call("states") if state != deployment(state.get("app/host", 0))], [])
+
+    def watch_listing_node(self, **values):
+        server = self.connect_to_script(handler=ListingNode)
+        server.keys = rows_of(**values)
+        self.call("watchStates")
+        return server
+
+    def test_cache_lists_once_for_burst_and_ignores_older_events(self):
+        server = self.watch_listing_node(a=1, b=1)
+        server.keys = rows_of(a=300, b=300)
+        burst = [events_of("put", MARKED, a=number, b=number) for number in range(2, 100)]
+        older = [events_of("put", PLAIN, gone=100, a=101), events_of("delete", PLAIN, b=102),
+                 events_of("put", MARKED, gone=103), events_of("delete", MARKED, gone=300)]
+        server.events.put(b"".join([*burst, *older, events_of("put", MARKED, a=300, b=300)]))
+        wait_for(lambda: len(self.call("states")), 2)
+        server.keys = rows_of(a=301, b=300)
+        server.events.put(events_of("put", PLAIN, a=301))
+        wait_for(lambda: self.call("states"), [{"a": 300, "b": 300}] * 2 + [{"a": 301, "b": 300}])
+        self.assertLess(len(server.lists), 10)  # A slow client also lists at its periodic checks.
+
+    def test_cache_does_not_read_single_key_of_later_transaction(self):
+        server = self.watch_listing_node(a=1, b=1)
+        server.keys = rows_of(a=3, b=3)
+        server.events.put(b'event: put\ndata: {"key":"a","version":"0002"}\n\n')
+        wait_for(lambda: self.call("states"), [{"a": 3, "b": 3}] * 2)
+
+    def test_cache_recovers_from_page_that_lacks_recent_writes(self):
+        """The member that lists can get a write later than the one that has reported it."""
+        server = self.watch_listing_node(a=1, b=1)
+        server.keys, server.old_lists = rows_of(a=2, b=4, c=3), [rows_of(a=1, b=4)]
+        server.events.put(events_of("put", PLAIN, a=2, c=3) + events_of("put", MARKED, b=4))
+        wait_for(lambda: self.call("states")[-1:], [{"a": 2, "b": 4, "c": 3}])
+        self.assertEqual({state["a"] for state in self.call("states")}, {2})
+
+    def test_cache_of_several_pages_applies_events_until_it_fits_one(self):
+        server = self.watch_listing_node(a=1, b=1, c=1, d=1)
+        server.events.put(events_of("put", MARKED, a=2, b=2) + events_of("delete", PLAIN, d=3))
+        wait_for(lambda: self.call("snapshot"), {"a": 2, "b": 2, "c": 1})
+        self.assertEqual(len(server.lists), 1)
+        server.keys = rows_of(a=4, b=4, c=1)
+        server.events.put(events_of("put", MARKED, a=4, b=4))
+        wait_for(lambda: self.call("states")[3:], [{"a": 4, "b": 4, "c": 1}] * 2)
 
     def test_cache_keeps_its_keys_while_all_nodes_are_cut_off(self):
         server = self.connect_to_script()

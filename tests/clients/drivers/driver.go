@@ -30,6 +30,14 @@ func atOnce(count any, task func() error) (failure error) {
 	return failure
 }
 
+func valuesOf(cache *dynakv.Cache) map[string]json.RawMessage {
+	values := map[string]json.RawMessage{}
+	for key, entry := range cache.Snapshot() {
+		values[key] = entry.Value
+	}
+	return values
+}
+
 func main() {
 	client := dynakv.New(os.Args[1:]...)
 	if strings.HasSuffix(os.Args[1], ".access") {
@@ -43,6 +51,7 @@ func main() {
 	defer cancel()
 	var cache *dynakv.Cache
 	var changes [][]any
+	states := []any{}
 	var mutex sync.Mutex
 	for input := json.NewDecoder(os.Stdin); input.More(); {
 		var call struct {
@@ -191,12 +200,23 @@ func main() {
 				defer mutex.Unlock()
 				changes = append(changes, []any{key, entry.Value})
 			}, call.Options)
+		case "watchStates":
+			loaded, failure := client.Watch(ctx, call.Key, func(string, dynakv.Entry) {
+				mutex.Lock()
+				defer mutex.Unlock()
+				if cache != nil {
+					states = append(states, valuesOf(cache))
+				}
+			})
+			mutex.Lock()
+			cache, err = loaded, failure
+			mutex.Unlock()
+		case "states":
+			mutex.Lock()
+			result = states
+			mutex.Unlock()
 		case "snapshot":
-			values := map[string]json.RawMessage{}
-			for key, entry := range cache.Snapshot() {
-				values[key] = entry.Value
-			}
-			result = values
+			result = valuesOf(cache)
 		case "changes":
 			mutex.Lock()
 			result = changes

@@ -18,6 +18,8 @@ function onChange(key, entry) {
 }
 const atOnce = (length, task) => Promise.all(Array.from({ length }, task));
 let cache;
+const states = [];
+const recordState = () => cache && states.push(Object.fromEntries(cache.snapshot()));
 for await (const line of createInterface({ input: process.stdin })) {
   const { op, key, value, ...options } = JSON.parse(line);
   const operations = {
@@ -76,6 +78,8 @@ for await (const line of createInterface({ input: process.stdin })) {
     },
     changeCopy: async () => void [cache.get(key).push(0), cache.snapshot().get(key).push(0)],
     watch: async () => void (cache = await client.watch(key, onChange, options)),
+    watchStates: async () => void (cache = await client.watch(key, recordState)),
+    states: async () => states,
     snapshot: async () => Object.fromEntries(cache.snapshot()),
     changes: async () => changes,
     failed: async () => cache.error !== undefined,

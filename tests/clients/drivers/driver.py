@@ -72,6 +72,11 @@ def copy_atomically(source, target):
     client.transaction([{"op": "put", "key": target, "value": entry.value}])
 
 
+def record_state(*_):
+    if caches:
+        states.append(caches[0].snapshot())
+
+
 def name_of(error):
     names = {dynakv.Conflict: "conflict", dynakv.OutcomeUnknown: "unknown", dynakv.OutOfBounds: "bounds"}
     return names.get(type(error), error.code)
@@ -97,7 +102,7 @@ if sys.argv[1].endswith(".access"):
     client = dynakv.Client.from_access_file(sys.argv[1], timeout=timeout)
 else:
     client = dynakv.Client(sys.argv[1:], timeout=timeout)
-caches, changes = [], []
+caches, changes, states = [], [], []
 for line in sys.stdin:
     call = json.loads(line)
     key, value, ttl, version = call["key"], call.get("value"), call.get("ttl"), call.get("ifVersion")
@@ -128,6 +133,8 @@ for line in sys.stdin:
         "holdUntilLost": lambda: hold_until_lost(key, ttl),
         "watch": lambda: caches.append(client.watch(key, lambda key, new: changes.append([key, new and new.value]),
                                                     accept_stale=call.get("acceptStale"))),
+        "watchStates": lambda: caches.append(client.watch(key, record_state)),
+        "states": states.copy,
         "snapshot": lambda: caches[0].snapshot(),
         "changeCopy": lambda: change_copy(key),
         "changes": changes.copy,
