@@ -6,6 +6,7 @@
 #include <QRegularExpression>
 #include <QSet>
 
+#include <algorithm>
 #include <cmath>
 
 namespace dynakv::test {
@@ -37,6 +38,7 @@ const QSet<QString> &knownKeywords()
                                      QStringLiteral("required"),
                                      QStringLiteral("items"),
                                      QStringLiteral("enum"),
+                                     QStringLiteral("anyOf"),
                                      QStringLiteral("pattern"),
                                      QStringLiteral("minimum"),
                                      QStringLiteral("maximum"),
@@ -75,6 +77,12 @@ QList<QByteArray> JsonSchema::faults(const QJsonValue &value, const QJsonObject 
     const QJsonValue type = schema.value(QLatin1String("type"));
     if (type.isString() && !isOfType(value, type.toString()))
         return {place + ": is not of type " + type.toString().toUtf8()};
+    const QJsonArray forms = schema.value(QLatin1String("anyOf")).toArray();
+    const auto fits = [&](const QJsonValue &form) {
+        return faults(value, form.toObject(), place).isEmpty();
+    };
+    if (!forms.isEmpty() && std::none_of(forms.begin(), forms.end(), fits))
+        all.append(place + ": has none of the forms");
     if (value.isObject())
         all += objectFaults(value.toObject(), schema, place);
     if (value.isArray() && schema.contains(QLatin1String("items"))) {

@@ -44,6 +44,9 @@ def is_compatible(word, old, new, is_request):
 def breaks(new_document, old, new, place, is_request=True):
     """Yields each change from `old` to `new` that an old program would notice."""
     old, new = resolved(OLD, old), resolved(new_document, new)
+    if is_request and "anyOf" in new.keys() - old.keys():  # It is enough that one form takes the old requests.
+        yield from min((list(breaks(new_document, old, each, place)) for each in new["anyOf"]), key=len)
+        return
     for word in sorted((old.keys() | new.keys()) - PROSE):
         before, after = old.get(word), new.get(word)
         if word in MAPS:
