@@ -415,7 +415,7 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
     config.server.secondPort = redis::makePort(m_options.redisPort, restPort, *m_redis);
     config.api.process.redisStats = [this] {
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,
-                               m_redis->unknownOutcomes};
+                               m_redis->unknownOutcomes, m_redis->keyByKey};
         for (std::size_t i = 0; const redis::Command &command : redis::commands())
             stats.commands.emplace_back(command.name.toByteArray(), m_redis->calls[i++]);
         stats.commands.emplace_back("other", m_redis->calls.back());

@@ -2,6 +2,7 @@
 #include "daemon/app/key_import.h"
 
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/core/data/lock.h"
 #include "daemon/storage/recovery/file_walk.h"
 #include "daemon/storage/recovery/merged_files.h"
 #include "daemon/storage/recovery/rescue.h"
@@ -130,7 +131,7 @@ void KeyImport::importFile(const QString &path)
     qsizetype bytes = 0;
     transfer::FutureEntries futureEntries(QDateTime::currentMSecsSinceEpoch());
     const auto take = [&](const core::Record &record, bool) -> base::Result<void> {
-        if (!record.isLive(QDateTime::currentMSecsSinceEpoch()))
+        if (!record.isLive(QDateTime::currentMSecsSinceEpoch()) || core::isSlotKey(record.key))
             return {};
         writes.push_back(writeIfAbsent(record));
         writes.back().key = futureEntries.rewrite(record.key);

@@ -274,7 +274,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
             "also serve Redis clients at this port, such as 6379"),
         row("redis-multi-key-transactions", Switch, "",
             into(options.allowsMultiKeyTransactions, parseSwitch),
-            "let a MULTI of a Redis client use several keys. It is then atomic only for each key"),
+            "run a MULTI of a Redis client key by key if it is too large for one transaction"),
         row("redis-service", Value, "NAME", into(options.redisService, parseRedisService),
             "the name of the primary that Redis clients in Sentinel mode ask for", "mymaster"),
         row("redis-advertise", Value, "HOST[:PORT]", into(options.redisAdvertise, parseAdvertise),

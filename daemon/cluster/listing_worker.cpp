@@ -43,6 +43,7 @@ core::ListReply listFor(const core::ListRequest &request, const table::Table &ta
     // miss has a greater number, and the client gets it as an event.
     reply.page.boot = table.boot();
     reply.page.seq = table.changes().lastSeq();
+    reply.page.locked = table.lockedKeys(request.query);
     reply.page.listing = table.list(request.query);
     if (request.hasValues)
         addValues(reply.page, request, table);

@@ -291,7 +291,8 @@ Fault take(Input &in, core::Purpose &purpose)
         core::StampedWrite{version},
         core::PrefixDeletion{clock},
         core::StampedDeletion{clock, version},
-        core::HomeRead{}};
+        core::HomeRead{},
+        core::TransactionStep{}};
     if (kind >= all.size())
         return kInvalid;
     purpose = all[kind];

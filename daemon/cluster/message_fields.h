@@ -396,6 +396,7 @@ void describe(Of<core::ListReply> auto &m, auto &&visit)
     visit(7, m.page.boot);
     visit(8, m.page.seq);
     visit(9, m.page.values);
+    asAdded(visit)(10, List{m.page.locked, base::limits::kPageKeysMax});
 }
 
 void describe(Of<core::LeaseRequest> auto &m, auto &&visit)

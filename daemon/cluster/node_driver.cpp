@@ -506,6 +506,12 @@ void NodeDriver::submit(core::Coordinator::AnyCall call)
                 if (const auto version = m_follower.announced(typed.request.keys[i]))
                     typed.request.announced[i] = *version;
             }
+        } else if constexpr (std::is_same_v<Request, core::TransactionRequest>) {
+            for (const QByteArray &key : typed.request.keys) {
+                if (const auto version =
+                        typed.request.reads ? m_follower.announced(key) : std::nullopt)
+                    typed.request.announced[key] = *version;
+            }
         }
         if constexpr (std::is_same_v<Request, core::WriteRequest>)
             submit(std::vector{std::move(typed)});
@@ -534,6 +540,8 @@ void NodeDriver::closeLinks()
     const auto end = [&unknown]<typename Request>(const Waiting<Request> &waiting) {
         if constexpr (std::is_same_v<Request, core::WriteRequest>)
             waiting.done(unknown);
+        else if constexpr (std::is_same_v<Request, core::TransactionRequest>)
+            waiting.done({unknown});
         else if constexpr (std::is_same_v<Request, core::WriteGroup>)
             waiting.done(std::vector(waiting.size, unknown));
         else if constexpr (std::is_same_v<Request, core::ReadGroup>)
@@ -557,7 +565,8 @@ void NodeDriver::continueStop()
     const bool isWriting =
         m_node->hasWritesOfPeers() || std::ranges::any_of(m_requests, [](const auto &each) {
             return std::holds_alternative<Waiting<core::WriteRequest>>(each.second) ||
-                   std::holds_alternative<Waiting<core::WriteGroup>>(each.second);
+                   std::holds_alternative<Waiting<core::WriteGroup>>(each.second) ||
+                   std::holds_alternative<Waiting<core::TransactionRequest>>(each.second);
         });
     if (m_phase == Phase::Finishing && (!isWriting || nowMs >= m_phaseEndMs)) {
         m_phase = Phase::Closing;

@@ -31,6 +31,8 @@ qsizetype bytesIn(const Request &request)
             [](auto &key) { return key.size() + qsizetype{sizeof(core::ReadOutcome)}; });
     else if constexpr (std::is_same_v<Request, core::ListingRequest>)
         return request.query.prefix.size() + request.query.from.size();
+    else if constexpr (std::is_same_v<Request, core::TransactionRequest>)
+        return request.bytes + std::ssize(request.keys) * core::RequestLimit::kRequestWeight;
     else if constexpr (requires { request.key; })
         return request.key.size();
     else
@@ -213,8 +215,10 @@ bool NodeService::reserve(Call<Request> &call, qsizetype weight)
     const auto writes = writesIn(call.request);
     std::unique_lock lock(m_mutex);
     const Phase phase = m_phase;
-    const quint64 client =
-        writes.empty() || writes.front().client == 0 ? ++m_lastClient : writes.front().client;
+    quint64 client = writes.empty() ? 0 : writes.front().client;
+    if constexpr (std::is_same_v<Request, core::TransactionRequest>)
+        client = call.request.client;
+    client = client == 0 ? ++m_lastClient : client;
     const bool isAdmitted = phase == Phase::Running && m_limit.admit(client, weight);
     lock.unlock();
     if (!isAdmitted) {

@@ -16,6 +16,7 @@ dynakv_library(dynakv_core
         data/key_hash.h data/key_hash.cpp
         data/layout.h data/layout.cpp
         data/listing.h data/listing.cpp
+        data/lock.h data/lock.cpp
         data/member.h
         data/message.h data/message.cpp
         data/node_config.h
@@ -28,6 +29,7 @@ dynakv_library(dynakv_core
         data/request_memory.h
         data/requests.h data/requests.cpp
         data/time.h
+        data/transaction.h
         data/turn.h
         data/update.h
         data/version.h data/version.cpp
@@ -79,6 +81,14 @@ dynakv_library(dynakv_core
         replication/routing/homes.h replication/routing/homes.cpp
         replication/routing/router.h replication/routing/router.cpp
         replication/routing/voters.h replication/routing/voters.cpp
+        replication/transactions/attempts.cpp
+        replication/transactions/lock_settler.h replication/transactions/lock_settler.cpp
+        replication/transactions/slot.cpp
+        replication/transactions/slot_pool.h replication/transactions/slot_pool.cpp
+        replication/transactions/snapshot_lister.h replication/transactions/snapshot_lister.cpp
+        replication/transactions/step.h replication/transactions/step.cpp
+        replication/transactions/step_sender.h replication/transactions/step_sender.cpp
+        replication/transactions/transactions.h replication/transactions/transactions.cpp
         replication/client_requests.h replication/client_requests.cpp
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp

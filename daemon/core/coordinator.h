@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/requests.h"
+#include "daemon/core/data/transaction.h"
 
 #include <functional>
 #include <memory>

@@ -32,6 +32,7 @@ struct HttpRequest
     QByteArray accept = {};
     QByteArray cluster = {};                    ///< `DynaKV-Cluster`.
     QByteArray atLeast = {};                    ///< `DynaKV-At-Least`.
+    QByteArray snapshot = {};                   ///< `DynaKV-Snapshot`.
     std::optional<QByteArray> lastEventId = {}; ///< `Last-Event-ID`.
     std::optional<QByteArray> ifMatch = {};
     std::optional<QByteArray> ifNoneMatch = {};

@@ -144,6 +144,8 @@ void takeField(HttpRequest &request, const HeadField &field)
         take(request.cluster, field.value);
     else if (is("dynakv-at-least"))
         take(request.atLeast, field.value);
+    else if (is("dynakv-snapshot"))
+        take(request.snapshot, field.value);
     else if (is("content-encoding"))
         take(request.contentEncoding, field.value);
 }

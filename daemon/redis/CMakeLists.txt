@@ -9,6 +9,7 @@ dynakv_library(dynakv_redis
         channels.h channels.cpp
         collection_commands.h collection_commands.cpp
         hash_commands.cpp list_commands.cpp set_commands.cpp sorted_set_commands.cpp
+        combining_commands.cpp move_commands.cpp
         command_log.h command_log.cpp
         command_reader.h command_reader.cpp
         commands.h commands.cpp
@@ -54,6 +55,7 @@ dynakv_library(dynakv_redis
         subscribe_commands.cpp
         subscriptions.h subscriptions.cpp
         transaction_commands.cpp
+        transaction.h transaction.cpp
         unsupported_commands.h unsupported_commands.cpp
         upgrade.h upgrade.cpp
         value_commands.cpp

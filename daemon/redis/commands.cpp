@@ -23,6 +23,7 @@ constexpr Command kCommands[] = {
     {"client", -2, Connected, 0, 0, nullptr, h::client},
     {"command", -1, 0, 0, 0, nullptr, h::command},
     {"config", -2, Alone, 0, 0, nullptr, h::config},
+    {"copy", -3, Writes | Recent | TwoKeys, 1, 1, h::copy},
     {"dbsize", 1, Alone, 0, 0, nullptr, h::dbsize},
     {"decr", 2, Writes, 1, 0, h::decr},
     {"decrby", 3, Writes, 1, 0, h::decrby},
@@ -70,6 +71,7 @@ constexpr Command kCommands[] = {
     {"lindex", 3, 0, 1, 0, h::lindex},
     {"linsert", 5, Writes | Recent, 1, 0, h::linsert},
     {"llen", 2, 0, 1, 0, h::llen},
+    {"lmove", 5, Writes | Returns | Recent | TwoKeys, 1, 1, h::lmove},
     {"lpop", -2, Writes | Returns, 1, 0, h::lpop},
     {"lpos", -3, Recent, 1, 0, h::lpos},
     {"lpush", -3, Writes, 1, 0, h::lpush},
@@ -80,7 +82,7 @@ constexpr Command kCommands[] = {
     {"ltrim", 4, Writes, 1, 0, h::ltrim},
     {"mget", -2, 0, 1, 1, h::mget, h::runSplit},
     {"mset", -3, Writes, 1, 2, h::mset, h::runSplit},
-    {"msetnx", -3, Writes, 1, 2, h::msetnx, h::prepareMsetnx},
+    {"msetnx", -3, Writes, 1, 2, h::msetnx},
     {"multi", 1, NotQueued | Connected, 0, 0, nullptr, h::multi},
     {"persist", 2, Writes, 1, 0, h::persist},
     {"pexpire", -3, Writes, 1, 0, h::pexpire},
@@ -94,25 +96,33 @@ constexpr Command kCommands[] = {
     {"pubsub", -2, Alone | Recent, 0, 0, nullptr, h::pubsub},
     {"punsubscribe", -1, Alone | Connected, 0, 0, nullptr, h::punsubscribe},
     {"quit", -1, NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, h::quit},
-    {"rename", 3, Writes | Alone, 1, 1, h::rename, h::moveKey},
+    {"rename", 3, Writes | Alone | TwoKeys, 1, 1, h::rename, h::moveKey},
+    {"renamenx", 3, Writes | Recent | TwoKeys, 1, 1, h::renamenx},
     {"reset", 1, Alone | NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, h::reset},
     {"role", 1, 0, 0, 0, nullptr, h::role},
     {"rpop", -2, Writes | Returns, 1, 0, h::rpop},
+    {"rpoplpush", 3, Writes | Returns | Recent | TwoKeys, 1, 1, h::rpoplpush},
     {"rpush", -3, Writes, 1, 0, h::rpush},
     {"rpushx", -3, Writes | Recent, 1, 0, h::rpushx},
     {"sadd", -3, Writes, 1, 0, h::sadd},
     {"scan", -2, Alone, 0, 0, nullptr, h::scan},
     {"scard", 2, 0, 1, 0, h::scard},
     {"script", -2, Alone, 0, 0, nullptr, h::script},
+    {"sdiff", -2, Recent, 1, 1, h::sdiff},
+    {"sdiffstore", -3, Writes | Recent | Stores, 1, 1, h::sdiff},
     {"select", 2, Connected, 0, 0, nullptr, h::select},
     {"sentinel", -2, Connected, 0, 0, nullptr, h::sentinel},
     {"set", -3, Writes | Replaces, 1, 0, h::set},
     {"setex", 4, Writes | Replaces, 1, 0, h::setex},
     {"setnx", 3, Writes, 1, 0, h::setnx},
     {"setrange", 4, Writes | Heavy, 1, 0, h::setrange},
+    {"sinter", -2, Recent, 1, 1, h::sinter},
+    {"sintercard", -3, Recent | Counted, 2, 1, h::sinter},
+    {"sinterstore", -3, Writes | Recent | Stores, 1, 1, h::sinter},
     {"sismember", 3, 0, 1, 0, h::sismember},
     {"smembers", 2, 0, 1, 0, h::smembers},
     {"smismember", -3, 0, 1, 0, h::smismember},
+    {"smove", 4, Writes | Recent | TwoKeys, 1, 1, h::smove},
     {"sort", -2, Recent, 1, 0, h::sort},
     {"sort_ro", -2, Recent, 1, 0, h::sort},
     {"spop", -2, Writes | Returns, 1, 0, h::spop},
@@ -122,6 +132,8 @@ constexpr Command kCommands[] = {
     {"strlen", 2, 0, 1, 0, h::strlen},
     {"subscribe", -2, Alone | Connected, 0, 0, nullptr, h::subscribe},
     {"substr", 4, Recent, 1, 0, h::getrange},
+    {"sunion", -2, Recent, 1, 1, h::sunion},
+    {"sunionstore", -3, Writes | Recent | Stores, 1, 1, h::sunion},
     {"time", 1, 0, 0, 0, h::time},
     {"touch", -2, Recent, 1, 1, h::exists, h::runSplit},
     {"ttl", 2, 0, 1, 0, h::ttl},
@@ -133,7 +145,12 @@ constexpr Command kCommands[] = {
     {"zadd", -4, Writes, 1, 0, h::zadd},
     {"zcard", 2, 0, 1, 0, h::zcard},
     {"zcount", 4, 0, 1, 0, h::zcount},
+    {"zdiff", -3, Recent | Counted, 2, 1, h::zdiff},
+    {"zdiffstore", -4, Writes | Recent | Counted | Stores, 1, 1, h::zdiff},
     {"zincrby", 4, Writes, 1, 0, h::zincrby},
+    {"zinter", -3, Recent | Counted, 2, 1, h::zinter},
+    {"zintercard", -3, Recent | Counted, 2, 1, h::zinter},
+    {"zinterstore", -4, Writes | Recent | Counted | Stores, 1, 1, h::zinter},
     {"zlexcount", 4, Recent, 1, 0, h::zlexcount},
     {"zmscore", -3, 0, 1, 0, h::zmscore},
     {"zpopmax", -2, Writes | Returns, 1, 0, h::zpopmax},
@@ -153,6 +170,8 @@ constexpr Command kCommands[] = {
     {"zrevrank", 3, 0, 1, 0, h::zrevrank},
     {"zscan", -3, 0, 1, 0, h::zscan},
     {"zscore", 3, 0, 1, 0, h::zscore},
+    {"zunion", -3, Recent | Counted, 2, 1, h::zunion},
+    {"zunionstore", -4, Writes | Recent | Counted | Stores, 1, 1, h::zunion},
 };
 
 /// An error repeats at most so much of the input.
@@ -164,10 +183,19 @@ std::size_t Command::keysEnd(const Args &args) const
 {
     if (has(Script)) {
         const qint64 count = toInteger(args[2]).value_or(0);
-        // Some programs pass arguments as further keys. A script that touches those gets an error.
+        // Some programs pass arguments as further keys. So only a run tells which ones it needs.
         return count > 0 && count <= std::ssize(args) - 3 ? 4 : 0;
     }
-    return firstKey == 0 ? 0 : keyStep == 0 ? 2 : args.size();
+    if (keyStep == 0)
+        return firstKey == 0 ? 0 : 2;
+    if (has(Counted)) {
+        const qint64 first = has(Stores) ? 3 : 2;
+        const qint64 count = toInteger(args[static_cast<std::size_t>(first - 1)]).value_or(0);
+        return count > 0 && count <= std::ssize(args) - first
+                   ? static_cast<std::size_t>(first + count)
+                   : 0;
+    }
+    return has(TwoKeys) ? 3 : args.size();
 }
 
 bool Command::returnsValue(const Args &args) const

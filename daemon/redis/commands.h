@@ -10,8 +10,8 @@ namespace dynakv::redis {
 class Session;
 class KeyContext;
 
-/// Runs a command on one key. The number of \a args fits the table, and each key in them is that of
-/// \a keyContext.
+/// Runs a command on its keys. The number of \a args fits the table, the client may use these keys,
+/// and the first one is selected.
 using KeyHandler = void(const Args &args, KeyContext &keyContext, Reply &reply);
 /// Runs a command that needs the connection, or has to prepare its work on keys. It may take \a
 /// args.
@@ -28,12 +28,17 @@ struct Command
         Alone = 4, ///< Begins when all earlier commands of its connection have ended.
         NeedsNoToken = 8,
         NotQueued = 16, ///< Runs immediately between MULTI and EXEC.
-        Script = 32,    ///< Its third word is the number of its keys. Only the first one counts.
+        Script = 32,    ///< Its third word is the number of its keys. It begins with the first.
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
         Returns = 128, ///< A write whose reply can be as large as the value. It has its own update.
         Recent = 256,  ///< The first release lacks it, so it is refused while a member runs that.
         /// Uses the state of the connection, or is about the port. A Request cannot have it.
         Connected = 512,
+        TwoKeys = 1024,
+        /// A word is the number of the keys that follow it. It is the second, or with Stores the
+        /// third.
+        Counted = 2048,
+        Stores = 4096, ///< It writes only its first key, and reads the others.
     };
 
     QByteArrayView name = {}; ///< The name in lower case.
@@ -54,10 +59,15 @@ struct Command
     {
         for (std::size_t i = static_cast<std::size_t>(firstKey), end = keysEnd(args); i < end;
              i += static_cast<std::size_t>(qMax(keyStep, 1))) {
-            if (!isTrue(args[i]))
+            if (!(i == 2 && has(Counted) && has(Stores)) && !isTrue(args[i]))
                 return false;
         }
         return true;
+    }
+    /// Whether it can change \a key, which must be an element of \a args.
+    [[nodiscard]] bool writes(const Args &args, const QByteArray &key) const
+    {
+        return has(Writes) && (has(Stores) ? &key == &args[1] : name != "copy" || &key == &args[2]);
     }
     [[nodiscard]] bool returnsValue(const Args &args) const;
     /// Returns whether the old value of the key matters neither for the new one nor for the reply.
@@ -87,7 +97,9 @@ inline constexpr char kWrongType[] =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 inline constexpr char kNoSuchKey[] = "ERR no such key";
 inline constexpr char kCrossSlot[] = "CROSSSLOT Keys in request don't hash to the same slot: in "
-                                     "DynaKV a transaction or a script can use only one key";
+                                     "DynaKV, several keys work when all members are upgraded";
+inline constexpr char kNotKeyByKey[] = "CROSSSLOT Keys in request don't hash to the same slot: the "
+                                       "transaction goes key by key, but a command needs several";
 inline constexpr char kReplyTooLarge[] = "ERR the reply would be too large; nothing was changed";
 QByteArray wrongArity(QByteArrayView name);
 QByteArray unknownCommand(const Args &args);

@@ -37,17 +37,21 @@ bool setName(const QByteArray &name, Session &session)
 
 void describe(const Command &command, Reply &reply)
 {
-    const bool hasFixedKeys = command.firstKey > 0 && !command.has(Command::Script);
+    const bool hasFixedKeys = command.firstKey == 1;
+    const bool isMovable = command.has(Command::Script) || command.has(Command::Counted);
+    const int lastKey = command.has(Command::TwoKeys)       ? 2
+                        : command.keyStep > 0 && !isMovable ? -1
+                                                            : 1;
     reply.array(10);
     reply.bulk(command.name);
     reply.integer(command.arity);
     reply.array(command.firstKey > 0 || command.has(Command::Writes) ? 1 : 0);
     if (command.firstKey > 0 || command.has(Command::Writes))
-        reply.status(command.has(Command::Script)   ? "movablekeys"
+        reply.status(isMovable                      ? "movablekeys"
                      : command.has(Command::Writes) ? "write"
                                                     : "readonly");
     reply.integer(hasFixedKeys ? 1 : 0);
-    reply.integer(!hasFixedKeys ? 0 : command.keyStep > 0 ? -1 : 1);
+    reply.integer(hasFixedKeys ? lastKey : 0);
     reply.integer(hasFixedKeys ? std::max(command.keyStep, 1) : 0);
     for (int i = 0; i < 4; ++i) // Categories, tips, key specifications and subcommands.
         reply.array(0);

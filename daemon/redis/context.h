@@ -31,7 +31,7 @@ struct Context
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
     qint64 purgeDelayMs = 300'000; ///< The record of a deleted key stays for at least this time.
-    bool allowsMultiKeyTransactions = false; ///< Such a transaction is atomic only for each key.
+    bool allowsMultiKeyTransactions = false; ///< A MULTI beyond the limits goes key by key.
     bool runsScripts = true; ///< False without the port: the operator has not asked for Lua.
     QByteArray programVersion = {};
     qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.
@@ -48,6 +48,7 @@ struct Context
     std::atomic<qint64> errors = 0;          ///< Commands whose reply was an error.
     std::atomic<qint64> refusals = 0;        ///< Those of them that the cluster has refused.
     std::atomic<qint64> unknownOutcomes = 0; ///< Those that may or may not have taken effect.
+    std::atomic<qint64> keyByKey = 0;        ///< Commands with several keys that were not atomic.
 };
 
 } // namespace dynakv::redis

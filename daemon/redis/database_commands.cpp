@@ -184,7 +184,7 @@ void flushNextPage(Flush job, Session &session)
         return endFlush(job, {}, session);
     const core::ListQuery query{
         .prefix = job.prefixes.back(), .after = job.after, .limit = base::limits::kPageKeysMax};
-    session.store.list(query, [job, &session](const core::Listing &page, auto &error) mutable {
+    const auto deletePage = [job, &session](const core::Listing &page, auto &error) mutable {
         if (!error.isEmpty())
             return endFlush(job, error, session);
         job.after.reset();
@@ -211,7 +211,8 @@ void flushNextPage(Flush job, Session &session)
             else
                 endFlush(job, *failed, session);
         });
-    });
+    };
+    session.store.list(query, deletePage, true);
 }
 
 } // namespace

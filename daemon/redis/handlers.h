@@ -8,8 +8,12 @@
 namespace dynakv::redis::handlers {
 
 // value_commands.cpp
-KeyHandler get, set, setex, psetex, setnx, getset, getdel, getex, mget, mset, msetnx, rename, del,
-    exists, type, strlen, append, getrange, setrange;
+KeyHandler get, set, setex, psetex, setnx, getset, getdel, getex, mget, mset, msetnx, del, exists,
+    type, strlen, append, getrange, setrange;
+// move_commands.cpp
+KeyHandler rename, renamenx, copy, smove, lmove, rpoplpush;
+// combining_commands.cpp. Each also has the forms with STORE and CARD.
+KeyHandler sunion, sinter, sdiff, zunion, zinter, zdiff;
 // counter_commands.cpp
 KeyHandler incr, decr, incrby, decrby, incrbyfloat;
 // hash_commands.cpp
@@ -27,7 +31,7 @@ KeyHandler lpush, rpush, lpop, rpop, llen, lrange, lindex, lset, lrem, ltrim, lp
 // sort_command.cpp
 KeyHandler sort;
 // split_commands.cpp
-SessionHandler runSplit, prepareMsetnx, moveKey;
+SessionHandler runSplit, moveKey;
 // expiry_commands.cpp
 KeyHandler expire, pexpire, expireat, pexpireat, ttl, pttl, expiretime, pexpiretime, persist;
 // connection_commands.cpp

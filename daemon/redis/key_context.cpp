@@ -18,24 +18,38 @@ KeyContext::KeyContext(QByteArrayView key, const core::Record *live, qint64 wall
     : isLongRun(effort == core::Effort::Long)
     , budget(isLongRun ? ScriptBudget::forLongRun(valueBytesMax) : ScriptBudget::forShortRun())
     , m_key(key)
-    , m_live(live)
     , m_wallMs(wallMs)
     , m_valueBytesMax(valueBytesMax)
+    , m_only(live)
+{
+}
+
+KeyContext::KeyContext(const core::TransactionInput &input, QByteArray prefix,
+                       const KeyFault &faultOf, qsizetype valueBytesMax)
+    : KeyContext(kNoKey, nullptr, input.wallMs, valueBytesMax, input.effort)
+{
+    m_prefix = std::move(prefix);
+    m_input = &input;
+    m_faultOf = &faultOf;
+}
+
+KeyContext::Held::Held(const core::Record *live)
+    : stored(live)
 {
     if (live == nullptr)
         return;
-    m_exists = true;
-    m_expiresAtMs = live->expiresAtMs;
-    m_value = live->value;
-    m_kind = text::collectionKindOf(live->contentType);
-    if (live->contentType.isEmpty() && m_value.startsWith('"'))
-        m_value = text::fromJsonString(m_value).value_or(m_value);
+    existed = exists = true;
+    expiresAtMs = live->expiresAtMs;
+    value = live->value;
+    kind = text::collectionKindOf(live->contentType);
+    if (live->contentType.isEmpty() && value.startsWith('"'))
+        value = text::fromJsonString(value).value_or(value);
 }
 
-/// Uses the version, because a change of only the expiry keeps the tag.
+/// A change of only the expiry keeps the tag. The version would also change with each lock.
 QByteArray KeyContext::stateOf(const core::Record *live)
 {
-    return live ? live->version.toString() : "none";
+    return live ? tagOf(*live).toString() + ' ' + QByteArray::number(live->expiresAtMs) : "none";
 }
 
 QByteArray KeyContext::missingSince(quint64 tagClock)
@@ -44,111 +58,200 @@ QByteArray KeyContext::missingSince(quint64 tagClock)
 }
 
 /// An older record of a missing key is no change, because members purge at different times.
-bool KeyContext::beganIn(const QByteArray &state, quint64 tagClock) const
+bool KeyContext::isIn(const QByteArray &state, const core::Record *live, quint64 tagClock)
 {
-    if (!state.startsWith(kMissingSince))
-        return state == stateOf(m_live);
-    return m_live == nullptr && tagClock <= state.sliced(kMissingSince.size()).toULongLong();
+    if (state.startsWith(kMissingSince))
+        return live == nullptr && tagClock <= state.sliced(kMissingSince.size()).toULongLong();
+    // Members of the first release know only the version.
+    return state == stateOf(live) || (live != nullptr && state == live->version.toString());
 }
 
-bool KeyContext::isNamed(QByteArrayView name) const
+/// At the home of kNoKey, the database is not known. Then kNoKey stands for its prefix.
+QByteArray KeyContext::keyOf(const QByteArray &name) const
 {
-    return m_key != kNoKey && nameOf(m_key) == name;
+    return (m_input ? m_prefix : m_key.chopped(nameOf(m_key).size()).toByteArray()) + name;
+}
+
+/// The node of the client has checked the only key.
+QByteArray KeyContext::faultOf(const QByteArray &key, bool isWrite) const
+{
+    return m_faultOf ? (*m_faultOf)(key, isWrite) : QByteArray();
+}
+
+void KeyContext::select(const QByteArray &name)
+{
+    if (nameOf(m_key) == name && m_key != kNoKey)
+        m_selected = &m_only;
+    else
+        selectStored(keyOf(name));
+}
+
+void KeyContext::selectStored(const QByteArray &key)
+{
+    if (key == m_key && m_key != kNoKey) {
+        m_selected = &m_only;
+        return;
+    }
+    auto at = m_others.find(key);
+    if (at == m_others.end()) {
+        const bool isGiven = m_input && m_input->records.contains(key);
+        at = m_others.try_emplace(key, isGiven ? m_input->live(key) : nullptr).first;
+        m_used.push_back(key);
+        if (!isGiven && m_sureKeys == 0)
+            m_sureKeys = m_used.size();
+    }
+    m_selected = &at->second;
+}
+
+/// The keys after the first missed one are a guess, so they must not make it pass the limit.
+std::vector<QByteArray> KeyContext::neededKeys() const
+{
+    const std::size_t count =
+        std::max(m_sureKeys, std::min(m_used.size(), base::limits::kTransactionKeysMax - 1));
+    return {m_used.begin(), m_used.begin() + static_cast<std::ptrdiff_t>(count)};
 }
 
 bool KeyContext::expectString(Reply &reply) const
 {
-    if (m_kind)
+    if (m_selected->kind)
         reply.error(kWrongType);
-    return !m_kind;
+    return !m_selected->kind;
 }
 
 std::optional<CollectionText> KeyContext::collection(Collection::Kind kind, Reply &reply)
 {
-    if (m_exists && m_kind != kind) {
+    if (m_selected->exists && m_selected->kind != kind) {
         reply.error(kWrongType);
         return std::nullopt;
     }
     constexpr qsizetype kScannedBytesPerWork = 128;
-    m_collectionWork += m_value.size() / kScannedBytesPerWork;
-    return CollectionText(kind, m_value, &m_steps);
+    m_collectionWork += m_selected->value.size() / kScannedBytesPerWork;
+    return CollectionText(kind, m_selected->value, &m_steps);
 }
 
 void KeyContext::run(const Command &command, const Args &args, Reply &reply)
 {
     // A quarter of a millisecond. Other connections must not wait for more.
     constexpr qsizetype kShortStepsMax = 20'000;
-    const bool isLimited = !isLongRun && m_value.size() > core::kShortBytesMax;
+    const Held &first = *m_selected;
+    const qsizetype before = first.value.size();
+    const bool isLimited = !isLongRun && before > core::kShortBytesMax;
     m_steps.max = isLimited ? m_steps.taken + kShortStepsMax : CollectionText::Steps().max;
     command.onKey(args, *this, reply);
+    m_grownBytes += std::max<qsizetype>(first.value.size() - before, 0);
     if (m_steps.areUsedUp())
         reachLimit("ERR the collection is too large for this thread");
+    // The limits of a transaction count only at its end. These keep a run from growing far beyond.
+    qsizetype newBytes = 0;
+    for (const auto &[key, held] : m_others)
+        newBytes += held.hasNewValue ? held.value.size() : 0;
+    if (newBytes > base::limits::kBatchBytesMax ||
+        m_others.size() > 2 * base::limits::kTransactionKeysMax)
+        fault =
+            "ERR a transaction has at most 256 keys and 1 MiB of new values; nothing was changed";
 }
 
 bool KeyContext::editCollection(const CollectionText &collection, CollectionText::Edit edit,
                                 Reply &reply)
 {
     const bool adds = !edit.added.empty();
-    if (edit.isEmpty() || (!adds && !m_exists))
+    if (edit.isEmpty() || (!adds && !m_selected->exists))
         return true;
     QByteArray json = collection.edited(std::move(edit));
     if (adds && json.size() > m_valueBytesMax) {
         reply.error(kCollectionTooLarge);
         return false;
     }
-    m_value = std::move(json);
-    m_exists = m_hasNewValue = true;
-    m_kind = collection.kind();
-    if (m_value.isEmpty())
+    m_selected->value = std::move(json);
+    m_selected->stored = nullptr;
+    m_selected->exists = m_selected->hasNewValue = true;
+    m_selected->kind = collection.kind();
+    if (m_selected->value.isEmpty())
         remove();
     return true;
 }
 
+bool KeyContext::replace(Collection::Kind kind, std::vector<Collection::Entry> entries,
+                         Reply &reply)
+{
+    if (entries.empty()) {
+        remove();
+        return true;
+    }
+    if (!editCollection(CollectionText(kind, {}), {.added = std::move(entries)}, reply))
+        return false;
+    persist();
+    return true;
+}
+
+void KeyContext::copyTo(const QByteArray &key)
+{
+    Held copy = *m_selected;
+    Held *const source = m_selected;
+    selectStored(key);
+    copy.existed = m_selected->existed;
+    copy.hasNewValue = true;
+    *std::exchange(m_selected, source) = std::move(copy);
+}
+
 QByteArray &KeyContext::edit()
 {
-    m_kind.reset();
-    m_exists = m_hasNewValue = true;
-    return m_value;
+    m_selected->stored = nullptr;
+    m_selected->kind.reset();
+    m_selected->exists = m_selected->hasNewValue = true;
+    return m_selected->value;
 }
 
 void KeyContext::expireAt(qint64 atMs)
 {
     if (atMs <= m_wallMs)
         return remove();
-    m_expiresAtMs = atMs;
-    m_hasNewExpiry = true;
+    m_selected->expiresAtMs = atMs;
+    m_selected->hasNewExpiry = true;
 }
 
 void KeyContext::persist()
 {
-    m_hasNewExpiry |= std::exchange(m_expiresAtMs, 0) != 0;
+    m_selected->hasNewExpiry |= std::exchange(m_selected->expiresAtMs, 0) != 0;
 }
 
 void KeyContext::remove()
 {
-    m_exists = false;
-    m_value.clear();
-    m_kind.reset();
-    m_expiresAtMs = 0;
+    m_selected->exists = false;
+    m_selected->value.clear();
+    m_selected->kind.reset();
+    m_selected->expiresAtMs = 0;
 }
 
-core::Change KeyContext::change() const
+core::Change KeyContext::Held::change() const
 {
     using Kind = core::Change::Kind;
     // WATCH must notice a key that these commands have created and deleted.
-    if (!m_exists)
-        return {m_live || m_hasNewValue ? Kind::Delete : Kind::None};
-    if (m_hasNewValue && m_kind)
-        return {Kind::Value, m_value, text::contentTypeOf(*m_kind), m_expiresAtMs};
-    if (m_hasNewValue) {
-        return {Kind::Value, m_value,
-                text::isStoredAsJson(m_value) ? QByteArray()
-                                              : QByteArrayLiteral("application/octet-stream"),
-                m_expiresAtMs};
+    if (!exists)
+        return {existed || hasNewValue ? Kind::Delete : Kind::None};
+    if (hasNewValue && stored)
+        return {Kind::Value, stored->value, stored->contentType, expiresAtMs};
+    if (hasNewValue && kind)
+        return {Kind::Value, value, text::contentTypeOf(*kind), expiresAtMs};
+    if (hasNewValue) {
+        return {Kind::Value, value,
+                text::isStoredAsJson(value) ? QByteArray()
+                                            : QByteArrayLiteral("application/octet-stream"),
+                expiresAtMs};
     }
-    if (m_hasNewExpiry)
-        return {.kind = Kind::Expiry, .expiresAtMs = m_expiresAtMs};
+    if (hasNewExpiry)
+        return {.kind = Kind::Expiry, .expiresAtMs = expiresAtMs};
     return {};
+}
+
+std::map<QByteArray, core::Change> KeyContext::changes() const
+{
+    std::map<QByteArray, core::Change> all;
+    for (const auto &[key, held] : m_others) {
+        if (core::Change change = held.change(); change.kind != core::Change::Kind::None)
+            all.emplace_hint(all.end(), key, std::move(change));
+    }
+    return all;
 }
 
 } // namespace dynakv::redis

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/data/update.h"
+#include "daemon/core/data/transaction.h"
 #include "daemon/redis/publication.h"
 #include "daemon/redis/refusals.h"
 #include "daemon/redis/resp.h"
 #include "daemon/redis/script_budget.h"
+#include "shared/base/limits.h"
 #include "shared/text/collection_text.h"
 
 namespace dynakv::redis {
@@ -14,7 +15,13 @@ struct Command;
 using text::Collection;
 using text::CollectionText;
 
-/// One key while commands run on it. It has no effect outside itself.
+/// Returns the error for a client that uses the stored \a key. Empty: it may.
+using KeyFault = std::function<QByteArray(const QByteArray &key, bool isWrite)>;
+
+/// The keys while commands run on them. It has no effect outside itself. Most of its functions are
+/// about the selected key.
+///
+/// A key that it was not given looks empty. The commands go on, only to show which keys they need.
 ///
 /// A string is stored as JSON if it is valid JSON, no string, and has no outer white space. All
 /// others are stored as raw bytes. So REST can read counters and objects, and no byte changes.
@@ -24,28 +31,45 @@ public:
     /// \a key and \a live must outlive this object. \a live is null if the key has no value.
     KeyContext(QByteArrayView key, const core::Record *live, qint64 wallMs, qsizetype valueBytesMax,
                core::Effort effort = core::Effort::Short);
+    /// \a input and \a faultOf must outlive this object. Names are those below \a prefix.
+    KeyContext(const core::TransactionInput &input, QByteArray prefix, const KeyFault &faultOf,
+               qsizetype valueBytesMax);
+    ~KeyContext() = default;
+    Q_DISABLE_COPY_MOVE(KeyContext)
 
     /// Returns a text that is different after each change of a key.
     static QByteArray stateOf(const core::Record *live);
     /// Returns the state of a key that has no value, and no write or deletion after \a tagClock.
     static QByteArray missingSince(quint64 tagClock);
 
-    /// Whether \a name is how clients call this key.
-    [[nodiscard]] bool isNamed(QByteArrayView name) const;
-    /// Whether the key had \a state before the commands. For \a tagClock, see core::UpdateFunction.
-    [[nodiscard]] bool beganIn(const QByteArray &state, quint64 tagClock) const;
+    /// Whether a key is in \a state. For \a tagClock, see core::UpdateFunction.
+    static bool isIn(const QByteArray &state, const core::Record *live, quint64 tagClock);
+
+    /// Returns the stored key that clients call \a name.
+    [[nodiscard]] QByteArray keyOf(const QByteArray &name) const;
+    [[nodiscard]] bool checksKeys() const { return m_faultOf != nullptr; }
+    /// Returns the error for a client that uses the stored \a key. Empty: it may.
+    [[nodiscard]] QByteArray faultOf(const QByteArray &key, bool isWrite) const;
+    /// Selects the key that clients call \a name.
+    void select(const QByteArray &name);
+    void selectStored(const QByteArray &key);
+    /// Whether the commands have used a key that this context lacks. Then nothing else counts.
+    [[nodiscard]] bool hasMissedKey() const { return m_sureKeys > 0; }
+    /// Returns the keys that they have used, for their next run.
+    [[nodiscard]] std::vector<QByteArray> neededKeys() const;
+
     [[nodiscard]] qint64 wallMs() const { return m_wallMs; }
     [[nodiscard]] qsizetype valueBytesMax() const { return m_valueBytesMax; }
 
-    [[nodiscard]] bool exists() const { return m_exists; }
+    [[nodiscard]] bool exists() const { return m_selected->exists; }
     /// Nothing for a string, and if the key does not exist.
-    [[nodiscard]] std::optional<Collection::Kind> kind() const { return m_kind; }
+    [[nodiscard]] std::optional<Collection::Kind> kind() const { return m_selected->kind; }
     /// Returns false if the key has a collection, and then writes WRONGTYPE to \a reply.
     [[nodiscard]] bool expectString(Reply &reply) const;
     /// The string, or the text of a collection. Empty if the key does not exist.
-    [[nodiscard]] const QByteArray &value() const { return m_value; }
+    [[nodiscard]] const QByteArray &value() const { return m_selected->value; }
     /// Unix ms. 0: never.
-    [[nodiscard]] qint64 expiresAtMs() const { return m_expiresAtMs; }
+    [[nodiscard]] qint64 expiresAtMs() const { return m_selected->expiresAtMs; }
 
     /// Returns the collection, which is empty if the key does not exist. Returns nothing if the key
     /// has another kind, and then writes WRONGTYPE to \a reply. It is valid until the key changes.
@@ -53,6 +77,11 @@ public:
     /// A measure for the work of the commands on a collection, comparable to bytes.
     [[nodiscard]] qsizetype collectionWork() const { return m_collectionWork + m_steps.taken / 4; }
     void addWork(qsizetype bytes) { m_collectionWork += bytes; }
+    [[nodiscard]] bool hasWorkedTooLong() const
+    {
+        return collectionWork() >
+               (isLongRun ? 4 * base::limits::kBatchBytesMax : 2 * core::kShortBytesMax);
+    }
 
     /// Creates the key if needed, and returns its string for a change. The expiry stays.
     QByteArray &edit();
@@ -60,6 +89,10 @@ public:
     /// deleted. If the result would be too large, nothing is changed: then this function writes an
     /// error to \a reply, and returns false.
     bool editCollection(const CollectionText &collection, CollectionText::Edit edit, Reply &reply);
+    /// Replaces the key with a collection without an expiry. Otherwise it is like editCollection().
+    bool replace(Collection::Kind kind, std::vector<Collection::Entry> entries, Reply &reply);
+    /// Gives the stored \a key the value and the expiry of the selected one, which must exist.
+    void copyTo(const QByteArray &key);
     /// A time that has passed deletes the key. The key must exist.
     void expireAt(qint64 atMs);
     void persist();
@@ -68,8 +101,12 @@ public:
     /// Runs \a command. If it walks far through a large collection, it needs the highest effort.
     void run(const Command &command, const Args &args, Reply &reply);
 
-    /// Returns what the commands have done, without a reply.
-    [[nodiscard]] core::Change change() const;
+    /// Returns by how much the commands have made values larger.
+    [[nodiscard]] qsizetype grownBytes() const { return m_grownBytes; }
+    /// Returns what the commands have done to the only key, without a reply.
+    [[nodiscard]] core::Change change() const { return m_only.change(); }
+    /// The same for a context of a transaction.
+    [[nodiscard]] std::map<QByteArray, core::Change> changes() const;
 
     /// Sets the fault \a error. With less than the highest effort, the commands have to run again.
     void reachLimit(const QByteArray &error)
@@ -89,18 +126,35 @@ public:
     CallRefusals callRefusals = {}; ///< Scripts add the reply of each command that they call.
 
 private:
+    struct Held
+    {
+        explicit Held(const core::Record *live = nullptr);
+        [[nodiscard]] core::Change change() const;
+
+        bool existed = false;
+        bool exists = false;
+        QByteArray value = {};
+        qint64 expiresAtMs = 0;
+        std::optional<Collection::Kind> kind = {};
+        const core::Record *stored = nullptr; ///< The record of `value`, until that is changed.
+        bool hasNewValue = false;
+        bool hasNewExpiry = false;
+    };
+
     QByteArrayView m_key;
-    const core::Record *m_live;
+    QByteArray m_prefix = {};
+    const core::TransactionInput *m_input = nullptr;
+    const KeyFault *m_faultOf = nullptr;
     qint64 m_wallMs;
     qsizetype m_valueBytesMax;
-    bool m_exists = false;
-    QByteArray m_value = {};
-    qint64 m_expiresAtMs = 0;
-    std::optional<Collection::Kind> m_kind = {};
+    Held m_only;
+    std::map<QByteArray, Held> m_others = {};
+    Held *m_selected = &m_only;
+    std::vector<QByteArray> m_used = {}; ///< The keys of m_others, in the order of their first use.
+    std::size_t m_sureKeys = 0;          ///< How many of them come up to the first missed one.
     qsizetype m_collectionWork = 0;
+    qsizetype m_grownBytes = 0;
     CollectionText::Steps m_steps = {};
-    bool m_hasNewValue = false;
-    bool m_hasNewExpiry = false;
 };
 
 } // namespace dynakv::redis

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/pipeline.h"
 
+#include "daemon/redis/key_space.h"
+
 namespace dynakv::redis {
 namespace {
 
@@ -18,8 +20,9 @@ constexpr qsizetype kHeavyReplyBytes = 512;
 
 qsizetype bytesOf(const Pipeline::Task &task)
 {
+    const qsizetype lanes = task.wide ? std::ssize(task.wide->keys) + 1 : 1;
     return task.program.key.size() + task.program.commands.size() +
-           redis::bytesOf(task.plainWrite) + Pipeline::kTaskBytes;
+           redis::bytesOf(task.plainWrite) + lanes * Pipeline::kTaskBytes;
 }
 
 qsizetype bytesOf(const Publication &each)
@@ -82,21 +85,37 @@ void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
 {
     if (m_isAbandoned)
         return answer(errorReply(kNoMajority));
-    m_answers.push_back({.parts = std::vector<QByteArray>(tasks.size()),
-                         .missing = tasks.size(),
-                         .join = std::move(join),
+    m_answers.push_back({.join = std::move(join),
                          .hasWrite = std::ranges::any_of(tasks, &Task::isWrite),
                          .trace = trace});
     m_answers.back().trace->beginWaiting();
-    m_answers.back().isSerial = tasks.front().program.isTransaction && tasks.size() < kBulkCommands;
     countWaiting(m_answers.back());
+    enter(m_answers.back(), tasks, false);
+}
+
+/// Puts the \a tasks of \a answer into their lanes. \a isAtFront: they go behind the first task of
+/// each lane, which is about to leave.
+void Pipeline::enter(Answer &answer, std::span<Task> tasks, bool isAtFront)
+{
+    answer.parts.resize(answer.missing = tasks.size());
+    answer.isSerial = tasks.front().program.isTransaction && tasks.size() < kBulkCommands;
+    const auto place = [&](const QByteArray &key, Waiting &&waiting) {
+        Lane &lane = m_lanes[key];
+        if (lane.empty())
+            m_ready.push_back(key);
+        const auto isOther = [&answer](const Waiting &each) { return each.answer != &answer; };
+        lane.insert(isAtFront ? std::ranges::find_if(lane, isOther) : lane.end(),
+                    std::move(waiting));
+    };
     for (std::size_t part = 0; Task & task : tasks) {
         const qsizetype bytes = bytesOf(task);
         m_commandBytes += bytes;
-        Lane &lane = m_lanes[task.program.key];
-        if (lane.empty())
-            m_ready.push_back(task.program.key);
-        lane.push_back({std::move(task), &m_answers.back(), part++, bytes});
+        for (const QByteArray &key : task.wide ? task.wide->keys : std::span<QByteArray>()) {
+            ++answer.awaitedLanes;
+            place(key, {{}, &answer, 0, 0, 0, true});
+        }
+        const QByteArray key = task.program.key;
+        place(key, {std::move(task), &answer, part++, bytes});
     }
 }
 
@@ -138,8 +157,13 @@ void Pipeline::start()
          m_ready.pop_front()) {
         Lane &lane = m_lanes[m_ready.front()];
         const Waiting &first = lane.front();
-        const Answer &answer = *first.answer;
-        if ((!answer.isBulk && !isFirst(answer)) ||
+        Answer &answer = *first.answer;
+        if (first.isPlaceholder) {
+            if (--answer.awaitedLanes == 0)
+                unblock();
+            continue;
+        }
+        if ((!answer.isBulk && !isFirst(answer)) || answer.awaitedLanes > 0 ||
             (answer.isSerial && first.part + answer.missing != answer.parts.size())) {
             m_blocked.push_back(m_ready.front());
             continue;
@@ -199,8 +223,16 @@ Pipeline::Run Pipeline::nextRun(const Lane &lane) const
 {
     const Waiting &first = lane.front();
     const bool mayReturnValue = first.isHeavy() || !first.isWrite;
-    const qsizetype eachBytes = (first.isHeavy() ? kHeavyReplyBytes : kReplyBytes) +
-                                (mayReturnValue ? m_store.valueBytesHere(first.program.key) : 0);
+    qsizetype eachBytes = (first.isHeavy() ? kHeavyReplyBytes : kReplyBytes) +
+                          (mayReturnValue ? m_store.valueBytesHere(first.program.key) : 0);
+    // A second run of a transaction costs much more than one of an update.
+    if (first.wide && first.isWrite && mayReturnValue && !first.wide->together.empty()) {
+        qsizetype valueBytes = 0;
+        for (const QByteArray &key : first.wide->together)
+            valueBytes += m_store.valueBytesHere(key);
+        eachBytes += std::min(first.program.commands.size() + valueBytes,
+                              base::limits::kTransactionBytesMax);
+    }
     Run run{first.program.key, 1, eachBytes};
     bool isInOrder = isFirst(*first.answer);
     // Tasks share a run only while their replies are small, so that none is refused for the others.
@@ -212,9 +244,9 @@ Pipeline::Run Pipeline::nextRun(const Lane &lane) const
         if (!isInOrder && !next.answer->isBulk)
             break;
         bytes += next.program.commands.size();
-        if (first.isHeavy() || next.isHeavy() || first.isDeletion || next.isDeletion ||
-            next.isWrite != first.isWrite || bytes > kSharedBytesMax ||
-            run.freeBytes + eachBytes >= base::Reservation::kStepBytes)
+        if (first.wide || next.wide || next.isPlaceholder || first.isHeavy() || next.isHeavy() ||
+            first.isDeletion || next.isDeletion || next.isWrite != first.isWrite ||
+            bytes > kSharedBytesMax || run.freeBytes + eachBytes >= base::Reservation::kStepBytes)
             break;
         run.freeBytes += eachBytes;
     }
@@ -229,14 +261,13 @@ void Pipeline::begin(const Lane &lane, const Run &run)
     for (const Waiting &next : std::span(lane).first(run.tasks).subspan(1))
         program.commands += next.program.commands;
     m_replyBytes += run.freeBytes;
-    if (lane.front().isWrite) {
+    if (lane.front().isWrite)
         program.replyBytesMax = run.freeBytes;
-        return m_store.update(program, [this, run](const Store::Replies &got, auto &error) {
-            if (got.neededBytes > 0 && !m_isAbandoned)
-                return repeat(run, got.neededBytes);
-            finish(run, got.replies, error);
-        });
-    }
+    if (lane.front().wide && !lane.front().wide->together.empty())
+        return transact(lane.front(), program, run);
+    if (lane.front().isWrite)
+        return m_store.update(
+            program, [this, run](auto &got, auto &error) { finishWrite(run, got, error); });
     m_store.read(run.key, [this, program, run](const Store::Found &found, auto &error) {
         if (!error.isEmpty())
             return finish(run, {}, error);
@@ -245,19 +276,84 @@ void Pipeline::begin(const Lane &lane, const Run &run)
     });
 }
 
-void Pipeline::finishRead(const Run &run, const std::optional<QByteArray> &replies)
+void Pipeline::transact(const Waiting &task, const Program &program, const Run &run)
 {
-    if (!replies) {
+    const Wide &wide = *task.wide;
+    m_store.transact({program, wide.prefix, wide.watched}, wide.together, task.isWrite,
+                     [this, run](const Store::Transacted &got, const QByteArray &error) {
+                         if (m_isAbandoned)
+                             return;
+                         const Waiting &first = m_lanes[run.key].front();
+                         // Without space for its locks, a deletion must still be able to make some.
+                         if (first.wide->inSteps &&
+                             (got.isBeyondLimit || (first.isDeletion && error.startsWith("OOM"))))
+                             goInSteps(run, first.wide->inSteps(first.program, first.wide->prefix));
+                         else if (got.isBeyondLimit)
+                             finish(run, {}, error + first.wide->hint);
+                         else if (first.isWrite || !error.isEmpty())
+                             finishWrite(run, got, error);
+                         else
+                             finishRead(run, got);
+                     });
+}
+
+/// Gives the places of a transaction, which has changed nothing, to its \a steps.
+void Pipeline::goInSteps(const Run &run, Steps steps)
+{
+    if (!steps.error.isEmpty())
+        return finish(run, {}, steps.error);
+    const Waiting whole = m_lanes[run.key].front();
+    whole.answer->join = std::move(steps.join);
+    enter(*whole.answer, steps.tasks, true);
+    m_commandBytes -= whole.bytes;
+    m_replyBytes -= run.freeBytes;
+    leave(run.key, 1);
+    m_host.progressed();
+}
+
+void Pipeline::finishWrite(const Run &run, const Replies &got, const QByteArray &error)
+{
+    if (m_isAbandoned)
+        return;
+    if (!got.otherKeys.empty())
+        repeatTogether(run, got.otherKeys);
+    else if (got.neededBytes > 0)
+        repeat(run, got.neededBytes);
+    else
+        finish(run, got.replies, error);
+}
+
+void Pipeline::finishRead(const Run &run, const std::optional<Replies> &got)
+{
+    if (!got) {
         // The home has a thread for long programs, and it takes only updates.
         Waiting &transaction = m_lanes[run.key].front();
         transaction.isWrite = true;
         transaction.program.effort = core::Effort::Long;
         repeat(run, 0);
-    } else if (m_host.reserveReplies(m_replyBytes - run.freeBytes + replies->size())) {
-        finish(run, *replies, {});
+    } else if (!got->otherKeys.empty()) {
+        repeatTogether(run, got->otherKeys);
+    } else if (m_host.reserveReplies(m_replyBytes - run.freeBytes + got->replies.size())) {
+        finish(run, got->replies, {});
     } else {
-        repeat(run, replies->size());
+        repeat(run, got->replies.size());
     }
+}
+
+/// Makes a transaction of a task that has used other \a keys than its own.
+void Pipeline::repeatTogether(const Run &run, std::vector<QByteArray> keys)
+{
+    const Waiting &task = m_lanes[run.key].front();
+    if (!task.wide)
+        return finish(run, {}, kNotKeyByKey);
+    for (QByteArray &key : keys) {
+        if (key.startsWith(kNoKey)) // See KeyContext::keyOf().
+            key = task.wide->prefix + nameOf(key).toByteArray();
+    }
+    if (run.key != kNoKey)
+        keys.push_back(run.key);
+    task.wide->together = std::move(keys);
+    repeat(run, 0);
 }
 
 /// Lets the tasks of a run wait again. It has changed nothing.
@@ -285,8 +381,7 @@ void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &
                                              : error);
         parts.assign(run.tasks, failure);
     }
-    const auto at = m_lanes.find(run.key);
-    Lane &lane = *at;
+    const Lane &lane = m_lanes[run.key];
     // Only a script or a transaction publishes, and those share no run.
     for (Publication &message : failure.isEmpty() ? messages : std::span<Publication>())
         keep(*lane.front().answer, lane.front().part, std::move(message));
@@ -297,14 +392,29 @@ void Pipeline::finish(const Run &run, QByteArrayView replies, const QByteArray &
         for (const auto &[message, part] : std::exchange(answer.messages, {}))
             m_commandBytes -= bytesOf(message);
     }
-    lane.erase(lane.begin(), lane.begin() + std::ssize(parts));
-    if (lane.empty())
-        m_lanes.erase(at);
-    else
-        m_ready.push_back(run.key);
-    --m_running;
+    leave(run.key, parts.size());
     sendFinished();
     m_host.progressed();
+}
+
+/// Ends a run: removes the first \a tasks of the lane of \a key, and their places in other lanes.
+void Pipeline::leave(const QByteArray &key, std::size_t tasks)
+{
+    const auto remove = [this](const QByteArray &name, std::size_t count) {
+        const auto at = m_lanes.find(name);
+        auto wide = std::move(at->front().wide);
+        at->erase(at->begin(), at->begin() + static_cast<std::ptrdiff_t>(count));
+        if (at->empty())
+            m_lanes.erase(at);
+        else
+            m_ready.push_back(name);
+        return wide;
+    };
+    if (const auto wide = remove(key, tasks)) {
+        for (const QByteArray &other : wide->keys)
+            remove(other, 1);
+    }
+    --m_running;
 }
 
 void Pipeline::fill(const Waiting &task, QByteArrayView reply)

@@ -35,6 +35,8 @@ protected:
 /// neighbours share one update. A plain write that is the only command of its key needs no update,
 /// which saves a round of Paxos. Replies and published messages leave in order.
 ///
+/// A task with several keys has a place in the order of each, and begins when it is first in all.
+///
 /// A task begins when there is space for its reply. Until then it waits for the earlier replies to
 /// leave. If there are none, it is refused.
 ///
@@ -42,7 +44,23 @@ protected:
 class Pipeline
 {
 public:
-    /// One command, or one transaction, on one key.
+    /// Writes one reply for those of several tasks, of which none is an error. Empty: the reply is
+    /// that of the first task.
+    using Join = std::function<void(std::span<const QByteArray> parts, Reply &reply)>;
+    struct Steps;
+    /// What a task needs if it has several keys, or may turn out to have.
+    struct Wide
+    {
+        QByteArray prefix = {};            ///< That of the database.
+        std::vector<QByteArray> keys = {}; ///< The different keys besides that of its program.
+        std::map<QByteArray, QByteArray> watched = {};
+        /// The keys that it begins with as a transaction. Empty: it first tries its own key alone.
+        std::vector<QByteArray> together = {};
+        /// If set, it returns what runs instead of a transaction that is beyond the limits.
+        std::function<Steps(const Program &program, const QByteArray &prefix)> inSteps = {};
+        const char *hint = ""; ///< Otherwise this ends the error.
+    };
+    /// One command, or one transaction.
     struct Task
     {
         Program program = {};
@@ -52,6 +70,7 @@ public:
         Args plainWrite = {};
         bool returnsValue = false; ///< See Command::Returns.
         bool isDeletion = false;   ///< A shared update would hide it from the notifications.
+        std::shared_ptr<Wide> wide = {};
 
         /// Whether it can take long, or have a large reply.
         [[nodiscard]] bool isHeavy() const
@@ -59,12 +78,16 @@ public:
             return returnsValue || program.effort != core::Effort::Light;
         }
     };
+    /// A command as tasks with one key each.
+    struct Steps
+    {
+        std::vector<Task> tasks = {};
+        Join join = {};
+        QByteArray error = {}; ///< If set, it cannot be split.
+    };
     static constexpr int kBulkCommands = 16;
     /// The memory that a task takes besides its key and its commands.
     static constexpr qsizetype kTaskBytes = 400;
-    /// Writes one reply for those of several tasks, of which none is an error. Empty: the reply is
-    /// that of the first task.
-    using Join = std::function<void(std::span<const QByteArray> parts, Reply &reply)>;
 
     /// Appends replies to \a output. The references must outlive the pipeline.
     Pipeline(Store &store, QByteArray &output, PipelineHost &host, CommandLog &log);
@@ -112,7 +135,8 @@ private:
         quint64 number = 0; ///< Counts the answers with tasks or messages. 0: it has neither.
         bool hasTasks = false;
         bool isBulk = false;
-        bool isSerial = false; ///< Its parts run one after the other.
+        std::size_t awaitedLanes = 0; ///< Those of Wide::keys in which its task is not first yet.
+        bool isSerial = false;        ///< Its parts run one after the other.
         /// The messages that have to leave before the reply, each with the index of its part.
         std::vector<std::pair<Publication, std::size_t>> messages = {};
     };
@@ -120,8 +144,9 @@ private:
     {
         Answer *answer = nullptr;
         std::size_t part = 0;
-        qsizetype bytes = 0;       ///< Its share of commandBytes().
-        qsizetype neededBytes = 0; ///< The space for the replies that an earlier run has lacked.
+        qsizetype bytes = 0;        ///< Its share of commandBytes().
+        qsizetype neededBytes = 0;  ///< The space for the replies that an earlier run has lacked.
+        bool isPlaceholder = false; ///< It only keeps the place of a task in another lane.
     };
     using Lane = std::vector<Waiting>;
     /// The first tasks of a lane, which run as one program.
@@ -132,13 +157,19 @@ private:
         qsizetype freeBytes = 0; ///< Reserved for the replies.
     };
 
+    void enter(Answer &answer, std::span<Task> tasks, bool isAtFront);
     void countWaiting(Answer &added);
     [[nodiscard]] bool isFirst(const Answer &answer) const { return &answer == &m_answers.front(); }
     void unblock();
     [[nodiscard]] Run nextRun(const Lane &lane) const;
     void put(std::vector<core::WriteRequest> writes, std::vector<QByteArray> replies);
     void begin(const Lane &lane, const Run &run);
-    void finishRead(const Run &run, const std::optional<QByteArray> &replies);
+    void transact(const Waiting &task, const Program &program, const Run &run);
+    void goInSteps(const Run &run, Steps steps);
+    void finishWrite(const Run &run, const Replies &got, const QByteArray &error);
+    void finishRead(const Run &run, const std::optional<Replies> &got);
+    void repeatTogether(const Run &run, std::vector<QByteArray> keys);
+    void leave(const QByteArray &key, std::size_t tasks);
     void repeat(const Run &run, qsizetype neededBytes);
     void finish(const Run &run, QByteArrayView replies, const QByteArray &error);
     void fill(const Waiting &task, QByteArrayView reply);

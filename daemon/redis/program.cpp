@@ -49,15 +49,12 @@ void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply
     for (CommandReader reader(program.commands); auto args = reader.next();)
         queued.push_back(*std::move(args));
     reply.array(std::ssize(queued));
-    qsizetype grownBytes = 0;
     for (const Args &args : queued) {
-        const qsizetype before = keyContext.value().size();
         const std::size_t published = keyContext.published.size();
         runCommand(args, keyContext, reply);
         if (keyContext.published.size() > published && isWord(args[0], "publish"))
             keyContext.published.back().place = &args - queued.data();
-        grownBytes += std::max<qsizetype>(keyContext.value().size() - before, 0);
-        if (grownBytes + keyContext.collectionWork() + reply.bytes() > bytesMax &&
+        if (keyContext.grownBytes() + keyContext.collectionWork() + reply.bytes() > bytesMax &&
             keyContext.fault.isEmpty())
             keyContext.reachLimit(kTooLong);
         if (!keyContext.fault.isEmpty() || reply.bytes() > program.replyBytesMax)
@@ -65,12 +62,30 @@ void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply
     }
 }
 
-QByteArray runOnKey(const Program &program, KeyContext &keyContext, quint64 tagClock)
+/// Call it only for a run whose \a replies the client gets, because other runs are repeated.
+void countHiddenRefusals(const Program &program, const KeyContext &keyContext,
+                         QByteArrayView replies)
+{
+    if (!keyContext.callRefusals.isEmpty())
+        keyContext.callRefusals.countHidden(splitReplies(replies), program.isTransaction);
+}
+
+QByteArray runOnKey(const Program &program, KeyContext &keyContext, const core::Record *live,
+                    quint64 tagClock)
+{
+    return runProgram(program, keyContext,
+                      program.watched.isEmpty() ||
+                          KeyContext::isIn(program.watched, live, tagClock));
+}
+
+} // namespace
+
+QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWatchedSame)
 {
     QByteArray replies;
     Reply reply(replies, program.isResp3);
     keyContext.channelGrant = program.channelGrant;
-    if (!program.watched.isEmpty() && !keyContext.beganIn(program.watched, tagClock)) {
+    if (!isWatchedSame) {
         appendSized(replies, [&] { reply.nullArray(); });
     } else if (program.isTransaction) {
         appendSized(replies, [&] { runTransaction(program, keyContext, reply); });
@@ -93,17 +108,13 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext, quint64 tagC
     return keyContext.fault.isEmpty() ? replies : onlyError(keyContext.fault);
 }
 
-/// Call it only for a run whose \a replies the client gets, because other runs are repeated.
-void countHiddenRefusals(const Program &program, const KeyContext &keyContext,
-                         QByteArrayView replies)
-{
-    if (!keyContext.callRefusals.isEmpty())
-        keyContext.callRefusals.countHidden(splitReplies(replies), program.isTransaction);
-}
-
-/// Returns the result of a \a program that has run in \a keyContext.
 core::Change changeOf(const Program &program, const KeyContext &keyContext, QByteArray replies)
 {
+    if (keyContext.hasMissedKey()) {
+        QByteArray keys;
+        appendCommand(keys, keyContext.neededKeys());
+        return {.kind = core::Change::Kind::Rejected, .reply = keys, .detail = kCrossSlot};
+    }
     if (keyContext.needsMoreEffort)
         return {core::Change::Kind::TooLong};
     if (replies.size() > base::limits::kValueBytesMax)
@@ -116,7 +127,34 @@ core::Change changeOf(const Program &program, const KeyContext &keyContext, QByt
     return change;
 }
 
-} // namespace
+Replies Replies::ofRejection(const QByteArray &reply)
+{
+    if (reply.startsWith('*'))
+        return {.otherKeys = CommandReader(reply).next().value_or(Args())};
+    return {.neededBytes =
+                std::clamp<qint64>(toInteger(reply).value_or(0), 0, base::limits::kValueBytesMax)};
+}
+
+QByteArray selectKeys(const Command &command, const Args &args, KeyContext &keyContext)
+{
+    QByteArray fault;
+    const QByteArray *first = nullptr;
+    command.allKeys(args, [&](const QByteArray &name) {
+        // A script checks the keys of its own commands.
+        if (command.has(Command::Script))
+            return false;
+        if (keyContext.checksKeys())
+            fault = keyContext.faultOf(keyContext.keyOf(name), command.writes(args, name));
+        if (!fault.isEmpty())
+            return false;
+        keyContext.select(name);
+        first = first != nullptr ? first : &name;
+        return true;
+    });
+    if (first != nullptr && command.keyStep > 0)
+        keyContext.select(*first);
+    return fault;
+}
 
 void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
 {
@@ -125,10 +163,8 @@ void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.error("ERR This Redis command is not allowed from script");
     else if (!command->fits(args))
         reply.error("ERR Wrong number of args calling Redis command from script");
-    else if (!command->allKeys(
-                 args, [&keyContext](const QByteArray &key) { return keyContext.isNamed(key); }))
-        keyContext.fault =
-            kCrossSlot + QByteArray(", which a script must get as KEYS[1]; nothing was changed");
+    else if (const QByteArray fault = selectKeys(*command, args, keyContext); !fault.isEmpty())
+        reply.error(fault);
     else
         keyContext.run(*command, args, reply);
 }
@@ -171,7 +207,7 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                           std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax),
                           write.value.left(grantBytes)};
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
-    QByteArray replies = runOnKey(program, keyContext, tagClock);
+    QByteArray replies = runOnKey(program, keyContext, live, tagClock);
     return changeOf(program, keyContext, std::move(replies));
 }
 
@@ -184,15 +220,17 @@ core::Change runPlainWrite(const Program &program, const Args &args, qint64 wall
     return changeOf(program, keyContext, std::move(replies));
 }
 
-std::optional<QByteArray> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,
-                                    quint64 tagClock)
+std::optional<Replies> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,
+                                 quint64 tagClock)
 {
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax);
-    QByteArray replies = runOnKey(program, keyContext, tagClock);
+    QByteArray replies = runOnKey(program, keyContext, live, tagClock);
+    if (keyContext.hasMissedKey())
+        return Replies{.otherKeys = keyContext.neededKeys()};
     if (keyContext.needsMoreEffort)
         return std::nullopt;
     countHiddenRefusals(program, keyContext, replies);
-    return replies;
+    return Replies{replies};
 }
 
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies)

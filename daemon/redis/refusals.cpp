@@ -30,7 +30,9 @@ constexpr RefusalKind kRefusalKinds[] = {
     {"outcome_unknown", "its outcome is unknown", {"-ERR outcome unknown"}},
     {"unavailable", "the node or the cluster could not serve it then", {"-TRYAGAIN "}},
     {"no_space", "there is no space for it", {"-OOM "}},
-    {"several_keys", "it uses several keys", {"-CROSSSLOT ", "changed during RENAME"}},
+    {"several_keys",
+     "its keys could not change in one step",
+     {"-CROSSSLOT ", "changed during RENAME"}},
     {"script_limit",
      "the script has passed a limit",
      {"the script was stopped", "a script has at most"}},
@@ -141,6 +143,18 @@ void countRefusalsIn(QByteArrayView reply, const Command *command)
     visitRefusals(reply, isExec, [command](const QByteArray &kind) {
         countRefusal(kind, 1, command ? command->name.toByteArray().toUpper() : "a command");
     });
+}
+
+void countKeyByKey(std::atomic<qint64> &count, QByteArrayView name)
+{
+    if (++count > 1)
+        return;
+    qCWarning(
+        lcRefusals,
+        "%s of a Redis client went key by key, so others could see a part of it. That happens "
+        "above 256 keys or 1 MiB, and until all members are upgraded. The metric "
+        "dynakv_redis_key_by_key_total counts further cases",
+        name.toByteArray().toUpper().constData());
 }
 
 base::api::RedisRefusals refusals()

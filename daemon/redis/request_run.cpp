@@ -112,7 +112,7 @@ std::optional<RequestOutcome> RequestRun::takeStep(QByteArray reply)
         send(Step::Queue, {"multi"});
     } else if (m_queued < m_request.commands.size()) {
         send(Step::Queue, m_request.commands[m_queued++]);
-    } else if (!m_request.ifMatch || m_session.state.watch) {
+    } else if (!m_request.ifMatch || !m_session.state.watches.empty()) {
         send(Step::Exec, {"exec"});
     } else if (m_session.state.transaction->task.program.key.isEmpty()) {
         return RequestOutcome{"ERR If-Match needs a command with a key"};
@@ -122,8 +122,8 @@ std::optional<RequestOutcome> RequestRun::takeStep(QByteArray reply)
     return std::nullopt;
 }
 
-/// Compares the ETag, and watches the state in which the key has it. The commands are queued
-/// already, so the token may read the key.
+/// Compares the ETag of the first key, and watches the state in which the key has it. The commands
+/// are queued already, so the token may read the key.
 void RequestRun::checkCondition()
 {
     m_step = Step::Check;
@@ -134,7 +134,8 @@ void RequestRun::checkCondition()
         const auto tag = found.record ? std::optional(tagOf(*found.record)) : std::nullopt;
         if (!m_request.ifMatch->contains(tag))
             return finish({.hasFailedCondition = true, .tag = tag});
-        m_session.state.watch = {key, KeyContext::stateOf(found.live())};
+        m_session.state.watches[key] =
+            Session::Watch::of(found, m_session.context.coordinator.monoMs());
         m_step = Step::Queue;
         proceed();
     });

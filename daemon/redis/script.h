@@ -25,7 +25,7 @@ QByteArray shaOf(QByteArrayView source);
 /// or if that takes more than a short run.
 QByteArray compileFault(const QByteArray &source);
 /// Runs a Lua script with Redis's functions and conversions. As in Redis, changes before an error
-/// of the script stay. If it reaches a limit or another key, KeyContext::fault is set.
+/// of the script stay. If it reaches a limit, KeyContext::fault is set.
 void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply);
 
 } // namespace dynakv::redis

@@ -62,8 +62,7 @@ int redisPcall(lua_State *lua)
 {
     ScriptRun &run = ScriptRun::of(lua);
     // A command on a large collection takes as long as many steps.
-    if (run.keyContext->collectionWork() >
-        (run.keyContext->isLongRun ? 4 * base::limits::kBatchBytesMax : 2 * core::kShortBytesMax))
+    if (run.keyContext->hasWorkedTooLong())
         LuaSandbox::of(lua).stop(LuaSandbox::kTooLong);
     runCall(lua, run);
     run.keyContext->callRefusals.add(run.callReply);
@@ -81,8 +80,7 @@ int redisCall(lua_State *lua)
     return ScriptRun::of(lua).callReply.startsWith('-') ? lua_error(lua) : 1;
 }
 
-/// The token was checked for the key of the script. So this tells whether the script may run the
-/// command.
+/// Only a transaction knows the token. So this selects the keys, which makes the script become one.
 int redisAclCheckCmd(lua_State *lua)
 {
     ScriptRun &run = ScriptRun::of(lua);
@@ -91,13 +89,13 @@ int redisAclCheckCmd(lua_State *lua)
     const Command *const command = findCommand(run.call[0]);
     if (command == nullptr)
         return raiseError(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
-    const auto isOwn = [&run](const QByteArray &key) { return run.keyContext->isNamed(key); };
     const bool isRefusedPublish =
         isWord(command->name, "publish") && command->fits(run.call) &&
         !publishFault(run.call, run.keyContext->channelGrant, run.keyContext->valueBytesMax())
              .isEmpty();
-    const bool isAllowed = !breaksReadOnly(run, *command) && !isRefusedPublish &&
-                           (!command->fits(run.call) || command->allKeys(run.call, isOwn));
+    const bool isAllowed =
+        !breaksReadOnly(run, *command) && !isRefusedPublish &&
+        (!command->fits(run.call) || selectKeys(*command, run.call, *run.keyContext).isEmpty());
     lua_pushboolean(lua, isAllowed ? 1 : 0);
     return 1;
 }

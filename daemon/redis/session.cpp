@@ -29,9 +29,14 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     // A read can see a write that is under way, and the next one can miss it. Then the client
     // computes its transaction from a value that EXEC does not check.
     store.onRead = [this](const QByteArray &key, const core::Record *live) {
-        if (state.watch && state.watch->key == key && state.watch->state != Watch::kUnread &&
-            state.watch->state != KeyContext::stateOf(live))
-            state.watch->state = Watch::kChanged;
+        const auto watched = state.watches.empty() ? state.watches.end() : state.watches.find(key);
+        if (watched != state.watches.end() && watched->second.state != Watch::kUnread &&
+            watched->second.state != KeyContext::stateOf(live))
+            watched->second = {Watch::kChanged, Watch::kChanged};
+    };
+    store.rights = [this]() -> auto &
+    {
+        return *host.rights();
     };
 }
 
@@ -103,7 +108,10 @@ bool Session::canTake() const
 qsizetype Session::commandBytes() const
 {
     return m_pipeline.commandBytes() + bytesOf(m_held) + (m_isPaused ? m_lastBytes : 0) +
-           (state.transaction ? state.transaction->task.program.commands.size() : 0) +
+           (state.transaction ? state.transaction->task.program.commands.size() +
+                                    std::ssize(state.transaction->keys) * Pipeline::kTaskBytes
+                              : 0) +
+           std::ssize(state.watches) * Pipeline::kTaskBytes +
            (state.subscriber ? state.subscriber->nameBytes() : 0);
 }
 
@@ -183,7 +191,7 @@ bool Session::admits(const Command &command, const Args &args)
     QByteArray error;
     if (!command.fits(args) && command.name == "exec") {
         state.transaction.reset();
-        state.watch.reset();
+        state.watches.clear();
         error = "EXECABORT Transaction discarded because of: " + wrongArity("exec").sliced(4);
     } else if (!command.fits(args)) {
         error = wrongArity(command.name);
@@ -208,19 +216,16 @@ bool Session::admits(const Command &command, const Args &args)
         return false;
     }
     return command.allKeys(args, [&](const QByteArray &name) {
-        const qsizetype bytes = state.prefix.size() + name.size();
-        if (bytes > base::limits::kHistoryKeyBytesMax) {
-            const bool hasHistory = core::keepOf(store.view().history, state.prefix + name) > 0;
-            const qsizetype bytesMax =
-                hasHistory ? base::limits::kHistoryKeyBytesMax : base::limits::kKeyBytesMax;
-            if (bytes > bytesMax) {
-                reject("ERR this key can have at most " +
-                       QByteArray::number(bytesMax - state.prefix.size()) + " bytes");
-                return false;
-            }
-        }
-        return host.rights()->isUnlimited ||
-               allows(state.prefix + name, command.has(Command::Writes));
+        if (host.rights()->isUnlimited &&
+            state.prefix.size() + name.size() <= base::limits::kHistoryKeyBytesMax)
+            return true;
+        error = keyFaultOf(state.prefix + name, command.writes(args, name), *host.rights(),
+                           store.view().history);
+        if (error.startsWith("NOPERM"))
+            host.logRefusal("NOPERM");
+        if (!error.isEmpty())
+            reject(error);
+        return error.isEmpty();
     });
 }
 
@@ -229,9 +234,7 @@ bool Session::allows(const QByteArray &prefix, bool isWrite)
     if (isWrite ? host.rights()->mayWrite(prefix) : host.rights()->mayRead(prefix))
         return true;
     host.logRefusal("NOPERM");
-    reject("NOPERM this user has no permissions to access one of the keys used as arguments: the "
-           "token must allow " +
-           QByteArray(isWrite ? "changing" : "reading") + " the prefix " + prefix.left(128));
+    reject(noPermission(prefix, isWrite));
     return false;
 }
 
@@ -275,6 +278,27 @@ Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,
     return task;
 }
 
+Pipeline::Task Session::wideTaskFor(const Command &command, const Args &args) const
+{
+    std::vector<QByteArray> keys;
+    command.allKeys(
+        args, [&](const QByteArray &name) { return keys.push_back(state.prefix + name), true; });
+    Pipeline::Task task = taskFor(keys.empty() ? kNoKey : keys.front(), command, args);
+    task.wide = std::make_shared<Pipeline::Wide>(Pipeline::Wide{state.prefix});
+    // The keys that a script names keep their order, whether it uses them or not.
+    const qint64 named =
+        command.has(Command::Script) && !keys.empty() ? toInteger(args[2]).value_or(0) : 0;
+    for (std::size_t i = 1; std::cmp_less(i, named) && i < base::limits::kTransactionKeysMax; ++i)
+        keys.push_back(state.prefix + args[3 + i]);
+    std::ranges::sort(keys);
+    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+    if (keys.size() > 1 && named == 0)
+        task.wide->together = keys;
+    std::erase(keys, task.program.key);
+    task.wide->keys = std::move(keys);
+    return task;
+}
+
 bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key,
                         QByteArray &replies)
 {
@@ -296,9 +320,11 @@ void Session::runOnKey(const Command &command, const Args &args)
 {
     if (state.transaction)
         return queue(command, args);
-    const bool hasKey = command.keysEnd(args) > 0;
-    const QByteArray key = hasKey ? state.prefix + args[static_cast<std::size_t>(command.firstKey)]
-                                  : QByteArray(kNoKey);
+    if (command.keyStep > 0) {
+        Pipeline::Task task = wideTaskFor(command, args);
+        return run({&task, 1});
+    }
+    const QByteArray key = command.firstKey > 0 ? state.prefix + args[1] : QByteArray(kNoKey);
     if (!command.has(Command::Writes) && !command.has(Command::Heavy)) {
         if (readAlone(command, args, key, m_reply) && hasSpaceFor(m_reply.size()))
             return;
@@ -318,10 +344,11 @@ void Session::queue(const Command &command, const Args &args)
     ++transaction.size;
     transaction.bytes += bytesOf(args);
     transaction.task.isWrite |= command.has(Command::Writes);
-    transaction.hasSeveralKeys |= !command.allKeys(args, [&](const QByteArray &name) {
+    command.allKeys(args, [&](const QByteArray &name) {
+        const QByteArray &key = *transaction.keys.insert(state.prefix + name).first;
         if (program.key.isEmpty())
-            program.key = state.prefix + name;
-        return program.key == state.prefix + name;
+            program.key = key;
+        return true;
     });
     if (transaction.fault == nullptr)
         appendCommand(program.commands, args);

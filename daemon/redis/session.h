@@ -6,6 +6,8 @@
 #include "daemon/redis/subscriptions.h"
 #include "shared/security/access_token.h"
 
+#include <set>
+
 namespace dynakv::redis {
 
 /// What a session needs from its connection.
@@ -42,7 +44,7 @@ public:
         qsizetype bytes = 0;                     ///< The memory of the commands, see bytesOf().
         std::optional<qint64> largeSinceMs = {}; ///< See sweep().
         const char *fault = nullptr;             ///< If set, EXEC answers with this error.
-        bool hasSeveralKeys = false;
+        std::set<QByteArray> keys = {};
     };
     struct Watch
     {
@@ -50,11 +52,17 @@ public:
         static constexpr char kUnread[] = "unread";
         static constexpr char kChanged[] = "changed";
 
-        QByteArray key = {};
-        QByteArray state = {}; ///< See KeyContext::stateOf().
-        bool hasSeveralKeys = false;
-        quint64 tagClock = 0; ///< A missing key has changed if its record has a later clock.
-        qint64 sinceMs = 0;   ///< When the key was read, by the monotonic clock.
+        QByteArray state = kUnread; ///< See KeyContext::stateOf().
+        QByteArray version = {};    ///< The state as members of the first release know it.
+        quint64 tagClock = 0;       ///< A missing key has changed if its record has a later clock.
+        qint64 sinceMs = 0;         ///< When the key was read, by the monotonic clock.
+
+        static Watch of(const Store::Found &found, qint64 sinceMs)
+        {
+            const QByteArray state = KeyContext::stateOf(found.live());
+            return {state, found.record ? found.record->version.toString() : state, found.tagClock,
+                    sinceMs};
+        }
     };
     /// What RESET sets back.
     struct State
@@ -67,7 +75,7 @@ public:
         std::unique_ptr<Subscriber> subscriber = {}; ///< Null before the first subscription.
         SwitchWatch switches = {};
         std::optional<Transaction> transaction = {};
-        std::optional<Watch> watch = {};
+        std::map<QByteArray, Watch> watches = {}; ///< By their stored keys.
     };
 
     /// The references must outlive the session.
@@ -116,6 +124,13 @@ public:
     /// Returns a task with one \a command.
     [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, const Command &command,
                                          const Args &args) const;
+    /// Returns a task with one \a command that can have several keys.
+    [[nodiscard]] Pipeline::Task wideTaskFor(const Command &command, const Args &args) const;
+    /// Whether a read of the stored \a key need not wait for earlier commands.
+    [[nodiscard]] bool mayReadNow(const QByteArray &key) const
+    {
+        return m_pipeline.letsReadPass(key);
+    }
     /// Runs a \a command that only reads the stored \a key, and appends its reply to \a replies.
     /// Returns false if it has to wait for earlier commands, other members or another thread. Then
     /// the caller has to discard \a replies.

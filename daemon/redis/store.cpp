@@ -2,10 +2,13 @@
 #include "daemon/redis/store.h"
 
 #include "daemon/core/data/request_memory.h"
+#include "daemon/redis/key_space.h"
+#include "daemon/redis/upgrade.h"
 #include "daemon/table/database_counts.h"
 #include "daemon/table/table.h"
 
 #include <QRandomGenerator>
+#include <QVarLengthArray>
 
 namespace dynakv::redis {
 namespace {
@@ -99,7 +102,40 @@ bool Store::readAlone(const QByteArray &key,
         onRead(key, live);
         read(live);
     };
-    m_line->context.table.readLive(key, m_wallMs, std::cref(take));
+    return m_line->context.table.readLive(key, m_wallMs, std::cref(take)).has_value();
+}
+
+/// Rule 10 of transactions.
+bool Store::readAloneTogether(
+    std::size_t count, const std::function<const QByteArray &(std::size_t)> &keyAt,
+    const std::function<bool(const QByteArray &, const core::Record *)> &read) const
+{
+    const table::Table &table = m_line->context.table;
+    const quint64 steps = table.applySteps();
+    QVarLengthArray<core::Version, 128> versions;
+    for (std::size_t i = 0; i < count; ++i) {
+        const QByteArray &key = keyAt(i);
+        bool goesOn = false;
+        const auto take = [&](const core::Record *live) {
+            onRead(key, live);
+            goesOn = read(key, live);
+        };
+        if (m_view->readsAlone(key, m_monoMs))
+            versions += table.readLive(key, m_wallMs, std::cref(take)).value_or(core::Version{});
+        if (!goesOn)
+            return false;
+    }
+    const bool isUnchanged = steps % 2 == 0 && table.applySteps() == steps;
+    for (std::size_t i = 0; i < count && !isUnchanged; ++i) {
+        if (table.stateOf(keyAt(i), m_wallMs).version != versions[static_cast<qsizetype>(i)])
+            return false;
+    }
+    // Without its lease, this node could have got a change of a transaction, but not its locks.
+    const qint64 nowMs = m_line->context.coordinator.monoMs();
+    for (std::size_t i = 0; i < count && nowMs != m_monoMs; ++i) {
+        if (!m_view->readsAlone(keyAt(i), nowMs))
+            return false;
+    }
     return true;
 }
 
@@ -123,8 +159,9 @@ void Store::read(const QByteArray &key, Then<Found> then)
     // The value is copied in the task. Otherwise each connection that waits would hold one.
     later([this, key, then = std::move(then)] {
         refresh();
-        if (m_view->readsAlone(key, m_monoMs))
-            found(key, m_line->context.table.find(key), m_wallMs, then);
+        auto record = m_line->context.table.find(key);
+        if (m_view->readsAlone(key, m_monoMs) && !(record && core::isLocked(*record)))
+            found(key, std::move(record), m_wallMs, then);
         else
             readFromMembers({.key = key}, then);
     });
@@ -167,23 +204,103 @@ void Store::update(const Program &program, Then<Replies> then)
     write.author = author;
     write.client = m_client;
     submit(std::move(write), [this, then = std::move(then)](const core::WriteOutcome &outcome) {
-        const bool isRejected = outcome.status == core::WriteOutcome::Status::Rejected;
-        if (const qint64 bytes = isRejected ? toInteger(outcome.reply).value_or(0) : 0; bytes > 0)
-            return then({.neededBytes = std::min<qint64>(bytes, base::limits::kValueBytesMax)}, {});
+        const Replies needs = outcome.status == core::WriteOutcome::Status::Rejected
+                                  ? Replies::ofRejection(outcome.reply)
+                                  : Replies();
+        if (needs.neededBytes > 0 || !needs.otherKeys.empty())
+            return then(needs, {});
         then({outcome.reply}, errorOf(outcome));
     });
 }
 
-void Store::list(core::ListQuery query, Then<core::Listing> then)
+void Store::transact(TransactionProgram program, std::vector<QByteArray> keys, bool isWrite,
+                     Then<Transacted> then)
+{
+    if (const auto *const older = olderMemberIn(*m_view))
+        return later([then, error = kCrossSlot + ("; upgrade " + older->address)] {
+            then({{}, true}, error);
+        });
+    program.faultOf = [granted = rights(), history = m_view->history](const QByteArray &key,
+                                                                      bool isChanged) {
+        return keyFaultOf(key, isChanged, granted, history);
+    };
+    std::erase_if(keys,
+                  [&](const QByteArray &key) { return !program.faultOf(key, false).isEmpty(); });
+    if (keys.empty())
+        keys = {kNoKey};
+    core::TransactionRequest request{.keys = std::move(keys),
+                                     .author = author,
+                                     .effort = program.program.effort,
+                                     .client = m_client,
+                                     .bytes = program.program.commands.size()};
+    request.function = [all = std::make_shared<const TransactionProgram>(std::move(program))](
+                           const auto &input) { return (*all)(input); };
+    const auto take = [this, then](const core::TransactionOutcome &outcome) {
+        if (outcome.isBeyondLimit)
+            return then({{}, true}, "ERR " + outcome.written.detail);
+        if (outcome.written.status != core::WriteOutcome::Status::Done)
+            return then({}, errorOf(outcome.written));
+        const auto &[got, input] = std::any_cast<const TransactionProgram::Run &>(outcome.reply);
+        for (const auto &[key, record] : input.records)
+            onRead(key, input.live(key));
+        then({got}, {});
+    };
+    if (isWrite)
+        return submit(std::move(request), take);
+    // The values are copied in the task, as in read().
+    later([this, request = std::move(request), take, then]() mutable {
+        refresh();
+        if (const auto got = transactAlone(request))
+            return then({*got}, {});
+        request.reads = core::ReadConcern{};
+        request.memory = newReservation();
+        submit(std::move(request), take);
+    });
+}
+
+/// Runs a transaction that only reads on this thread, if it is short and this node has the leases.
+std::optional<Replies> Store::transactAlone(const core::TransactionRequest &request) const
+{
+    core::TransactionInput input{.wallMs = m_wallMs, .effort = core::Effort::Short};
+    qsizetype bytes = request.bytes;
+    const auto keep = [&](const QByteArray &key, const core::Record *live) {
+        bytes += live ? live->value.size() : 0;
+        if (bytes <= core::kShortBytesMax)
+            input.records[key] =
+                live ? std::optional(core::viewOf(*live).toRecord()) : std::nullopt;
+        return bytes <= core::kShortBytesMax;
+    };
+    const auto &keys = request.keys;
+    if (keys.size() > base::limits::kTransactionKeysMax ||
+        !readAloneTogether(
+            keys.size(), [&keys](std::size_t i) -> auto & { return keys[i]; }, keep))
+        return std::nullopt;
+    // WATCH needs the tombstones too.
+    for (auto &[key, record] : input.records) {
+        if (auto dead = record ? std::nullopt : m_line->context.table.find(key);
+            dead && !dead->isLive(m_wallMs))
+            record = core::Record{key, core::RecordKind::Tombstone, tagOf(*dead)};
+        else if (dead)
+            return std::nullopt;
+    }
+    const core::TransactionResult result = request.function(input);
+    const auto *const run = std::any_cast<TransactionProgram::Run>(&result.reply);
+    return run != nullptr && result.changes.empty() ? std::optional(run->got) : std::nullopt;
+}
+
+void Store::list(core::ListQuery query, Then<core::Listing> then, bool waitsForLocks)
 {
     // The page is made in the task, as the value in read().
-    later([this, query = std::move(query), then = std::move(then)]() mutable {
+    later([this, query = std::move(query), then = std::move(then), waitsForLocks]() mutable {
         refresh();
         query.wallMs = m_wallMs;
-        if (m_view->listsAlone(m_monoMs))
-            return then(m_line->context.table.list(query), {});
-        listFromMembers({std::move(query)},
-                        [then](const auto &page, const auto &error) { then(page.listing, error); });
+        const table::Table &table = m_line->context.table;
+        if (m_view->listsAlone(m_monoMs) && (!waitsForLocks || table.lockedKeys(query).empty()))
+            return then(table.list(query), {});
+        using Locks = core::ListingRequest::Locks;
+        listFromMembers(
+            {.query = std::move(query), .locks = waitsForLocks ? Locks::Wait : Locks::Ignore},
+            [then](const auto &page, const auto &error) { then(page.listing, error); });
     });
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/redis/context.h"
-#include "daemon/redis/program.h"
+#include "daemon/redis/transaction.h"
 
 namespace dynakv::redis {
 
@@ -32,15 +32,16 @@ public:
         [[nodiscard]] const core::Record *live() const { return record ? &*record : nullptr; }
     };
 
-    /// The result of an update.
-    struct Replies
+    /// The result of a transaction.
+    struct Transacted : Replies
     {
-        QByteArray replies = {};   ///< See splitReplies().
-        qsizetype neededBytes = 0; ///< If not 0, nothing has run. See Program::replyBytesMax.
+        bool isBeyondLimit = false; ///< Also while a member is not upgraded. There is an error too.
     };
 
     /// The client's token. It signs the writes, and pays for the memory.
     core::Author author = {};
+    /// Returns what the client may do now.
+    std::function<const security::Rights &()> rights = {};
     /// Gets the result of each read, before its caller does.
     std::function<void(const QByteArray &key, const core::Record *live)> onRead = [](auto &, auto) {
     };
@@ -56,10 +57,15 @@ public:
     [[nodiscard]] const core::ClusterView &view() const { return *m_view; }
     [[nodiscard]] qint64 wallMs() const { return m_wallMs; }
 
-    /// Lends the value of \a key to \a read, see table::Table::readLive(). Without a lease, it
-    /// returns false instead.
+    /// Lends the value of \a key to \a read, see table::Table::readLive(). Without a lease, and
+    /// for a locked key, it returns false instead.
     bool readAlone(const QByteArray &key,
                    const std::function<void(const core::Record *live)> &read) const;
+    /// Does the same for \a count keys, which \a keyAt gives. Returns whether all were read, and
+    /// had these values at one moment. \a read returns whether to go on.
+    bool readAloneTogether(
+        std::size_t count, const std::function<const QByteArray &(std::size_t)> &keyAt,
+        const std::function<bool(const QByteArray &key, const core::Record *live)> &read) const;
     /// Returns the number of keys of the database with \a prefix. Nothing: this node cannot tell
     /// alone.
     [[nodiscard]] std::optional<qint64> countAlone(const QByteArray &prefix) const;
@@ -70,7 +76,12 @@ public:
     void readQuorum(const QByteArray &key, Then<Found> then);
     /// Runs \a program at the home of its key.
     void update(const Program &program, Then<Replies> then);
-    void list(core::ListQuery query, Then<core::Listing> then);
+    /// Runs \a program as a transaction, which begins with the \a keys that the client may read.
+    /// It sets TransactionProgram::faultOf.
+    void transact(TransactionProgram program, std::vector<QByteArray> keys, bool isWrite,
+                  Then<Transacted> then);
+    /// With \a waitsForLocks, it lists after the transactions below the prefix that are under way.
+    void list(core::ListQuery query, Then<core::Listing> then, bool waitsForLocks = false);
     /// Lists keys with their values. Such a page ends at limits::kValuePageBytesMax.
     void listValues(core::ListQuery query, Then<core::ListedPage> then);
     /// Stores plain writes together. There must be at least one. Gives the error of each.
@@ -110,6 +121,8 @@ private:
     template <typename Request>
     void submit(Request request, auto then);
     void readFromMembers(core::ReadRequest request, Then<Found> then);
+    [[nodiscard]] std::optional<Replies>
+    transactAlone(const core::TransactionRequest &request) const;
     void found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
                const Then<Found> &then) const;
     void listFromMembers(core::ListingRequest request, Then<core::ListedPage> then);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/command_reader.h"
 #include "daemon/redis/handlers.h"
+#include "daemon/redis/refusals.h"
 #include "daemon/redis/session.h"
 #include "daemon/redis/key_context.h"
 #include "daemon/redis/split_commands.h"
@@ -16,7 +17,7 @@ class SplitTransaction
 {
 public:
     /// Returns an error if the commands cannot be split.
-    const char *add(const Args &args, const Session &session, bool isWrite);
+    const char *add(const Args &args, const Program &whole, const QByteArray &prefix, bool isWrite);
     /// Writes the reply of EXEC. \a replies are those of the tasks.
     void join(std::span<const QByteArray> replies, Reply &reply) const;
 
@@ -33,7 +34,8 @@ private:
     std::vector<Queued> m_commands = {};
 };
 
-const char *SplitTransaction::add(const Args &args, const Session &session, bool isWrite)
+const char *SplitTransaction::add(const Args &args, const Program &whole, const QByteArray &prefix,
+                                  bool isWrite)
 {
     const SplitCommand split = splitByKey(*findCommand(args[0]), args);
     Queued &queued = m_commands.emplace_back(Queued{{}, split.join});
@@ -42,18 +44,16 @@ const char *SplitTransaction::add(const Args &args, const Session &session, bool
         const bool hasKey = command.keysEnd(part) > 0;
         const QByteArray &name = part[hasKey ? static_cast<std::size_t>(command.firstKey) : 0];
         if (!command.allKeys(part, [&name](const QByteArray &each) { return each == name; }))
-            return "CROSSSLOT Keys in request don't hash to the same slot: in DynaKV, RENAME and "
-                   "MSETNX in a transaction can use only one key";
-        const QByteArray key = hasKey ? session.state.prefix + name : kNoKey;
+            return kNotKeyByKey;
+        const QByteArray key = hasKey ? prefix + name : whole.key;
         if (!m_taskOfKey.contains(key)) {
             if (std::ssize(tasks) == base::limits::kBatchLinesMax)
                 return "ERR a transaction has at most 10000 keys";
             m_taskOfKey.insert(key, tasks.size());
             // If any key is written, a failure at any key leaves the outcome unknown.
-            Program &program = tasks.emplace_back(session.taskFor(key, isWrite)).program;
-            program.isTransaction = true;
-            program.effort = core::Effort::Short;
-            program.channelGrant = session.channelGrant();
+            Program &program = tasks.emplace_back(Pipeline::Task{whole, isWrite}).program;
+            program.key = key;
+            program.commands.clear();
         }
         queued.tasks.push_back(m_taskOfKey[key]);
         appendCommand(tasks[queued.tasks.back()].program.commands, part);
@@ -85,45 +85,57 @@ void SplitTransaction::join(std::span<const QByteArray> replies, Reply &reply) c
     }
 }
 
-void execForEachKey(const Pipeline::Task &whole, Session &session)
+Pipeline::Steps stepsOfTransaction(const Program &whole, const QByteArray &prefix, bool isWrite,
+                                   Context &context)
 {
     const auto split = std::make_shared<SplitTransaction>();
-    for (CommandReader reader(whole.program.commands); const auto args = reader.next();) {
-        if (const char *const fault = split->add(*args, session, whole.isWrite))
-            return session.reply().error(fault);
+    for (CommandReader reader(whole.commands); const auto args = reader.next();) {
+        if (const char *const fault = split->add(*args, whole, prefix, isWrite))
+            return {.error = fault};
     }
-    session.run(split->tasks, [split](auto replies, Reply &reply) { split->join(replies, reply); });
+    countKeyByKey(context.keyByKey, "a MULTI");
+    return {std::move(split->tasks),
+            [split](auto replies, Reply &reply) { split->join(replies, reply); }};
 }
 
-/// Reads the state of the watched key, and answers WATCH. The session must be paused.
-void readWatched(Session &session, bool replacesExpired)
+/// Reads the state of each watched key that has none, and answers WATCH. The session must be
+/// paused.
+void readWatched(Session &session, bool replacesExpired = true)
 {
-    Session::Watch &watched = *session.state.watch;
-    watched.sinceMs = session.context.coordinator.monoMs();
-    session.store.read(watched.key, [&, replacesExpired](const Store::Found &found, auto &error) {
+    auto &watches = session.state.watches;
+    const auto next = std::ranges::find_if(
+        watches, [](const auto &each) { return each.second.state == Session::Watch::kUnread; });
+    if (next == watches.end()) {
+        session.reply().ok();
+        return session.resume();
+    }
+    const qint64 sinceMs = session.context.coordinator.monoMs();
+    session.store.read(next->first, [&session, next, sinceMs,
+                                     replacesExpired](const Store::Found &found, auto &error) {
         if (found.hasExpired && replacesExpired) {
             // Any update replaces the value with a tombstone. Later, that would look like a change.
-            Program program = session.taskFor(watched.key, true).program;
+            Program program = session.taskFor(next->first, true).program;
             appendCommand(program.commands, {"ping"});
             return session.store.update(
                 program, [&session](auto &, auto &) { readWatched(session, false); });
         }
-        if (error.isEmpty()) {
-            watched.state = KeyContext::stateOf(found.live());
-            // The home may still have a record that is purged here. No new one is as old.
-            watched.tagClock = std::max(found.tagClock, session.store.view().heldUpTo);
-            session.reply().ok();
-        } else {
+        if (!error.isEmpty()) {
             session.reply().error(error);
+            return session.resume();
         }
-        session.resume();
+        next->second = Session::Watch::of(found, sinceMs);
+        // The home may still have a record that is purged here. No new one is as old.
+        next->second.tagClock = std::max(found.tagClock, session.store.view().heldUpTo);
+        readWatched(session);
     });
 }
 
 /// Returns the state in which EXEC may run.
 QByteArray requiredState(const Session::Watch &watched, const Session &session)
 {
-    if (watched.state != KeyContext::stateOf(nullptr) || olderMemberIn(session.store.view()))
+    if (olderMemberIn(session.store.view()))
+        return watched.version.isEmpty() ? watched.state : watched.version;
+    if (watched.state != KeyContext::stateOf(nullptr))
         return watched.state;
     // After this time, a key that was created and deleted can be purged without a trace.
     if (session.context.coordinator.monoMs() - watched.sinceMs >= session.context.purgeDelayMs)
@@ -146,31 +158,40 @@ void handlers::exec(Args &, Session &session)
     auto transaction = std::exchange(session.state.transaction, {});
     if (!transaction)
         return session.reply().error("ERR EXEC without MULTI");
-    const auto watched = std::exchange(session.state.watch, {}).value_or(Session::Watch{});
+    const auto watches = std::exchange(session.state.watches, {});
     if (transaction->fault != nullptr)
         return session.reply().error(transaction->fault);
-    Program &program = transaction->task.program;
-    if (transaction->hasSeveralKeys && watched.key.isEmpty()) {
-        if (session.context.allowsMultiKeyTransactions)
-            return execForEachKey(transaction->task, session);
-        return session.reply().error(
-            kCrossSlot +
-            QByteArray(
-                ". Nodes with --redis-multi-key-transactions run it, atomically for each key"));
+    Pipeline::Task &task = transaction->task;
+    Program &program = task.program;
+    task.wide = std::make_shared<Pipeline::Wide>(Pipeline::Wide{session.state.prefix});
+    std::set<QByteArray> &keys = transaction->keys;
+    for (const auto &[key, watch] : watches) {
+        keys.insert(key);
+        task.wide->watched[key] = requiredState(watch, session);
     }
-    if (transaction->hasSeveralKeys || watched.hasSeveralKeys ||
-        (!watched.key.isEmpty() && !program.key.isEmpty() && watched.key != program.key))
-        return session.reply().error(kCrossSlot);
     if (program.key.isEmpty())
-        program.key = watched.key.isEmpty() ? kNoKey : watched.key;
+        program.key = keys.empty() ? kNoKey : *keys.begin();
+    if (keys.size() > 1)
+        task.wide->together = {keys.begin(), keys.end()};
+    else if (!watches.empty())
+        program.watched = task.wide->watched.begin()->second;
     // A script without keys could name the watched key, which may be read-only for this token.
-    if (transaction->task.isWrite && program.key != kNoKey && !session.allows(program.key, true))
-        return;
+    if (keys.size() == 1 && task.isWrite && !session.host.rights()->mayWrite(program.key))
+        task.wide->together = {program.key};
+    keys.erase(program.key);
+    task.wide->keys = {keys.begin(), keys.end()};
+    if (session.context.allowsMultiKeyTransactions && watches.empty() && !keys.empty()) {
+        task.wide->inSteps = [isWrite = task.isWrite, &context = session.context](
+                                 const Program &whole, const QByteArray &prefix) {
+            return stepsOfTransaction(whole, prefix, isWrite, context);
+        };
+    } else if (watches.empty() && !keys.empty()) {
+        task.wide->hint = ". Nodes with --redis-multi-key-transactions run it key by key";
+    }
     program.isTransaction = true;
-    program.watched = requiredState(watched, session);
     program.channelGrant = session.channelGrant();
     program.effort = core::Effort::Short;
-    session.run({&transaction->task, 1});
+    session.run({&task, 1});
 }
 
 void handlers::discard(Args &args, Session &session)
@@ -184,23 +205,23 @@ void handlers::watch(Args &args, Session &session)
 {
     if (session.state.transaction)
         return session.reply().error("ERR WATCH inside MULTI is not allowed");
-    const bool isNew = !session.state.watch;
-    if (isNew)
-        session.state.watch = {session.state.prefix + args[1], Session::Watch::kUnread};
-    Session::Watch &watched = *session.state.watch;
-    for (const QByteArray &name : std::span(args).subspan(1))
-        watched.hasSeveralKeys |= session.state.prefix + name != watched.key;
-    if (watched.hasSeveralKeys)
-        return session.reply().error(kCrossSlot);
-    if (!isNew && watched.state != Session::Watch::kUnread)
-        return session.reply().ok();
+    auto &watches = session.state.watches;
+    for (const QByteArray &name : std::span(args).subspan(1)) {
+        // One key too many stays, so that EXEC fails too.
+        if (watches.try_emplace(session.state.prefix + name);
+            watches.size() > base::limits::kTransactionKeysMax) {
+            if (watches.size() > base::limits::kTransactionKeysMax + 1)
+                watches.erase(session.state.prefix + name);
+            return session.reply().error("ERR a transaction has at most 256 keys");
+        }
+    }
     session.pause();
-    readWatched(session, true);
+    readWatched(session);
 }
 
 void handlers::unwatch(Args &, Session &session)
 {
-    session.state.watch.reset();
+    session.state.watches.clear();
     session.reply().ok();
 }
 

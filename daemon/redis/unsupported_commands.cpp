@@ -7,18 +7,16 @@ namespace {
 /// Each name in these lists has a space on both sides.
 constexpr QByteArrayView kUnsupportedNames =
     " acl asking bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos blmove blmpop"
-    " blpop brpop brpoplpush bzmpop bzpopmax bzpopmin cluster copy debug delex digest dump"
-    " failover fcall fcall_ro function geoadd geodist geohash geopos georadius"
-    " georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore getbit hexpire"
-    " hexpireat hexpiretime hgetdel hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex"
-    " httl lastsave latency lcs lmove lmpop lolwut memory migrate module monitor move msetex"
-    " object pfadd pfcount pfdebug pfmerge pfselftest psync randomkey readonly"
-    " readwrite renamenx replconf replicaof restore restore-asking rpoplpush save sdiff sdiffstore"
-    " setbit shutdown sinter sintercard sinterstore slaveof slowlog smove spublish ssubscribe"
-    " sunion sunionstore sunsubscribe swapdb sync vadd vcard vdim vemb vrem vsim wait waitaof xack"
-    " xackdel xadd xautoclaim xclaim xdel xdelex xgroup xinfo xlen xpending xrange xread"
-    " xreadgroup xrevrange xsetid xtrim zdiff zdiffstore zinter zintercard zinterstore zmpop"
-    " zrangestore zunion zunionstore ";
+    " blpop brpop brpoplpush bzmpop bzpopmax bzpopmin cluster debug delex digest dump failover"
+    " fcall fcall_ro function geoadd geodist geohash geopos georadius georadius_ro"
+    " georadiusbymember georadiusbymember_ro geosearch geosearchstore getbit hexpire hexpireat"
+    " hexpiretime hgetdel hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl"
+    " lastsave latency lcs lmpop lolwut memory migrate module monitor move msetex object pfadd"
+    " pfcount pfdebug pfmerge pfselftest psync randomkey readonly readwrite replconf replicaof"
+    " restore restore-asking save setbit shutdown slaveof slowlog spublish ssubscribe sunsubscribe"
+    " swapdb sync vadd vcard vdim vemb vrem vsim wait waitaof xack xackdel xadd xautoclaim xclaim"
+    " xdel xdelex xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim zmpop"
+    " zrangestore ";
 constexpr QByteArrayView kUnsupportedSubcommands =
     " client|caching client|getredir client|help client|info client|kill client|list"
     " client|no-evict client|no-touch client|pause client|reply client|tracking"

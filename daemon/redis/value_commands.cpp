@@ -88,6 +88,31 @@ std::optional<bool> store(const Args &args, const QByteArray &value, const SetOp
     return true;
 }
 
+/// Does the work of MSET and MSETNX. Returns whether the values were stored, or nothing after an
+/// error.
+std::optional<bool> storePairs(const Args &args, bool ifMissing, KeyContext &keyContext,
+                               Reply &reply)
+{
+    if (args.size() % 2 == 0) {
+        reply.error(wrongArity(args[0].toLower()));
+        return std::nullopt;
+    }
+    bool hasAny = false;
+    for (std::size_t i = 1; i < args.size(); i += 2) {
+        if (args[i + 1].size() > keyContext.valueBytesMax()) {
+            reply.error(kValueTooLarge);
+            return std::nullopt;
+        }
+        keyContext.select(args[i]);
+        hasAny |= keyContext.exists();
+    }
+    for (std::size_t i = 1; i < args.size() && !(ifMissing && hasAny); i += 2) {
+        keyContext.select(args[i]);
+        store(args, args[i + 1], {}, keyContext, reply);
+    }
+    return !(ifMissing && hasAny);
+}
+
 } // namespace
 
 void handlers::get(const Args &, KeyContext &keyContext, Reply &reply)
@@ -163,49 +188,47 @@ void handlers::getex(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::mget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if ((std::ssize(args) - 2) * keyContext.value().size() > keyContext.valueBytesMax()) {
-        keyContext.fault = kReplyTooLarge;
-        return;
-    }
+    const qsizetype bytesMax =
+        reply.bytes() + (keyContext.isLongRun ? base::limits::kValueBytesMax
+                                              : 2 * base::limits::kTransactionBytesMax);
     reply.array(std::ssize(args) - 1);
-    for (std::size_t i = 1; i < args.size(); ++i)
+    for (const QByteArray &name : std::span(args).subspan(1)) {
+        keyContext.select(name);
         tellValue(keyContext, reply);
+        if (reply.bytes() > bytesMax) // It can name a key many times.
+            return keyContext.reachLimit(kReplyTooLarge);
+    }
 }
 
 void handlers::mset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (args.size() % 2 == 0)
-        reply.error(wrongArity("mset"));
-    else if (store(args, args.back(), {}, keyContext, reply))
+    if (storePairs(args, false, keyContext, reply))
         reply.ok();
 }
 
 void handlers::msetnx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (args.size() % 2 == 0)
-        reply.error(wrongArity("msetnx"));
-    else if (const auto isStored = store(args, args.back(), {.ifMissing = true}, keyContext, reply))
+    if (const auto isStored = storePairs(args, true, keyContext, reply))
         reply.integer(*isStored ? 1 : 0);
 }
 
-/// Both names are those of this key, so nothing changes.
-void handlers::rename(const Args &, KeyContext &keyContext, Reply &reply)
+void handlers::del(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (keyContext.exists())
-        reply.ok();
-    else
-        reply.error(kNoSuchKey);
-}
-
-void handlers::del(const Args &, KeyContext &keyContext, Reply &reply)
-{
-    reply.integer(keyContext.exists() ? 1 : 0);
-    keyContext.remove();
+    qint64 count = 0;
+    for (const QByteArray &name : std::span(args).subspan(1)) {
+        keyContext.select(name);
+        count += keyContext.exists() ? 1 : 0;
+        keyContext.remove();
+    }
+    reply.integer(count);
 }
 
 void handlers::exists(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    reply.integer(keyContext.exists() ? std::ssize(args) - 1 : 0);
+    reply.integer(std::ranges::count_if(std::span(args).subspan(1), [&](const QByteArray &name) {
+        keyContext.select(name);
+        return keyContext.exists();
+    }));
 }
 
 void handlers::type(const Args &, KeyContext &keyContext, Reply &reply)

@@ -11,6 +11,7 @@ dynakv_library(dynakv_rest
         request_options.h request_options.cpp
         rest_server.h rest_server.cpp
         router.h router.cpp
+        keys/atomic_batch.h keys/atomic_batch.cpp
         keys/batch.h keys/batch.cpp
         keys/batch_line.h keys/batch_line.cpp
         keys/history_handler.cpp

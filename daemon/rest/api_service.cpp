@@ -117,6 +117,9 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     } else if constexpr (std::same_as<Request, core::WriteGroup>) {
         client.releaseBody();
         memory->count(bytesOf(pending.request.writes));
+    } else if constexpr (std::same_as<Request, core::TransactionRequest>) {
+        client.releaseBody();
+        memory->count(pending.request.bytes);
     } else if constexpr (std::same_as<Request, redis::Request>) {
         client.releaseBody();
         for (const redis::Args &args : pending.request.commands)

@@ -54,7 +54,7 @@ constexpr std::array kRoutes{
           "/v1/batch",
           postBatch,
           Permission::AnyToken,
-          {"r", "w", "durability", "timeout", "meta", "node"}},
+          {"r", "w", "durability", "timeout", "meta", "atomic", "node"}},
     Route{Method::Post, "/v1/redis", postRedis, Permission::AnyToken, {"read_only", "node"}},
     Route{Method::Get,
           "/v1/watch",

@@ -9,6 +9,7 @@ dynakv_library(dynakv_table
         key_index.h key_index.cpp
         listing.h
         listing_merge.h listing_merge.cpp
+        lock_index.h
         packed_record.h packed_record.cpp
         partition.h partition.cpp
         record_pool.h record_pool.cpp

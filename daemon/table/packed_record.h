@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/data/record.h"
+#include "daemon/core/data/lock.h"
 #include "daemon/table/record_pool.h"
 
 #include <QByteArrayView>
@@ -55,6 +55,7 @@ public:
     [[nodiscard]] core::RecordKind kind() const;
     [[nodiscard]] core::Version version() const { return {joined(m_clock), joined(m_node)}; }
     [[nodiscard]] core::Version tag() const { return has(kHasContext) ? tagOf(view()) : version(); }
+    [[nodiscard]] bool isLocked() const { return has(kHasContext) && core::isLocked(view()); }
     [[nodiscard]] qint64 valueBytes() const { return m_valueBytes; }
     [[nodiscard]] qint64 expiresAtMs() const { return has(kHasExpiry) ? tail().expiresAtMs : 0; }
     [[nodiscard]] quint32 aheadS() const { return has(kIsAhead) ? tail().aheadS : 0; }

@@ -81,7 +81,10 @@ void Table::Impl::addToStats(const core::RecordView &record, const PackedRecord 
     } else if (record.kind == core::RecordKind::Tombstone) {
         tombstones += 1;
         tombstoneBytes += held.chargedBytes();
-        dead.add(&held);
+        if (!core::isLocked(record))
+            dead.add(&held);
+    } else if (core::isSlotKey(record.key)) {
+        slotCount += 1;
     } else if (core::isHidden(record.key)) {
         entries += 1;
         entryBytes += held.chargedBytes();
@@ -101,6 +104,8 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
     } else if (isTombstone) {
         tombstones -= 1;
         tombstoneBytes -= record.chargedBytes();
+    } else if (core::isSlotKey(record.key())) {
+        slotCount -= 1;
     } else if (core::isHidden(record.key())) {
         entries -= 1;
         entryBytes -= record.chargedBytes();
@@ -111,8 +116,8 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
 
 qint64 Table::Impl::estimate(const ListQuery &query)
 {
-    const qint64 live =
-        qMax<qint64>(0, records - tombstones - entries - expiries.expiredAt(query.wallMs));
+    const qint64 live = qMax<qint64>(0, records - tombstones - entries - slotCount -
+                                            expiries.expiredAt(query.wallMs));
     if (query.prefix.isEmpty() && query.partitions.all())
         return live;
     if (query.prefix.isEmpty()) {
@@ -192,21 +197,41 @@ Applied Table::apply(const core::RecordView &record)
     bool isNew = true;
     std::optional<KeyChange> untoldExpiry;
     bool hadExpired = false;
+    const bool isLocked = core::isLocked(record);
+    bool wasLocked = false;
+    // Taking or releasing a lock is no change. A key that was missing gets no tag by it.
+    bool isSame = record.kind == core::RecordKind::Tombstone &&
+                  (isLocked || tagOf(record) == core::Version{});
+    const auto step = [this] {
+        m_impl->applySteps.store(m_impl->applySteps.load() + 1, std::memory_order_release);
+    };
+    step();
     const Change change = m_impl->partitions[slot.partition].apply(
         record, core::stampOf(record), slot.leaf, m_impl->treeKey,
         [&](const PackedRecord &replaced) {
             isNew = false;
+            wasLocked = replaced.isLocked();
+            if (isSame && replaced.kind() == core::RecordKind::Value)
+                isSame = false;
+            else if (isLocked || wasLocked)
+                isSame = replaced.tag() == tagOf(record) && replaced.kind() == record.kind &&
+                         (record.kind == core::RecordKind::Tombstone ||
+                          replaced.expiresAtMs() == record.expiresAtMs);
             hadExpired = m_impl->endsExpired(replaced, record, untoldExpiry);
             m_impl->removeFromStats(replaced);
         });
+    step();
     if (change.applied != Applied::Newer)
         return change.applied;
+    if (isLocked || wasLocked)
+        m_impl->locks.set(record.key, record.context);
     if (isNew)
         ++m_impl->records;
     m_impl->addToStats(record, *change.record);
     if (record.version.clock > m_impl->newestClock)
         m_impl->newestClock = record.version.clock;
-    if (m_impl->boot != 0 && !m_impl->isUnreported[slot.partition] && !core::isHidden(record.key)) {
+    if (m_impl->boot != 0 && !isSame && !m_impl->isUnreported[slot.partition] &&
+        !core::isHidden(record.key)) {
         const bool isDelete = record.kind == core::RecordKind::Tombstone;
         const auto laterS = static_cast<quint32>(
             tagOf(record) == record.version ? 0
@@ -233,12 +258,17 @@ std::optional<core::Record> Table::find(QByteArrayView key) const
     });
 }
 
-void Table::readLive(QByteArrayView key, qint64 wallMs,
-                     const std::function<void(const core::Record *)> &read) const
+std::optional<core::Version>
+Table::readLive(QByteArrayView key, qint64 wallMs,
+                const std::function<void(const core::Record *)> &read) const
 {
-    m_impl->withRecord(key, [&](const PackedRecord *held) {
-        if (!held || !held->isLive(wallMs))
-            return read(nullptr);
+    return m_impl->withRecord(key, [&](const PackedRecord *held) -> std::optional<core::Version> {
+        if (held && held->isLocked())
+            return std::nullopt;
+        if (!held || !held->isLive(wallMs)) {
+            read(nullptr);
+            return held ? held->version() : core::Version{};
+        }
         const auto lent = [](QByteArrayView bytes) {
             return QByteArray::fromRawData(bytes.data(), bytes.size());
         };
@@ -247,8 +277,10 @@ void Table::readLive(QByteArrayView key, qint64 wallMs,
                                   .version = view.version,
                                   .expiresAtMs = view.expiresAtMs,
                                   .contentType = lent(view.contentType),
+                                  .context = lent(view.context),
                                   .value = lent(view.value)};
         read(&record);
+        return view.version;
     });
 }
 
@@ -270,6 +302,26 @@ qsizetype Table::valueBytesOf(QByteArrayView key) const
 {
     return m_impl->withRecord(
         key, [](const PackedRecord *held) -> qsizetype { return held ? held->valueBytes() : 0; });
+}
+
+bool Table::hasLocks() const
+{
+    return !m_impl->locks.isEmpty();
+}
+
+std::vector<core::HeldLock> Table::locks(const QByteArray &prefix) const
+{
+    return hasLocks() ? m_impl->locks.below(prefix) : std::vector<core::HeldLock>();
+}
+
+quint64 Table::lockChanges() const
+{
+    return m_impl->locks.changes();
+}
+
+quint64 Table::applySteps() const
+{
+    return m_impl->applySteps;
 }
 
 DatabaseUse Table::databaseUse(std::size_t database, qint64 wallMs) const
@@ -371,7 +423,7 @@ qint64 Table::recordCount() const
 qint64 Table::liveCount() const
 {
     return qMax<qint64>(0, m_impl->records - m_impl->tombstones - m_impl->entries -
-                               m_impl->expiries.expired());
+                               m_impl->slotCount - m_impl->expiries.expired());
 }
 
 qint64 Table::byteCount() const
@@ -442,8 +494,8 @@ Listing Table::list(const ListQuery &request) const
 
 TableStats Table::stats() const
 {
-    return {m_impl->records,       m_impl->tombstones, m_impl->bytes,
-            m_impl->memoryBytes(), m_impl->purged,     m_impl->entries};
+    return {m_impl->records, m_impl->tombstones, m_impl->bytes,    m_impl->memoryBytes(),
+            m_impl->purged,  m_impl->entries,    m_impl->slotCount};
 }
 
 quint64 Table::newestClock() const
@@ -525,8 +577,10 @@ bool Table::purge(const core::PurgeBound &bound, int max)
     if (static_cast<int>(early.size()) == max)
         return true;
     const auto expired = m_impl->expiries.takeExpired(ExpiryIndex::Purge, bound.expiredMs, max);
-    for (const Expiry &each : expired)
-        m_impl->dead.add(&each.held());
+    for (const Expiry &each : expired) {
+        if (!each.held().isLocked())
+            m_impl->dead.add(&each.held());
+    }
     int handled = 0;
     for (; handled < max; ++handled) {
         const PackedRecord *const due = m_impl->dead.firstUpTo(bound.clock);
@@ -587,6 +641,8 @@ void Table::drop(quint8 partition)
     const std::scoped_lock lock(m_impl->writer);
     m_impl->partitions[partition].clear([this](const PackedRecord &record) {
         --m_impl->records;
+        if (record.isLocked())
+            m_impl->locks.set(record.key(), {});
         m_impl->removeFromStats(record);
     });
 }

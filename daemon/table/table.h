@@ -34,9 +34,10 @@ struct TableStats
     qint64 memoryBytes = 0; ///< Memory that the table uses, or needs to delete its values.
     qint64 purged = 0;      ///< Records removed by purge() so far.
     qint64 entries = 0;     ///< History entries among the records, without their tombstones.
+    qint64 slotCount = 0;   ///< The slots of transactions among the records.
 
     /// Returns the number of keys with a value, which may have expired.
-    [[nodiscard]] qint64 keys() const { return records - tombstones - entries; }
+    [[nodiscard]] qint64 keys() const { return records - tombstones - entries - slotCount; }
     bool operator==(const TableStats &) const = default;
 };
 
@@ -77,6 +78,8 @@ public:
                      const core::KeyVisitor &visit) const override;
     void visitFrom(quint8 partition, const QByteArray &first,
                    const std::function<bool(const core::RecordView &)> &visit) const override;
+    [[nodiscard]] bool hasLocks() const override;
+    [[nodiscard]] std::vector<core::HeldLock> locks(const QByteArray &prefix) const override;
     [[nodiscard]] qint64 recordCount() const override;
     [[nodiscard]] qint64 liveCount() const override;
     [[nodiscard]] qint64 byteCount() const override;
@@ -84,11 +87,17 @@ public:
     [[nodiscard]] qint64 wastedBytes() const override;
     [[nodiscard]] core::MemoryUse memoryUse() const override;
 
-    /// Passes the value of \a key to \a read, or null if it has none at \a wallMs. The record lacks
-    /// its context. Its bytes are those of the table, so neither they nor a shallow copy may
-    /// outlive the call. The partition is locked meanwhile, so \a read must not call the table.
-    void readLive(QByteArrayView key, qint64 wallMs,
-                  const std::function<void(const core::Record *)> &read) const;
+    /// Passes the value of \a key to \a read, or null if it has none at \a wallMs. Its bytes are
+    /// those of the table, so neither they nor a shallow copy may outlive the call. The partition
+    /// is locked meanwhile, so \a read must not call the table. Returns the version of the record,
+    /// or zero if there is none. If a transaction has locked the key, it only returns nothing.
+    std::optional<core::Version>
+    readLive(QByteArrayView key, qint64 wallMs,
+             const std::function<void(const core::Record *)> &read) const;
+    /// Counts how often a lock was taken or released.
+    [[nodiscard]] quint64 lockChanges() const;
+    /// Returns a number that grows when apply() begins and when it ends. So it is odd in between.
+    [[nodiscard]] quint64 applySteps() const;
     /// Returns the values of a Redis \a database that have not expired at \a wallMs.
     [[nodiscard]] DatabaseUse databaseUse(std::size_t database, qint64 wallMs) const;
 

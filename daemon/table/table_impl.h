@@ -5,6 +5,7 @@
 #include "daemon/core/data/key_hash.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/table/expiry_index.h"
+#include "daemon/table/lock_index.h"
 #include "daemon/table/partition.h"
 #include "daemon/table/table.h"
 #include "daemon/table/watch_demand.h"
@@ -80,7 +81,8 @@ struct Table::Impl
     std::array<RecordPool, kLoadGroups> pools;
     std::array<Partition, core::kPartitionCount> partitions;
     ExpiryIndex expiries;
-    DeadIndex dead;
+    DeadIndex dead; ///< A locked record is not in it.
+    LockIndex locks;
     std::atomic<qint64> deadBytes = 0; ///< The sum of DeadIndex::chargeFor().
     ChangeRing changes;
     WatchDemand watchDemand;
@@ -90,12 +92,14 @@ struct Table::Impl
     std::optional<qint64> wallOffsetMs = {};
     std::atomic<qint64> records = 0;
     std::atomic<qint64> tombstones = 0;
-    std::atomic<qint64> entries = 0;        ///< See TableStats.
+    std::atomic<qint64> entries = 0; ///< See TableStats.
+    std::atomic<qint64> slotCount = 0;
     std::atomic<qint64> tombstoneBytes = 0; ///< Their PackedRecord::chargedBytes().
     std::atomic<qint64> entryBytes = 0;     ///< The same for the entries.
     std::atomic<qint64> bytes = 0;
     std::atomic<qint64> purged = 0;
     std::atomic<quint64> newestClock = 0;
+    std::atomic<quint64> applySteps = 0; ///< Counts the begin and the end of each apply().
     /// Held while writing. It also protects the tree key and the counts of the databases.
     std::mutex writer;
     quint64 treeKey = 0;

@@ -31,11 +31,15 @@ bool TableLoader::append(const core::RecordView &record)
     m_stats.bytes += record.key.size() + record.value.size();
     m_deadBytes += DeadIndex::chargeFor(record);
     m_newestClock = qMax(m_newestClock, record.version.clock);
+    if (core::isLocked(record))
+        m_table.locks.set(record.key, record.context);
     if (record.expiresAtMs != 0) {
         m_expiries.push_back(Expiry::of(record.expiresAtMs, held));
     } else if (record.kind == core::RecordKind::Tombstone) {
         m_deleted.push_back(held);
         m_use.deletedBytes += held->chargedBytes();
+    } else if (core::isSlotKey(record.key)) {
+        ++m_stats.slotCount;
     } else if (core::isHidden(record.key)) {
         ++m_stats.entries;
         m_use.historyBytes += held->chargedBytes();
@@ -62,6 +66,7 @@ void TableLoader::finish()
     m_table.records += stats.records;
     m_table.tombstones += static_cast<qint64>(m_deleted.size());
     m_table.entries += stats.entries;
+    m_table.slotCount += stats.slotCount;
     m_table.tombstoneBytes += std::exchange(m_use.deletedBytes, 0);
     m_table.entryBytes += std::exchange(m_use.historyBytes, 0);
     m_table.bytes += stats.bytes;
@@ -75,8 +80,10 @@ void TableLoader::finish()
     std::ranges::sort(expiries);
     for (const Expiry &expiry : expiries)
         m_table.expiries.add(expiry);
-    for (const PackedRecord *tombstone : std::exchange(m_deleted, {}))
-        m_table.dead.add(tombstone);
+    for (const PackedRecord *tombstone : std::exchange(m_deleted, {})) {
+        if (!tombstone->isLocked())
+            m_table.dead.add(tombstone);
+    }
 }
 
 } // namespace dynakv::table

@@ -20,6 +20,9 @@ inline constexpr qsizetype kValuePageBytesMax = qsizetype{512} << 10;
 inline constexpr int kBatchLinesMax = 10'000;
 /// Limit for the lines of a batch request together, and for the values in its answer together.
 inline constexpr qsizetype kBatchBytesMax = qsizetype{16} << 20;
+/// Limits of a transaction: its keys, and the size of their old values and of its changes, each.
+inline constexpr std::size_t kTransactionKeysMax = 256;
+inline constexpr qsizetype kTransactionBytesMax = qsizetype{1} << 20;
 inline constexpr qint64 kTtlMsMin = 1000;
 inline constexpr qint64 kTtlMsMax = qint64{10} * 365 * 86'400 * 1000;
 /// The key of a history entry is 74 bytes longer than the key that it belongs to.

@@ -3,6 +3,8 @@ dynakv_library(dynakv_sim
         support/sim_cluster.h support/sim_cluster.cpp support/sim_storage.cpp support/sim_checks.cpp support/sim_network.cpp support/sim_questions.h
         support/random_clients.h support/random_clients.cpp support/random_faults.h support/random_faults.cpp
         support/retiring_cluster.h support/split_cluster.h support/write_sessions.h support/write_sessions.cpp
+        support/faulty_run.h support/serial_order.h support/serial_order.cpp
+        support/transaction_clients.h support/transaction_clients.cpp
         support/node_store.h support/real_store.h support/real_store.cpp support/real_wire.h support/real_wire.cpp
     LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_updates dynakv_sim_disk)
 
@@ -22,7 +24,7 @@ dynakv_tests(sim_tests
         requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history
         requests/tst_homes requests/tst_later_writes requests/tst_leases requests/tst_linearizable
         requests/tst_plain_reads requests/tst_quorum_reads requests/tst_renewed_keys requests/tst_stand_ins
-        requests/tst_updates
+        requests/tst_serializable requests/tst_transactions requests/tst_updates
     LINK dynakv_sim
     LABELS sim
     TIMEOUT 1800)
@@ -35,7 +37,7 @@ if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)
     set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
-    set_property(TEST tst_moves tst_names tst_purge_faults tst_retiring_faults
+    set_property(TEST tst_moves tst_names tst_purge_faults tst_retiring_faults tst_serializable
         APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
     set_property(TEST tst_availability APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=5)
 endif()

@@ -14,6 +14,10 @@ void MapRecords::count(const core::Record &record, int sign)
         m_clocks.insert(record.version.clock);
     else
         m_clocks.erase(m_clocks.find(record.version.clock));
+    if (core::isLocked(record) && sign > 0)
+        m_locked.insert(record.key);
+    else
+        m_locked.erase(record.key);
     const bool isValue = record.kind == core::RecordKind::Value && !core::isHidden(record.key);
     if (isValue && record.expiresAtMs != 0 && sign > 0)
         m_expiries.insert(record.expiresAtMs);
@@ -25,7 +29,7 @@ void MapRecords::count(const core::Record &record, int sign)
     const qint64 bytes = sign * (record.key.size() + record.value.size() + kOverheadBytes);
     if (!record.isLive(m_wallMs))
         m_deletedBytes += bytes;
-    else if (!isValue)
+    else if (!isValue && !core::isSlotKey(record.key))
         m_historyBytes += bytes;
     if (isValue && record.expiresAtMs != 0 && (m_expiringBytes[record.expiresAtMs] += bytes) == 0)
         m_expiringBytes.erase(record.expiresAtMs);
@@ -99,6 +103,16 @@ void MapRecords::visitFrom(quint8 partition, const QByteArray &first,
         ++at;
 }
 
+std::vector<core::HeldLock> MapRecords::locks(const QByteArray &prefix) const
+{
+    std::vector<core::HeldLock> found;
+    for (const QByteArray &key : m_locked) {
+        if (key.startsWith(prefix))
+            found.push_back({key, *core::lockOf(m_records.at(key).context)});
+    }
+    return found;
+}
+
 qint64 MapRecords::liveCount() const
 {
     return m_valueCount - std::distance(m_expiries.begin(), m_expiries.upper_bound(m_wallMs));
@@ -147,12 +161,12 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
                             (!groupBehind.isEmpty() && groupOf(key) == groupBehind);
         if ((query.hasDead || record.isLive(query.hasExpired ? 0 : query.wallMs)) &&
             key.startsWith(query.prefix) && (query.hasHidden || !core::isHidden(key)) && !isPast &&
-            query.partitions[core::slotOf(key).partition])
+            !core::isSlotKey(key) && query.partitions[core::slotOf(key).partition])
             shown.push_back(&record);
     }
     if (!isUpwards)
         std::reverse(shown.begin(), shown.end());
-    core::ListedPage page;
+    core::ListedPage page{.locked = lockedKeys(query)};
     core::Listing &listing = page.listing;
     int rows = 0;
     for (const core::Record *record : shown) {
@@ -171,7 +185,7 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
             continue;
         }
         listing.keys.push_back(
-            {record->key, record->version, record->value.size(), record->expiresAtMs});
+            {record->key, tagOf(*record), record->value.size(), record->expiresAtMs});
         if (hasValues)
             page.values.push_back(*record);
     }

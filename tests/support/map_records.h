@@ -55,6 +55,8 @@ public:
                      const core::KeyVisitor &visit) const override;
     void visitFrom(quint8 partition, const QByteArray &first,
                    const std::function<bool(const core::RecordView &)> &visit) const override;
+    [[nodiscard]] bool hasLocks() const override { return !m_locked.empty(); }
+    [[nodiscard]] std::vector<core::HeldLock> locks(const QByteArray &prefix) const override;
     /// Returns how many records stamps() and records() have visited so far.
     [[nodiscard]] qint64 visited() const { return m_visited; }
     [[nodiscard]] quint64 newestClock() const override;
@@ -80,6 +82,7 @@ private:
 
     std::map<QByteArray, core::Record> m_records;
     std::array<std::set<QByteArray>, core::kPartitionCount> m_keys; ///< By partition.
+    std::set<QByteArray> m_locked;
     std::multiset<quint64> m_clocks;
     std::multiset<qint64> m_expiries; ///< Of values.
     qint64 m_wallMs = 0;

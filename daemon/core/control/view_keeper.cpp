@@ -75,6 +75,9 @@ ClusterView ViewKeeper::view(Time now) const
     view.counts.hints = m_parts.handoff.counts();
     view.counts.refusedRecords = m_parts.requests.acceptor().refusedCount();
     view.counts.evictedKeys = m_parts.evictor.evictedCount();
+    view.counts.commits = m_parts.requests.transactions().commitCount();
+    view.counts.conflicts = m_parts.requests.transactions().conflictCount();
+    view.counts.settledLocks = m_parts.requests.settler().settledCount();
     return view;
 }
 

@@ -4,6 +4,7 @@
 #include "daemon/core/data/event.h"
 #include "daemon/core/data/purge_bound.h"
 #include "daemon/core/data/time.h"
+#include "daemon/core/data/transaction.h"
 
 #include <functional>
 #include <variant>

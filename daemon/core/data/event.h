@@ -3,6 +3,7 @@
 
 #include "daemon/core/data/message.h"
 #include "daemon/core/data/requests.h"
+#include "daemon/core/data/transaction.h"
 
 #include <variant>
 #include <vector>

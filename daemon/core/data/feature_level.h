@@ -20,6 +20,8 @@ inline constexpr FeatureLevel kCompactionLevel = 2;
 inline constexpr FeatureLevel kGapLevel = 2;
 /// A prefix can be a cache. The first release would let it fill the memory, and forget the rule.
 inline constexpr FeatureLevel kCacheLevel = 2;
+/// Records can have the lock of a transaction. The first release would misread their tags.
+inline constexpr FeatureLevel kLockLevel = 2;
 /// The highest level that this program knows.
 inline constexpr FeatureLevel kKnownLevel = kFenceLevel;
 

@@ -172,6 +172,7 @@ ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages)
         if (page.listing.hasMore && last)
             rows[*last].isLast = true;
         listing.totalEstimate = sum(listing.totalEstimate, page.listing.totalEstimate);
+        joined.locked.insert(joined.locked.end(), page.locked.begin(), page.locked.end());
     }
     qsizetype bytes = 0;
     int count = 0;

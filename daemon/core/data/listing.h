@@ -95,6 +95,8 @@ struct ListedPage
     /// Position in the answering member's stream of changes before the walk.
     quint64 boot = 0;
     quint64 seq = 0;
+    /// Keys below the prefix that were locked before the walk, at most limits::kPageKeysMax.
+    std::vector<QByteArray> locked = {};
     bool operator==(const ListedPage &) const = default;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/data/record.h"
+#include "daemon/core/data/lock.h"
 
 namespace dynakv::core {
 
@@ -18,7 +18,7 @@ struct PurgeBound
 template <typename R>
 bool isPurgeable(const R &record, const PurgeBound &bound)
 {
-    return record.version.clock <= bound.clock &&
+    return record.version.clock <= bound.clock && !isLocked(record) &&
            (record.expiresAtMs != 0 ? record.expiresAtMs <= bound.expiredMs
                                     : record.kind == RecordKind::Tombstone);
 }

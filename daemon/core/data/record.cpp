@@ -2,6 +2,7 @@
 #include "daemon/core/data/record.h"
 
 #include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/lock.h"
 
 #include <QtEndian>
 
@@ -79,7 +80,8 @@ void Record::takeOver(const Version &newVersion)
     const Version tag = tagOf(*this);
     const Version origin = originOf(*this);
     version = newVersion;
-    setTagAndOrigin(tag, origin);
+    if (!isLocked(*this)) // The context of a lock has both already.
+        setTagAndOrigin(tag, origin);
     isCopy = false;
 }
 
@@ -93,8 +95,9 @@ bool Record::operator==(const Record &other) const
 Version tagOf(const RecordView &record)
 {
     const qsizetype bytes = record.context.size();
-    return bytes == kVersionBytes || bytes == 2 * kVersionBytes ? versionAt(record.context.data())
-                                                                : record.version;
+    return bytes == kVersionBytes || bytes == 2 * kVersionBytes || bytes == kLockedContextBytes
+               ? versionAt(record.context.data())
+               : record.version;
 }
 
 Version tagOf(const Record &record)
@@ -104,7 +107,7 @@ Version tagOf(const Record &record)
 
 Version originOf(const Record &record)
 {
-    return record.context.size() == 2 * kVersionBytes
+    return record.context.size() == 2 * kVersionBytes || isLocked(record)
                ? versionAt(record.context.constData() + kVersionBytes)
                : tagOf(record);
 }

@@ -20,7 +20,7 @@ struct Record
     Version version = {};
     qint64 expiresAtMs = 0;      ///< Unix ms, 0: never. An expired record counts as a tombstone.
     QByteArray contentType = {}; ///< Empty: `value` is JSON text. Else the value's media type.
-    QByteArray context = {};     ///< See tagOf() and originOf().
+    QByteArray context = {};     ///< See tagOf(), originOf() and lockOf().
     QByteArray value = {};       ///< Empty for a tombstone.
     quint32 aheadS = 0;          ///< See setUpdatedAt().
     /// Whether this node stored the record without accepting it, see Acceptor. Each node has its
@@ -40,7 +40,7 @@ struct Record
     void setUpdatedAt(qint64 wallMs);
     /// Sets what tagOf() and originOf() return. The version must be set before.
     void setTagAndOrigin(const Version &tag, const Version &origin);
-    /// Gives the record a new version. Its tag, its origin and the time of its write stay.
+    /// Gives the record a new version. Its tag, origin, lock and the time of its write stay.
     void takeOver(const Version &newVersion);
     bool operator==(const Record &other) const;
 };

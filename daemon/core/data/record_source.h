@@ -3,8 +3,10 @@
 
 #include "daemon/core/data/key_hash.h"
 #include "daemon/core/data/listing.h"
+#include "daemon/core/data/lock.h"
 #include "daemon/core/data/record.h"
 #include "shared/base/api/memory_use.h"
+#include "shared/base/limits.h"
 
 #include <array>
 #include <bitset>
@@ -94,6 +96,22 @@ public:
     /// returns false. \a visit must not call this source.
     virtual void visitFrom(quint8 partition, const QByteArray &first,
                            const std::function<bool(const RecordView &)> &visit) const = 0;
+    /// Whether any record is locked. Cheap.
+    [[nodiscard]] virtual bool hasLocks() const = 0;
+    /// Returns the locks of the keys that begin with \a prefix, in key order. Slots can have one
+    /// too.
+    [[nodiscard]] virtual std::vector<HeldLock> locks(const QByteArray &prefix) const = 0;
+    /// Returns what ListedPage::locked is for \a query.
+    [[nodiscard]] std::vector<QByteArray> lockedKeys(const ListQuery &query) const
+    {
+        std::vector<QByteArray> keys;
+        for (HeldLock &each : locks(query.prefix)) {
+            if (!isSlotKey(each.key) && query.partitions[slotOf(each.key).partition] &&
+                std::ssize(keys) < base::limits::kPageKeysMax)
+                keys.push_back(std::move(each.key));
+        }
+        return keys;
+    }
     /// Returns the greatest clock of all records, except those that are just being applied.
     [[nodiscard]] virtual quint64 newestClock() const = 0;
     /// Returns the number of records, tombstones included.

@@ -103,8 +103,13 @@ struct HomeRead
 {
     bool operator==(const HomeRead &) const = default;
 };
+/// One step of a transaction, which `function` names. See transactions/step.h.
+struct TransactionStep
+{
+    bool operator==(const TransactionStep &) const = default;
+};
 using Purpose = std::variant<ClientWrite, OrderedWrite, StampedWrite, PrefixDeletion,
-                             StampedDeletion, HomeRead>;
+                             StampedDeletion, HomeRead, TransactionStep>;
 /// @}
 
 /// A client's write. The REST layer has checked its limits. A put or delete without a condition is
@@ -304,6 +309,7 @@ struct ReadGroup
     /// The least versions, by the index of the key. See ReadRequest.
     std::map<std::size_t, Version> atLeast = {};
     std::map<std::size_t, Version> announced = {}; ///< The same.
+    bool seesLocks = false; ///< A locked record is the answer. Otherwise a read waits for its lock.
 };
 
 /// A page of keys that other members have to list, because this node is not caught up or has only
@@ -318,6 +324,12 @@ struct ListingRequest
     int timeoutMs = 3000;
     /// Partitions without a reachable member are left out. Otherwise they make the listing fail.
     bool mayBePartial = false;
+    enum class Locks : quint8 {
+        Ignore,   ///< A locked key has its old value.
+        Wait,     ///< It waits for the locks that are below the prefix, and lists then.
+        Snapshot, ///< A page without a successor never shows a part of a transaction.
+    };
+    Locks locks = Locks::Ignore;
     bool operator==(const ListingRequest &) const = default;
 };
 
@@ -386,13 +398,15 @@ struct OperatorOutcome
     bool operator==(const OperatorOutcome &) const = default;
 };
 
+struct TransactionRequest; // See transaction.h.
+
 /// Every kind of request, each in the form `Form<Request>`. A new operation needs a request with
 /// its Outcome above, a line here, and a handler in core::Node.
 template <template <typename> typename Form, typename... Others>
 using ForEachRequest =
     std::variant<Others..., Form<WriteRequest>, Form<WriteGroup>, Form<ReadRequest>,
                  Form<ReadGroup>, Form<ListingRequest>, Form<WaitForWrites>, Form<ReplicaQuestion>,
-                 Form<OperatorRequest>>;
+                 Form<OperatorRequest>, Form<TransactionRequest>>;
 
 /// Each returns the outcome of a request that this node does not accept now. \a why is for people.
 WriteOutcome refusalOf(const WriteRequest &request, const QByteArray &why);
@@ -410,6 +424,8 @@ typename Request::Outcome overloadOf(const Request &request, const QByteArray &w
     auto outcome = refusalOf(request, why);
     if constexpr (std::is_same_v<Request, WriteRequest>) {
         outcome.status = WriteOutcome::Status::Overloaded;
+    } else if constexpr (std::is_same_v<Request, TransactionRequest>) {
+        outcome.written.status = WriteOutcome::Status::Overloaded;
     } else if constexpr (std::is_same_v<Request, WriteGroup>) {
         for (WriteOutcome &each : outcome)
             each.status = WriteOutcome::Status::Overloaded;

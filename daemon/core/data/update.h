@@ -42,6 +42,14 @@ struct Change
     QByteArray detail = {};      ///< Why the update is rejected, for people.
 };
 
+/// Returns the change of a put or a delete.
+inline Change replacementBy(const WriteRequest &write, qint64 wallMs)
+{
+    if (write.kind == RecordKind::Tombstone)
+        return {Change::Kind::Delete};
+    return {Change::Kind::Value, write.value, write.contentType, write.expiryAt(wallMs)};
+}
+
 /// Computes the change that \a write makes. \a live is the current value, or null if there is none.
 /// \a wallMs is the Unix time of the round. \a tagClock is the clock of the last write or deletion
 /// of the key, see tagOf(). It is 0 if the key has no record.

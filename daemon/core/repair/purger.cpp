@@ -159,7 +159,8 @@ void Purger::deleteExpired(const Turn &turn)
             m_walk.after = at->key;
             if (!records.hasValue(at->key) || records.stateOf(at->key, wallMs).isLive)
                 continue;
-            if (const auto value = records.find(at->key); value && value->isExpired(wallMs)) {
+            if (const auto value = records.find(at->key);
+                value && value->isExpired(wallMs) && !isLocked(*value)) {
                 const Version next{value->version.clock, value->version.writer + 1};
                 tombstones.push_back({at->key, RecordKind::Tombstone, next, value->expiresAtMs});
                 tombstones.back().setUpdatedAt(updatedAtMsOf(*value));

@@ -32,9 +32,19 @@ void ClientRequests::handle(const Requested<WaitForWrites> &wait, const Turn &tu
                  wait.what.timeoutMs, answerTo<WaitForWrites>(wait.request), turn);
 }
 
+void ClientRequests::handle(const Requested<ListingRequest> &list, const Turn &turn)
+{
+    const Job<ListingRequest> job{list.what, answerTo<ListingRequest>(list.request)};
+    if (list.what.locks == ListingRequest::Locks::Ignore)
+        m_lists.handle(job, turn);
+    else
+        m_snapshots.list(job, turn);
+}
+
 void ClientRequests::computed(const Computed &computed, const Turn &turn)
 {
-    m_judge.computed(computed, turn);
+    if (!m_transactions.computed(computed, turn))
+        m_judge.computed(computed, turn);
     m_replicator.appendProposals(turn);
 }
 
@@ -103,8 +113,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
     std::visit(table, message);
 }
 
-/// A part never calls back into the one that has called it. It leaves a question or an answer, and
-/// this loop delivers those until none is left. Then the messages of the turn go out together.
+/// Parts leave questions and answers where a call would re-enter its caller. This loop delivers
+/// those until none is left. Then the messages of the turn go out together.
 void ClientRequests::proceed(const Turn &turn)
 {
     for (bool hasMore = true; hasMore;) {
@@ -118,10 +128,11 @@ void ClientRequests::proceed(const Turn &turn)
         const std::vector<Acceptor::OwnReply> replies = m_acceptor.takeOwnReplies();
         for (const Acceptor::OwnReply &reply : replies)
             std::visit([&](const auto &each) { m_reader.answered(kOwnLink, each, turn); }, reply);
-        hasMore =
-            m_reader.deliver(turn) || hasEndedRounds || !replies.empty() || m_router.hasRefused();
+        hasMore = m_reader.deliver(turn) || hasEndedRounds || !replies.empty();
+        if (!hasMore)
+            waits().proceed(turn);
+        hasMore = m_steps.proceed(turn) || hasMore || m_router.hasRefused();
     }
-    waits().proceed(turn);
     m_replicator.appendProposals(turn);
     m_acceptor.sendPromises(turn);
     m_reader.sendPrepares(turn);
@@ -151,6 +162,9 @@ void ClientRequests::tick(const Tick &tick, const Turn &turn)
     m_acceptor.reviewPromises(turn);
     m_writes.tick(turn);
     m_judge.tick(turn);
+    m_transactions.tick(turn);
+    m_settler.tick(turn);
+    m_steps.tick();
     m_forwarder.expire(turn);
     m_inquiry.expire(turn);
     m_reader.expire(turn);

@@ -5,20 +5,24 @@
 #include "daemon/core/replication/reads/read_coordinator.h"
 #include "daemon/core/replication/replica/replica_inquiry.h"
 #include "daemon/core/replication/routing/router.h"
+#include "daemon/core/replication/transactions/lock_settler.h"
+#include "daemon/core/replication/transactions/snapshot_lister.h"
+#include "daemon/core/replication/transactions/transactions.h"
 
 namespace dynakv::core {
 
 /// Owns the parts that work on what clients ask, here and at other nodes, and passes events to
 /// them. It decides nothing itself. Each folder has one kind of work, and one class to begin with:
 ///
-/// | folder  | begin with       | work                                                |
-/// |---------|------------------|-----------------------------------------------------|
-/// | routing | Router           | which node does the work for a write                |
-/// | writes  | WriteCoordinator | plain writes, their hints and their history         |
-/// | updates | UpdateJudge      | writes that depend on the old value                 |
-/// | reads   | ReadCoordinator  | reads that ask others, and the leases that avoid it |
-/// | lists   | ListCoordinator  | pages of keys from other members                    |
-/// | replica | Acceptor         | what this node does for the requests of others      |
+/// | folder       | begin with       | work                                                |
+/// |--------------|------------------|-----------------------------------------------------|
+/// | routing      | Router           | which node does the work for a write                |
+/// | writes       | WriteCoordinator | plain writes, their hints and their history         |
+/// | updates      | UpdateJudge      | writes that depend on the old value                 |
+/// | reads        | ReadCoordinator  | reads that ask others, and the leases that avoid it |
+/// | lists        | ListCoordinator  | pages of keys from other members                    |
+/// | transactions | Transactions     | changes of several keys, made of updates and reads  |
+/// | replica      | Acceptor         | what this node does for the requests of others      |
 class ClientRequests final : Part
 {
 public:
@@ -38,9 +42,11 @@ public:
         m_reads.handle(read, turn);
     }
     void handle(Requested<ReadGroup> &group, const Turn &turn) { m_reads.handle(group, turn); }
-    void handle(const Requested<ListingRequest> &list, const Turn &turn)
+    void handle(const Requested<ListingRequest> &list, const Turn &turn);
+    void handle(Requested<TransactionRequest> &request, const Turn &turn)
     {
-        m_lists.handle(list, turn);
+        m_transactions.add({std::move(request.what), answerTo<TransactionRequest>(request.request)},
+                           turn);
     }
     void handle(const Requested<WaitForWrites> &wait, const Turn &turn);
     void handle(const Requested<ReplicaQuestion> &question, const Turn &turn)
@@ -95,7 +101,8 @@ public:
     /// Whether a write of a client is under way.
     [[nodiscard]] bool hasWrites() const
     {
-        return m_replicator.hasWrites() || m_forwarder.hasWrites() || m_router.hasWaiting();
+        return m_replicator.hasWrites() || m_forwarder.hasWrites() || m_router.hasWaiting() ||
+               m_transactions.hasOpen();
     }
     /// Whether a write or push whose Append had a ticket up to \a last is under way.
     [[nodiscard]] bool hasWritesUpTo(Ticket last) const
@@ -111,6 +118,8 @@ public:
     [[nodiscard]] const Replicator &replicator() const { return m_replicator; }
     [[nodiscard]] Replicator &replicator() { return m_replicator; }
     [[nodiscard]] const ListCoordinator &lists() const { return m_lists; }
+    [[nodiscard]] const Transactions &transactions() const { return m_transactions; }
+    [[nodiscard]] const LockSettler &settler() const { return m_settler; }
     [[nodiscard]] WriteWaits &waits() { return m_lists.waits(); }
     [[nodiscard]] Homes &homes() { return m_homes; }
 
@@ -133,6 +142,10 @@ private:
     QuorumReader m_reader{m_node, m_acceptor, m_leases};
     ReadCoordinator m_reads{m_node, m_voters, m_reader, m_router};
     ListCoordinator m_lists{m_node, m_voters, m_leases};
+    StepSender m_steps{m_router, m_reads};
+    Transactions m_transactions{m_node, m_clock, m_steps, m_gate};
+    LockSettler m_settler{m_node, m_steps, m_judge, m_homes, m_leases};
+    SnapshotLister m_snapshots{m_lists, m_steps, m_transactions};
 };
 
 } // namespace dynakv::core

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/batch.h"
 
+#include "daemon/redis/upgrade.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/handlers.h"
 #include "daemon/rest/http_names.h"
+#include "daemon/rest/keys/atomic_batch.h"
 #include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/request_options.h"
 #include "daemon/table/table.h"
@@ -23,6 +25,9 @@ using Status = core::WriteOutcome::Status;
 
 /// About what a line needs in memory until it is answered, without its value.
 constexpr qsizetype kLineMemoryBytes = 1024;
+
+/// What a line of a transaction adds to its effort, in bytes.
+constexpr qsizetype kLightLineBytes = 64;
 
 /// Above this size, a response repeats no more keys and explains no more errors. Otherwise 10,000
 /// lines could make it many times as large as the request.
@@ -49,6 +54,8 @@ Failure tooMuch()
     return {413, "too_large", "The answer would be larger than 16 MiB; ask for this key again."};
 }
 
+constexpr const char *kBatchesUnderWay =
+    "Too many large requests are under way; nothing was changed.";
 constexpr const char *kLinesType = "application/x-ndjson";
 
 std::optional<HttpResponse> refusedLines(const HttpRequest &request, const QByteArray &body)
@@ -76,16 +83,24 @@ std::optional<HttpResponse> refusedLines(const HttpRequest &request, const QByte
 KeyUse useOf(const BatchLine &line)
 {
     using Op = BatchLine::Op;
-    if (line.op == Op::Get || line.op == Op::Delete)
-        return line.op == Op::Get ? KeyUse::Read : KeyUse::Delete;
-    return line.op == Op::Put && !line.ttlMs && line.expiresAtMs == 0 ? KeyUse::Put
-                                                                      : KeyUse::Change;
+    if (line.op == Op::Get || line.op == Op::Check || line.op == Op::Delete)
+        return line.op == Op::Delete ? KeyUse::Delete : KeyUse::Read;
+    return line.op == Op::Put && !line.ttlMs && line.expiresAtMs == 0 && !line.keepsExpiry
+               ? KeyUse::Put
+               : KeyUse::Change;
 }
 
 /// Returns \a line, with a fault if the client may not do it.
-BatchLine checked(BatchLine line, const security::Rights &rights, const ApiContext &context)
+BatchLine checked(BatchLine line, bool isAtomic, const security::Rights &rights,
+                  const ApiContext &context)
 {
-    const bool isRead = line.op == BatchLine::Op::Get;
+    const bool isRead = useOf(line) == KeyUse::Read;
+    if (!line.fault && !isAtomic && line.op == BatchLine::Op::Check)
+        line.fault = Failure{400, "bad_line", "A check needs '?atomic=true'."};
+    if (!line.fault && isAtomic && line.atLeast)
+        line.fault = Failure{400, "bad_line", "A transaction has no 'at_least'; use '?r=quorum'."};
+    if (!line.fault && isAtomic && core::isHidden(line.key))
+        line.fault = Failure{400, "bad_key", "A transaction cannot change the history."};
     if (!line.fault && !(isRead ? rights.mayRead(line.key) : rights.mayWrite(line.key)))
         line.fault = Failure{403, "forbidden", allowedKeysText(rights, !isRead)};
     if (!line.fault)
@@ -94,15 +109,15 @@ BatchLine checked(BatchLine line, const security::Rights &rights, const ApiConte
 }
 
 /// Returns whether a line is forbidden.
-bool addLines(Batch &batch, QByteArrayView body, const security::Rights &rights,
+bool addLines(Batch &batch, QByteArrayView body, bool isAtomic, const security::Rights &rights,
               const ApiContext &context)
 {
     const qsizetype valueBytesMax = context.settings.valueBytesMax;
     bool isForbidden = false;
     while (!body.isEmpty()) {
         const qsizetype end = body.indexOf('\n');
-        auto line = checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights,
-                            context);
+        auto line = checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax),
+                            isAtomic, rights, context);
         isForbidden |= line.fault && line.fault->status == 403;
         batch.add(std::move(line));
         body = end < 0 ? QByteArrayView() : body.sliced(end + 1);
@@ -151,6 +166,8 @@ void Batch::add(BatchLine line)
             row.previous = last->second;
     } else if (!row.line.fault) {
         row.write = m_writeCount++;
+        m_hasChanges |= row.line.op != BatchLine::Op::Check;
+        m_putBytes += row.line.op == BatchLine::Op::Put ? row.line.value.size() : 0;
         m_writesHistory |= core::isHidden(row.line.key);
     }
     m_rows.push_back(std::move(row));
@@ -213,7 +230,7 @@ void Batch::linkWrites()
 {
     for (; m_linked < m_rows.size(); ++m_linked) {
         Row &row = m_rows[m_linked];
-        if (row.write == kNone)
+        if (row.write == kNone || row.line.op == BatchLine::Op::Check)
             continue;
         const auto [last, isFirst] = m_lastWrite.try_emplace(row.line.key, m_linked);
         if (!isFirst)
@@ -222,7 +239,7 @@ void Batch::linkWrites()
 }
 
 std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &options,
-                                                  qsizetype valueBytesMax)
+                                                  qsizetype valueBytesMax, bool isAtomic)
 {
     std::map<QByteArrayView, int> updated; // With their number of writes.
     qsizetype merges = 0;
@@ -250,16 +267,70 @@ std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &opti
         write.ttlMs = row.line.ttlMs;
         write.expiresAtMs = row.line.expiresAtMs;
         write.condition = row.line.condition;
-        if (row.line.op == BatchLine::Op::Add)
+        if (row.line.keepsExpiry)
+            updates::makeReplacement(write);
+        else if (row.line.op == BatchLine::Op::Add)
             updates::makeAddition(write, row.line.addition);
         else if (row.line.op == BatchLine::Op::Merge) // Their results share the size of a response.
-            updates::makeMerge(write, valueBytesMax, base::limits::kBatchBytesMax / merges);
+            updates::makeMerge(write, valueBytesMax,
+                               base::limits::kBatchBytesMax / (isAtomic ? 1 : merges));
         // All lines of a key are handled in one place, which keeps their order.
         const auto at = updated.find(row.line.key);
         if (at != updated.end() && at->second > 1)
             write.purpose = core::OrderedWrite{};
     }
     return writes;
+}
+
+core::TransactionRequest Batch::takeTransaction(const core::WriteRequest &options,
+                                                qsizetype valueBytesMax)
+{
+    core::TransactionRequest request{.keys = keys(),
+                                     .concern = options.concern,
+                                     .durability = options.durability,
+                                     .timeoutMs = options.timeoutMs,
+                                     .author = options.author,
+                                     .client = options.client,
+                                     .memory = m_memory};
+    AtomicBatch lines{takeWrites(options, valueBytesMax, true)};
+    for (const Row &row : m_rows) {
+        if (row.write != kNone)
+            lines.isCheck.push_back(row.line.op == BatchLine::Op::Check);
+        else
+            lines.gets.emplace(lines.isCheck.size(), row.line.key);
+        request.bytes += row.line.value.size() + kLightLineBytes;
+    }
+    // The transaction may run its function on another thread after its client has an answer.
+    request.function = [all = std::make_shared<const AtomicBatch>(std::move(lines))](
+                           const auto &input) { return (*all)(input); };
+    return request;
+}
+
+std::optional<HttpResponse> Batch::failure(const std::vector<core::WriteOutcome> &outcomes) const
+{
+    for (qint64 number = 1; const Row &row : m_rows) {
+        const core::WriteOutcome *const outcome =
+            row.write < outcomes.size() ? &outcomes[row.write] : nullptr;
+        const auto fault = outcome && outcome->status != Status::Done
+                               ? failureOf(*outcome, core::Readiness::Ready)
+                               : row.line.fault;
+        if (fault) {
+            const QByteArray end =
+                fault->detail.contains("nothing was changed") ? "" : " Nothing was changed.";
+            return problemResponse(fault->status, fault->code,
+                                   "Line " + QByteArray::number(number) + ": " + fault->detail +
+                                       end,
+                                   [&](JsonWriter &json) {
+                                       json.integer("line", number);
+                                       if (!row.line.key.isEmpty())
+                                           json.bytes("key", row.line.key);
+                                       if (outcome && outcome->tag)
+                                           json.text("version", outcome->tag->toString());
+                                   });
+        }
+        ++number;
+    }
+    return std::nullopt;
 }
 
 QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
@@ -292,7 +363,8 @@ void Batch::writeRow(JsonWriter &json, const Row &row,
         writeRead(json, row, outcomes, readiness);
     } else if (const auto &outcome = outcomes[row.write]; outcome.status == Status::Done) {
         writeHead(json, row.line.key, 200);
-        json.text("version", etagOf(outcome).toString());
+        if (row.line.op != BatchLine::Op::Check || outcome.existed)
+            json.text("version", etagOf(outcome).toString());
         if (!outcome.reply.isEmpty())
             json.raw("value", text::toJsonLine(outcome.reply));
     } else {
@@ -370,11 +442,15 @@ static HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::R
         const auto record = context.table.find(reads.keys[least.first]);
         return !record || record->version < least.second;
     };
-    const bool readsElsewhere = std::ranges::any_of(reads.keys, asksOthers) ||
-                                std::ranges::any_of(reads.atLeast, isTooOldHere);
+    const auto isLockedHere = [&](const QByteArray &key) {
+        return !context.table.readLive(key, 0, [](auto) {});
+    };
+    const bool readsElsewhere =
+        std::ranges::any_of(reads.keys, asksOthers) ||
+        (context.table.hasLocks() && std::ranges::any_of(reads.keys, isLockedHere)) ||
+        std::ranges::any_of(reads.atLeast, isTooOldHere);
     if ((readsElsewhere || batch->hasWrites()) && !batch->reserveIn(context.memory))
-        return unavailableResponse("overload",
-                                   "Too many large requests are under way; nothing was changed.");
+        return unavailableResponse("overload", kBatchesUnderWay);
     if (readsElsewhere) {
         const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
             auto next = outcomes.begin();
@@ -397,6 +473,62 @@ static HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::R
     return writesOf(batch, options, false, context);
 }
 
+static HttpResponse transactionResponse(Batch &batch, const core::TransactionOutcome &outcome,
+                                        core::Readiness readiness)
+{
+    if (outcome.isBeyondLimit)
+        return problemResponse(413, "transaction_too_large", outcome.written.detail);
+    if (outcome.written.status != Status::Done)
+        return failureResponse(outcome.written, readiness);
+    auto run = std::any_cast<AtomicBatch::Run>(outcome.reply);
+    if (run.isTooLarge)
+        return problemResponse(
+            413, "transaction_too_large",
+            "the gets and merges of a transaction return at most 2 MiB; nothing was changed");
+    if (auto failed = batch.failure(run.outcomes))
+        return *std::move(failed);
+    batch.readAll(
+        [&run](const QByteArray &key) {
+            return core::ReadOutcome{.record = run.input.records.at(key)};
+        },
+        run.input.wallMs);
+    for (core::WriteOutcome &each : run.outcomes)
+        each.version = outcome.written.version;
+    HttpResponse response = linesResponse(batch.answer(run.outcomes, readiness), false);
+    if (outcome.written.version != core::Version{})
+        addDurability(response, outcome.written);
+    return response;
+}
+
+static HandlerResult runTransaction(const std::shared_ptr<Batch> &batch,
+                                    const core::ReadConcern &concern,
+                                    const core::WriteRequest &options, const ApiContext &context)
+{
+    if (auto failed = batch->failure({}))
+        return *std::move(failed);
+    const auto view = context.coordinator.clusterView();
+    if (const auto *const older = redis::olderMemberIn(*view))
+        return problemResponse(409, "older_member",
+                               "Transactions work when all members are upgraded; upgrade " +
+                                   older->address + ". Nothing was changed.");
+    if (batch->putBytes() > base::limits::kTransactionBytesMax)
+        return problemResponse(
+            413, "transaction_too_large",
+            "a transaction has at most 1 MiB of new values; nothing was changed");
+    if (!batch->reserveIn(context.memory))
+        return unavailableResponse("overload", kBatchesUnderWay);
+    core::TransactionRequest request =
+        batch->takeTransaction(options, context.settings.valueBytesMax);
+    if (request.keys.empty())
+        return linesResponse({}, false);
+    if (!batch->hasChanges())
+        request.reads = concern;
+    return Pending<core::TransactionRequest>{
+        std::move(request), [batch, &coordinator = context.coordinator](const auto &outcome) {
+            return transactionResponse(*batch, outcome, coordinator.clusterView()->readiness);
+        }};
+}
+
 HandlerResult postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     const auto concern = readConcernOf(query, context);
@@ -405,6 +537,9 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
     const auto hasMeta = query.flag("meta");
     if (!hasMeta)
         return problemResponse(400, "bad_parameter", hasMeta.error().message);
+    const auto isAtomic = query.flag("atomic");
+    if (!isAtomic)
+        return problemResponse(400, "bad_parameter", isAtomic.error().message);
     const QByteArray body = base::decodedText(request.body);
     if (auto refused = refusedLines(request, body))
         return *std::move(refused);
@@ -416,11 +551,12 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
         return *std::move(refused);
 
     const auto batch = std::make_shared<Batch>(request.rights->id, *hasMeta);
-    const bool hasForbiddenLines = addLines(*batch, body, *request.rights, context);
-    if (*hasMeta && batch->hasWrites())
+    const bool hasForbiddenLines = addLines(*batch, body, *isAtomic, *request.rights, context);
+    if (*hasMeta && batch->hasChanges())
         return problemResponse(400, "bad_parameter",
                                "With 'meta', a batch has only gets; nothing was changed.");
-    HandlerResult answer = runBatch(batch, *concern, options, context);
+    HandlerResult answer =
+        (*isAtomic ? runTransaction : runBatch)(batch, *concern, options, context);
     answer.hasForbiddenLines = hasForbiddenLines;
     answer.batchKeys = batch->keys();
     answer.writesHistory = batch->writesHistory();

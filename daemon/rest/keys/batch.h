@@ -40,15 +40,26 @@ public:
                  qint64 wallMs);
     /// Returns the writes in the order of their lines, with \a options. Call it once.
     std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options,
-                                               qsizetype valueBytesMax);
+                                               qsizetype valueBytesMax, bool isAtomic = false);
     /// Counts the lines in \a budget, for a batch that has to wait. Returns false if they do not
     /// fit.
     [[nodiscard]] bool reserveIn(const std::shared_ptr<base::MemoryBudget> &budget);
     /// Counts the values of the gets too. Null before reserveIn().
     [[nodiscard]] const std::shared_ptr<base::Reservation> &memory() const { return m_memory; }
     [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
+    /// Whether it has a write that is no check.
+    [[nodiscard]] bool hasChanges() const { return m_hasChanges; }
+    /// Returns the size of the values of its puts.
+    [[nodiscard]] qsizetype putBytes() const { return m_putBytes; }
     /// Returns whether one of the writes stores a history entry.
     [[nodiscard]] bool writesHistory() const { return m_writesHistory; }
+    /// Returns the lines as one transaction, without a read concern. Call it once.
+    core::TransactionRequest takeTransaction(const core::WriteRequest &options,
+                                             qsizetype valueBytesMax);
+    /// Returns the response that names the first line with a fault or a failed write, if there is
+    /// one.
+    [[nodiscard]] std::optional<HttpResponse>
+    failure(const std::vector<core::WriteOutcome> &outcomes) const;
     /// Returns one line of JSON for each line of the batch. \a outcomes are those of the writes.
     [[nodiscard]] QByteArray answer(const std::vector<core::WriteOutcome> &outcomes,
                                     core::Readiness readiness) const;
@@ -78,6 +89,8 @@ private:
     std::shared_ptr<base::Reservation> m_memory;
     std::vector<Row> m_rows;
     std::size_t m_writeCount = 0;
+    bool m_hasChanges = false;
+    qsizetype m_putBytes = 0;
     bool m_writesHistory = false;
     /// The last row that writes each key. It is only filled for batches with a get.
     std::map<QByteArray, std::size_t> m_lastWrite;

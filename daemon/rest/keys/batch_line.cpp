@@ -31,12 +31,13 @@ enum Name : quint8 {
     Min,
     Max,
     Patch,
-    ExpiresAt
+    ExpiresAt,
+    JsonB64
 };
-constexpr std::array<QByteArrayView, 15> kNames{
-    "op",           "key", "key_b64",  "value",         "value_b64",
-    "content_type", "ttl", "if_match", "if_none_match", "at_least",
-    "amount",       "min", "max",      "patch",         "expires_at"};
+constexpr std::array<QByteArrayView, 16> kNames{
+    "op",  "key",      "key_b64",       "value",    "value_b64", "content_type",
+    "ttl", "if_match", "if_none_match", "at_least", "amount",    "min",
+    "max", "patch",    "expires_at",    "json_b64"};
 
 /// Source text of each member; null if it is missing.
 using Members = std::array<QByteArrayView, kNames.size()>;
@@ -103,7 +104,7 @@ bool LineReader::takeMembers(QByteArrayView text)
         return true;
     refuse(400, "bad_line",
            "The member " + unknown +
-               " is not one of op, key, key_b64, value, value_b64, content_type, "
+               " is not one of op, key, key_b64, value, value_b64, json_b64, content_type, "
                "ttl, expires_at, if_match, if_none_match, at_least, amount, min, max, patch.");
     takeKey();
     return false;
@@ -141,11 +142,12 @@ bool LineReader::takeKey()
 
 bool LineReader::takeOp()
 {
-    static constexpr std::array<QByteArrayView, 5> ops{"\"put\"", "\"get\"", "\"delete\"",
-                                                       "\"add\"", "\"merge\""};
+    static constexpr std::array<QByteArrayView, 6> ops{"\"put\"", "\"get\"",   "\"delete\"",
+                                                       "\"add\"", "\"merge\"", "\"check\""};
     const auto op = std::ranges::find(ops, m_members[Op]);
     if (op == ops.end())
-        return refuse(400, "bad_line", "The member 'op' must be put, get, delete, add or merge.");
+        return refuse(400, "bad_line",
+                      "The member 'op' must be put, get, delete, add, merge or check.");
     m_line.op = static_cast<BatchLine::Op>(op - ops.begin());
     return true;
 }
@@ -154,6 +156,8 @@ bool LineReader::takeConditions()
 {
     if (m_line.op == BatchLine::Op::Get && (has(IfMatch) || has(IfNoneMatch)))
         return refuse(400, "bad_line", "A get has no condition here.");
+    if (m_line.op == BatchLine::Op::Check && !has(IfMatch) && !has(IfNoneMatch))
+        return refuse(400, "bad_line", "A check needs 'if_match' or 'if_none_match'.");
     return takeCondition(IfMatch, m_line.condition.ifMatch) &&
            takeCondition(IfNoneMatch, m_line.condition.ifNoneMatch);
 }
@@ -201,7 +205,7 @@ bool LineReader::takeRest()
                refuse(400, "bad_line",
                       "Only " + QByteArray(who) + " has '" + kNames[*name].toByteArray() + "'.");
     };
-    if (!allows(isPut, "a put", {Value, ValueB64, ContentType, ExpiresAt}) ||
+    if (!allows(isPut, "a put", {Value, ValueB64, JsonB64, ContentType, ExpiresAt}) ||
         !allows(isAdd, "an add", {Amount, Min, Max}) || !allows(isMerge, "a merge", {Patch}) ||
         !allows(isPut || isAdd || isMerge, "a put, an add or a merge", {Ttl}))
         return false;
@@ -214,12 +218,16 @@ bool LineReader::takeRest()
 
 bool LineReader::takeValue()
 {
-    if (has(Value) == has(ValueB64))
-        return refuse(400, "bad_line", "A put needs either 'value' or 'value_b64'.");
+    if (int{has(Value)} + int{has(ValueB64)} + int{has(JsonB64)} != 1)
+        return refuse(400, "bad_line", "A put needs either 'value' or 'value_b64' or 'json_b64'.");
+    if (!has(ValueB64) && has(ContentType))
+        return refuse(400, "bad_line", "'content_type' goes with 'value_b64' only.");
     if (has(Value)) {
-        if (has(ContentType))
-            return refuse(400, "bad_line", "'content_type' goes with 'value_b64' only.");
         m_line.value = m_members[Value].toByteArray();
+    } else if (has(JsonB64)) {
+        m_line.value = string(JsonB64, true).value_or(QByteArray()).trimmed();
+        if (text::findJsonFault(m_line.value))
+            return refuse(400, "bad_json", "'json_b64' must be one JSON value in base64.");
     } else {
         auto bytes = string(ValueB64, true);
         auto type = has(ContentType) ? string(ContentType, false) : QByteArray(http::kBytesType);
@@ -260,6 +268,10 @@ bool LineReader::takeTtl()
     }
     if (!has(Ttl))
         return true;
+    m_line.keepsExpiry =
+        m_line.op == BatchLine::Op::Put && m_members[Ttl] == QByteArrayView("\"keep\"");
+    if (m_line.keepsExpiry)
+        return has(IfMatch) || refuse(400, "bad_ttl", "The ttl \"keep\" needs 'if_match'.");
     const auto ttlMs = ttlMsFrom(m_members[Ttl]);
     if (!ttlMs)
         return refuse(400, "bad_ttl", ttlMs.error().message);

@@ -14,7 +14,7 @@ namespace dynakv::rest {
 /// One checked line of `POST /v1/batch`: an operation, or the reason why it is refused.
 struct BatchLine
 {
-    enum class Op : quint8 { Put, Get, Delete, Add, Merge };
+    enum class Op : quint8 { Put, Get, Delete, Add, Merge, Check };
 
     Op op = Op::Get;
     QByteArray key = {};   ///< 1 to 1024 bytes. Empty if a refused line has no valid key.
@@ -31,6 +31,7 @@ struct BatchLine
         return op == Op::Add || op == Op::Merge || !condition.isEmpty();
     }
     qint64 expiresAtMs = 0; ///< The expiry of a put without a time to live, in Unix ms. 0: never.
+    bool keepsExpiry = false;
 };
 
 /// Parses one line, without its line end. A member that is unknown or does not belong to the

@@ -237,7 +237,8 @@ HandlerResult getKey(const HttpRequest &request, const Query &query, const ApiCo
         read->request.concern == core::ReadConcern{}) {
         auto record = context.table.find(*key);
         const auto &atLeast = read->request.atLeast;
-        if (!atLeast || (record && record->version >= *atLeast))
+        if (record ? !core::isLocked(*record) && (!atLeast || record->version >= *atLeast)
+                   : !atLeast)
             return readResponse(request, read->view, {.record = std::move(record)}, *cluster,
                                 context.wallMs());
     }

@@ -182,6 +182,23 @@ HttpResponse listedResponse(const ListRequest &request, const core::ListedPage &
                         eventId, search.searched());
 }
 
+/// Lists \a list from this node's table.
+HttpResponse listAlone(const ListRequest &request, table::ListQuery list, const EventId &eventId,
+                       const ApiContext &context)
+{
+    const ReadLive readLive = [&context, wallMs = context.wallMs()](const QByteArray &key) {
+        auto record = context.table.find(key);
+        return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
+    };
+    const ReadLive shownValues = request.hasValues ? readLive : ReadLive();
+    if (!request.isSearch())
+        return pageResponse(request, context.table.list(list), shownValues, eventId);
+    KeySearch search(request.search, request.valueSearch, request.kind, request.list.limit);
+    while (search.add(context.table.list(list), readLive))
+        list.after = search.found().lastRow;
+    return pageResponse(request, search.found(), shownValues, eventId, search.searched());
+}
+
 /// Lists \a list from a majority of each partition.
 HandlerResult listFromMajority(const ListRequest &request, const table::ListQuery &list,
                                const EventId &eventId, const ApiContext &context)
@@ -326,35 +343,34 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
     }
     if (list.hasDead)
         return listFromMajority(*parameters, list, eventId, context);
-    if (!view->listsAlone(context.coordinator.monoMs())) {
-        return Pending<core::ListingRequest>{
-            {list, parameters->hasValues || parameters->looksAtValues(),
-             base::limits::kRequestTimeoutMsDefault, parameters->mayBePartial},
-            [parameters = *parameters, hasAllKeys, eventId,
-             &context](const core::ListingOutcome &outcome) {
-                if (!outcome.page)
-                    return notListedResponse(outcome, *context.coordinator.clusterView());
-                // If this node has all keys, the id is that of the one member that has listed. A
-                // watch on this node starts with a `reset` then.
-                const EventId theirs = {outcome.page->boot, outcome.page->seq};
-                ListRequest listed = parameters;
-                listed.isStale = outcome.isStale;
-                listed.unread = outcome.unread;
-                return listedResponse(listed, *outcome.page, hasAllKeys ? theirs : eventId);
-            }};
+    if (!request.snapshot.isEmpty() && request.snapshot != "true")
+        return problemResponse(400, "bad_parameter", "DynaKV-Snapshot can only be true.");
+    const bool isSnapshot = !request.snapshot.isEmpty() && !list.after;
+    const auto listsAlone = [&] { return view->listsAlone(context.coordinator.monoMs()); };
+    // A transaction that shows in the page has had a lock here, before the walk or during it.
+    const quint64 lockChanges = context.table.lockChanges();
+    if (listsAlone() && (!isSnapshot || context.table.lockedKeys(list).empty())) {
+        HttpResponse page = listAlone(*parameters, list, eventId, context);
+        if (!isSnapshot || (context.table.lockChanges() == lockChanges && listsAlone()))
+            return page;
     }
-    const ReadLive readLive = [&context, wallMs = context.wallMs()](const QByteArray &key) {
-        auto record = context.table.find(key);
-        return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
-    };
-    const ReadLive shownValues = parameters->hasValues ? readLive : ReadLive();
-    if (!parameters->isSearch())
-        return pageResponse(*parameters, context.table.list(list), shownValues, eventId);
-    KeySearch search(parameters->search, parameters->valueSearch, parameters->kind,
-                     parameters->list.limit);
-    while (search.add(context.table.list(list), readLive))
-        list.after = search.found().lastRow;
-    return pageResponse(*parameters, search.found(), shownValues, eventId, search.searched());
+    using Locks = core::ListingRequest::Locks;
+    return Pending<core::ListingRequest>{
+        {list, parameters->hasValues || parameters->looksAtValues(),
+         base::limits::kRequestTimeoutMsDefault, parameters->mayBePartial,
+         isSnapshot ? Locks::Snapshot : Locks::Ignore},
+        [parameters = *parameters, hasAllKeys, eventId,
+         &context](const core::ListingOutcome &outcome) {
+            if (!outcome.page)
+                return notListedResponse(outcome, *context.coordinator.clusterView());
+            // If this node has all keys, the id is that of the one member that has listed. A
+            // watch on this node starts with a `reset` then.
+            const EventId theirs = {outcome.page->boot, outcome.page->seq};
+            ListRequest listed = parameters;
+            listed.isStale = outcome.isStale;
+            listed.unread = outcome.unread;
+            return listedResponse(listed, *outcome.page, hasAllKeys ? theirs : eventId);
+        }};
 }
 
 HandlerResult getWatch(const HttpRequest &request, const Query &query, const ApiContext &context)
@@ -440,10 +456,12 @@ HandlerResult deleteKeys(const HttpRequest &request, const Query &query, const A
     };
     const table::ListQuery list{
         .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
-    if (view->listsAlone(context.coordinator.monoMs()))
+    // The new keys of a transaction that is under way are not listed yet.
+    if (view->listsAlone(context.coordinator.monoMs()) && context.table.lockedKeys(list).empty())
         return then(context.table.list(list), false);
     return Pending<core::ListingRequest>{
-        {list, false, options.timeoutMs}, [&context, then](const core::ListingOutcome &outcome) {
+        {list, false, options.timeoutMs, false, core::ListingRequest::Locks::Wait},
+        [&context, then](const core::ListingOutcome &outcome) {
             return outcome.page ? then(outcome.page->listing, outcome.isStale)
                                 : notListedResponse(outcome, *context.coordinator.clusterView());
         }};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/watch/watch_event.h"
 
+#include "daemon/core/data/lock.h"
 #include "daemon/core/data/version.h"
 #include "daemon/rest/keys/key_response.h"
 #include "daemon/table/watch_demand.h"
@@ -94,6 +95,8 @@ void appendChange(QByteArray &text, EventId id, const table::KeyChange &change,
     json.timestamp("updated_at", core::updatedAtMsOf(change));
     if (change.kind == table::ChangeKind::Put)
         json.integer("size", change.valueBytes);
+    if (change.kind != table::ChangeKind::Expire && core::isOfTransaction(change.version))
+        json.flag("transaction", true);
     if (record)
         writeValue(json, *record);
     appendData(text, json.endObject().take());

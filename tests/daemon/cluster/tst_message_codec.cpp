@@ -207,15 +207,17 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
     reply.page.listing.totalEstimate = 4;
     reply.page.boot = 9;
     reply.page.seq = 2;
+    reply.page.locked = {"k"};
     QCOMPARE(encodeMessage(reply).toHex(),
-             "0000004e1f00a9010702f503"
+             "000000521f00aa010702f503"
              "5829"
              "000000000000001100000000000000a100000000000000050000000000000000"
              "00000006"
              "0003702f62"
              "044f"
              "0000000000000003010004702f632f"
-             "05f40604070908020940");
+             "05f40604070908020940"
+             "0a81416b");
 }
 
 void TestMessageCodec::truncatedMessageIsRefused()

@@ -45,7 +45,8 @@ struct Bench : testing::ContextBench
 {
     void list(int timeoutMs = 1000, std::deque<LinkId> links = {2, 3, 4}, bool hasValues = false)
     {
-        reader.list({7, {groupedQuery(), hasValues, timeoutMs}}, std::move(links), {{5000}, out});
+        reader.list({{groupedQuery(), hasValues, timeoutMs}, answerTo<ListingRequest>(7)},
+                    std::move(links), {{5000}, out});
     }
     /// Returns the requests to the members and their links, in order.
     [[nodiscard]] auto asked() const { return testing::messagesIn<ListRequest>(out); }
@@ -164,7 +165,7 @@ void TestListingReader::requestsAboveLimitWait()
     Bench bench;
     const auto isQuestion = [](const Effect &each) { return std::holds_alternative<Send>(each); };
     for (std::size_t i = 0; i <= ListingReader::kListingsMax; ++i)
-        bench.reader.list({100 + i, {}}, {2}, {{5000}, bench.out});
+        bench.reader.list({{}, answerTo<ListingRequest>(100 + i)}, {2}, {{5000}, bench.out});
     QCOMPARE(std::ranges::count_if(bench.out, isQuestion), ListingReader::kListingsMax);
     QCOMPARE(bench.out.size(), ListingReader::kListingsMax);
 
@@ -176,7 +177,7 @@ void TestListingReader::requestsAboveLimitWait()
     bench.out.clear();
     ListingRequest hurried;
     hurried.timeoutMs = 10;
-    bench.reader.list({99, hurried}, {2}, {{5001}, bench.out});
+    bench.reader.list({hurried, answerTo<ListingRequest>(99)}, {2}, {{5001}, bench.out});
     QVERIFY(bench.out.empty());
     bench.reader.expire({{5007}, bench.out});
     QCOMPARE(bench.out.size(), 1);

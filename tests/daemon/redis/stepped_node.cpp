@@ -2,6 +2,7 @@
 #include "tests/daemon/redis/stepped_node.h"
 
 #include "daemon/core/replication/updates/update_round.h"
+#include "tests/support/local_transaction.h"
 
 #include <QDeadlineTimer>
 
@@ -69,6 +70,14 @@ void SteppedNode::begin(AnyCall call)
         for (const core::WriteRequest &each : group->request.writes)
             outcomes.push_back(apply(each));
         group->done(outcomes);
+    } else if (const auto *all = std::get_if<Call<core::TransactionRequest>>(&call)) {
+        ++transactions;
+        if (!takesTransactions)
+            return all->done({{.status = core::WriteOutcome::Status::Rejected}, {}, true});
+        all->done(m_isStale ? core::refusalOf(all->request, "no majority")
+                  : isFull && !all->request.reads
+                      ? core::TransactionOutcome{{.status = core::WriteOutcome::Status::NoSpace}}
+                      : testing::transactOn(table, all->request, ++m_clock, wallMs));
     } else if (const auto *read = std::get_if<Call<core::ReadRequest>>(&call)) {
         read->done({.record = table.find(read->request.key), .isStale = m_isStale});
     } else {

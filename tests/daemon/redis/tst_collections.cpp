@@ -68,6 +68,7 @@ private Q_SLOTS:
     void renameKeepsAKeyThatChangesMeanwhile()
     {
         SteppedNode node;
+        node.takesTransactions = false;
         SteppedClient client(node);
         SteppedClient other(node);
         client.send("hset old f 1\nexpire old 60\n");
@@ -84,6 +85,7 @@ private Q_SLOTS:
     void renameSaysIfBothKeysMayExist()
     {
         SteppedNode node;
+        node.takesTransactions = false;
         SteppedClient client(node);
         client.send("set old 1\n");
         node.hold();
@@ -161,9 +163,10 @@ private Q_SLOTS:
         QCOMPARE(client.send("get once\n"), "$1\r\n1\r\n");
     }
 
-    void transactionOverSeveralKeysNeedsTheOption()
+    void transactionBeyondTheLimitsNeedsTheOption()
     {
         SteppedNode node;
+        node.takesTransactions = false;
         SteppedClient client(node);
         const QByteArray queued =
             "multi\nmset a 1 b 2\nincr b\nping\nsadd c x\nmget a b c\ndel a c d\n";
@@ -174,7 +177,7 @@ private Q_SLOTS:
         QCOMPARE(client.send("exec\n"),
                  "*6\r\n+OK\r\n:3\r\n+PONG\r\n:1\r\n*3\r\n$1\r\n1\r\n$1\r\n3\r\n$-1\r\n:2\r\n");
         client.send("watch a\nmulti\nset a 1\nset b 1\n");
-        QVERIFY(client.send("exec\n").startsWith("-CROSSSLOT"));
+        QVERIFY(client.send("exec\n").startsWith("-ERR"));
 
         node.hold();
         client.send("multi\nincr a\nget b\nexec\n");
@@ -193,10 +196,9 @@ private Q_SLOTS:
                                       "2", "a", "5"})),
                  ":5\r\n");
         QVERIFY(
-            client
-                .send(command({"eval", "redis.call('del', KEYS[1]) redis.pcall('set', KEYS[2], 1)",
-                               "2", "a", "b"}))
-                .startsWith("-CROSSSLOT"));
+            client.send(command({"eval", "return redis.call('set', KEYS[2], 1)", "2", "a", "b"}))
+                .startsWith("-NOPERM"));
+        QVERIFY(!node.table.find("redis/0/b"));
         QCOMPARE(client.send("hget a f\n"), "$1\r\n5\r\n");
     }
 

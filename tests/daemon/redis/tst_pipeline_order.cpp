@@ -90,6 +90,7 @@ void TestPipelineOrder::restOfABulkLoadDoesNotWait()
 void TestPipelineOrder::keysOfASplitTransactionChangeInTheirOrder()
 {
     SteppedNode node;
+    node.takesTransactions = false;
     node.context.allowsMultiKeyTransactions = true;
     SteppedClient client(node);
     node.hold();

@@ -129,10 +129,14 @@ void TestPublishing::transactionTellsTheReceivers()
                 .endsWith("*3 :1 :7 :0"));
     QVERIFY(repliesTo(f.publisher, "multi\npublish news b\nexec").endsWith("*1 :1"));
     repliesTo(f.publisher, "watch k\nincr k\nmulti\npublish news aborted\nexec");
+    QVERIFY(repliesTo(f.publisher, "multi\nincrby v 5\nincrby w 6\npublish news c\nexec")
+                .endsWith("*3 :5 :6 :1"));
     f.here.context.allowsMultiKeyTransactions = true;
+    f.here.takesTransactions = false;
     QVERIFY(repliesTo(f.publisher, "multi\nincrby x 5\nincrby y 6\npublish news c\nexec")
                 .endsWith("*3 :5 :6 :1"));
-    QCOMPARE(repliesTo(f.remote, ""), "*3 message news a *3 message news b *3 message news c");
+    QCOMPARE(repliesTo(f.remote, ""),
+             "*3 message news a *3 message news b *3 message news c *3 message news c");
 }
 
 void TestPublishing::messagesComeBeforeTheReplyToUnsubscribe()

@@ -40,7 +40,7 @@ private Q_SLOTS:
     void slowPatternLetsOthersRun();
     void execFailsIfAReadMissedWhatWatchSaw();
     void largeValuesAreReadAFewAtATime();
-    void transactionOverSeveralKeysChangesNothing();
+    void transactionBeyondTheLimitsChangesNothing();
     void flushDeletesOnlyDatabases();
     void scanReturnsEachKeyOnceThroughAnyConnection();
     void tokenLimitsEachWayToAKey();
@@ -111,6 +111,7 @@ void TestRedisSession::commandsThatDoNotFitIntoAnUpdateRunOnce()
 void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
 {
     SteppedNode node;
+    node.takesTransactions = false;
     SteppedClient client(node);
     node.hold();
     const auto replyAfter = [&](Status status) {
@@ -153,12 +154,14 @@ void TestRedisSession::stopCompletesACommandWithSeveralKeys()
     SteppedClient client(node);
     client.send("set a 1\nset b 1\n");
     node.hold();
-    client.send("incr b\n");
+    node.takesTransactions = false;
     client.send("del a b\n");
+    client.send("del a b\n"); // This one has not begun.
     client.session.stop();
     node.hold(false);
     node.finish();
-    QCOMPARE(client.settle(), ":2\r\n:2\r\n");
+    node.finish();
+    QCOMPARE(client.settle(), ":2\r\n" + redis::errorReply(redis::kStopping));
 }
 
 void TestRedisSession::staleReadsAreErrors()
@@ -253,6 +256,7 @@ void TestRedisSession::watchSeesEachChange()
     for (const char *change : {"set a 1\n", "set a 1\n", "expire a 9\n", "expire a 9\n",
                                "persist a\nexpire a 9\n", "del a\n"}) {
         client.send("watch a\nmulti\nset a 2\n");
+        ++node.wallMs; // The same expiry again would be no change.
         other.send(change);
         QCOMPARE(client.send("exec\n"), "*-1\r\n");
     }
@@ -265,13 +269,13 @@ void TestRedisSession::watchSeesExpireInTheRoundOfExec()
     const core::UpdateFunctions functions{{redis::kUpdateFunction, redis::runAsUpdate}};
     const core::Record watched{
         .key = "redis/0/a", .version = {1, 7}, .expiresAtMs = 9000, .value = "1"};
-    const core::WriteRequest sameExpiry =
-        redis::toUpdate({watched.key, "expireat a 9\n", false, 100});
+    const core::WriteRequest newExpiry =
+        redis::toUpdate({watched.key, "expireat a 10\n", false, 100});
     const core::WriteRequest exec = redis::toUpdate(
         {watched.key, "del a\n", false, 100, true, redis::KeyContext::stateOf(&watched)});
     core::UpdateRound round(watched, {2, 7}, 3, 1000);
     QVERIFY(round.run(exec, functions).next);
-    round.apply(round.run(sameExpiry, functions).next.value());
+    round.apply(round.run(newExpiry, functions).next.value());
     QVERIFY(round.run(exec, functions).outcome.reply.endsWith("*-1\r\n"));
 }
 
@@ -395,15 +399,16 @@ void TestRedisSession::largeValuesAreReadAFewAtATime()
     QVERIFY(client.settle().size() > 2'000'000);
 }
 
-void TestRedisSession::transactionOverSeveralKeysChangesNothing()
+void TestRedisSession::transactionBeyondTheLimitsChangesNothing()
 {
     SteppedNode node;
+    node.takesTransactions = false;
     SteppedClient client(node);
     for (const char *begin :
          {"multi\nset a 1\nset b 1\n", "watch b\nmulti\nset a 1\n", "watch a b\nmulti\nset a 1\n",
           "multi\nmset a 1 b 1\n", "multi\nset a 1\neval \"redis.pcall('set','b',1)\" 0\n"}) {
         client.send(begin);
-        QVERIFY2(client.send("exec\n").startsWith("-CROSSSLOT"), begin);
+        QVERIFY2(client.send("exec\n").startsWith("-ERR"), begin);
     }
     QCOMPARE(client.send("dbsize\n"), ":0\r\n");
 }
@@ -494,7 +499,10 @@ void TestRedisSession::malformedUpdateOfAPeerChangesNothing()
          {"set a\n", "set b 1\n", "flushdb\n", "*1\r\n$", "\n", "eval a\n"}) {
         core::WriteRequest write = good;
         write.value = commands;
-        QCOMPARE(redis::runAsUpdate(write, nullptr, 1).kind, core::Change::Kind::None);
+        // For another key, it is rejected and names that key.
+        QCOMPARE(redis::runAsUpdate(write, nullptr, 1).kind, write.value == "set b 1\n"
+                                                                 ? core::Change::Kind::Rejected
+                                                                 : core::Change::Kind::None);
     }
     QCOMPARE(redis::runAsUpdate({.key = "a"}, nullptr, 1).kind, core::Change::Kind::None);
 }

@@ -58,7 +58,7 @@ private Q_SLOTS:
             {"hunter2\nclient hunter2\nget\nset a x\nincr a\nhget a f\nexec", ""},
             {script("return redis.error_reply('ERR mine')"), ""},
             {"XADD s * a 1\njson.get a\nclient list", "CLIENT LIST=1 JSON.*=1 XADD=1"},
-            {"msetnx a 1 b 2\nsort a store b\nmulti\nget a\nget b\nexec", "several_keys=3"},
+            {"msetnx a 1 b 2\nsort a store b\nmulti\nget a\nget b\nexec", "several_keys=1"},
             {"set a " + large + "\nrpush a " + large, "value_size=2"},
             {"get " + QByteArray(1100, 'k'), "key_size=1"},
             {"set a 1 exat 253402300801", "other=1"},
@@ -71,7 +71,7 @@ private Q_SLOTS:
             {"multi\n" + hiding + '\n' + script("redis.call('xadd')") + "\nexec", "XADD=3"},
             {script("redis.pcall('keys', '*')"), "not_in_script=1"},
             {script("redis.pcall('setrange', KEYS[1], 500, 'x')"), "value_size=1"},
-            {script("redis.pcall('get', 'b')"), "several_keys=1"},
+            {script("for i=1,300 do redis.pcall('get', i) end"), "transaction_limit=1"},
             // This script runs twice, because it needs the highest effort.
             {script("redis.pcall('xadd') while true do end"), "XADD=1 script_limit=1"}};
         for (int row = 0; const auto &[input, counted] : rows)
@@ -91,7 +91,6 @@ private Q_SLOTS:
     void refusalOfTheClusterCounts()
     {
         SteppedNode node;
-        node.context.allowsMultiKeyTransactions = true;
         SteppedClient client(node);
         QCOMPARE(countedFor(client, "multi\nget a\nsetrange b 9999999 x\nexec"), "value_size=1");
         node.isFull = true;

@@ -238,7 +238,7 @@ void TestScripts::readOnlyScriptNeedsOnlyTheRightToRead()
                 .startsWith("-ERR Can not execute"));
     QVERIFY(client.send(commandOf({"eval_ro", get, "1", "b"})).startsWith("-NOPERM"));
     QVERIFY(client.send(commandOf({"eval_ro", "return redis.call('get', 'b')", "1", "a"}))
-                .startsWith("-CROSSSLOT"));
+                .startsWith("-NOPERM"));
     QVERIFY(client.send(commandOf({"eval", get, "1", "a"})).startsWith("-NOPERM"));
     // Such a token stores no script.
     QVERIFY(

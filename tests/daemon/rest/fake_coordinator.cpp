@@ -3,6 +3,7 @@
 
 #include "daemon/core/replication/updates/update_round.h"
 #include "daemon/updates/functions.h"
+#include "tests/support/local_transaction.h"
 
 #include <utility>
 
@@ -68,6 +69,15 @@ std::vector<core::ReplicaView> FakeCoordinator::answerTo(const core::ReplicaQues
 {
     const std::lock_guard lock(m_mutex);
     return m_replicas;
+}
+
+core::TransactionOutcome FakeCoordinator::answerTo(const core::TransactionRequest &request)
+{
+    const std::lock_guard lock(m_mutex);
+    ++m_submitted;
+    const core::Version now{++m_clock};
+    return m_fixed ? core::TransactionOutcome{*m_fixed}
+                   : testing::transactOn(*m_table, request, now.clock, now.clockMs());
 }
 
 core::ReadOutcome FakeCoordinator::answerTo(const core::ReadRequest &request)

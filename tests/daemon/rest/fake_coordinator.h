@@ -74,6 +74,7 @@ private:
     core::ReadGroup::Outcome answerTo(const core::ReadGroup &group);
     core::ListingOutcome answerTo(const core::ListingRequest &request);
     std::vector<core::ReplicaView> answerTo(const core::ReplicaQuestion &question);
+    core::TransactionOutcome answerTo(const core::TransactionRequest &request);
     bool answerTo(const core::WaitForWrites &wait);
     core::OperatorOutcome answerTo(const core::OperatorRequest &request);
 

@@ -73,6 +73,13 @@ private:
                 reads->request, [&](const auto &outcomes) { next = reads->toResponse(outcomes); });
             answer = next;
         }
+        if (const auto *all = std::get_if<Pending<core::TransactionRequest>>(&answer)) {
+            m_asked = all->request.reads;
+            HttpResponse response;
+            m_api->coordinator.submit(
+                all->request, [&](const auto &outcome) { response = all->toResponse(outcome); });
+            return response;
+        }
         const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer);
         if (!group)
             return std::get<HttpResponse>(answer);
@@ -110,11 +117,132 @@ private Q_SLOTS:
     void waitingBatchesShareLimitedMemory();
     void limitsAnswerToLongKeys();
     void returnsOutcomeOfEachWrite();
+    void transactionRunsItsLinesInOrder();
+    void transactionNamesTheLineThatFails_data();
+    void transactionNamesTheLineThatFails();
+    void transactionNamesItsLimits();
+    void lockedKeyIsNotReadFromTheTable();
 };
 
 void TestBatch::init()
 {
     m_api = std::make_unique<test::ApiFixture>(kNowMs, kValueBytesMax);
+}
+
+void TestBatch::transactionRunsItsLinesInOrder()
+{
+    m_api->table.apply(core::Record{"a", core::RecordKind::Value, {1, 7}, 2 * kNowMs, {}, {}, "5"});
+    store("doc", R"({"x":1})");
+    const QByteArray old = core::Version{1, 7}.toString();
+    const HttpResponse response = post(R"({"op":"check","key":"doc","if_match":")" + old + R"("}
+{"op":"get","key":"a"}
+{"op":"put","key":"a","json_b64":"WwoxXQ==","ttl":"keep","if_match":"*"}
+{"op":"add","key":"n","amount":2}
+{"op":"add","key":"n","amount":3}
+{"op":"merge","key":"doc","patch":{"y":2}}
+{"op":"get","key":"doc"}
+{"op":"delete","key":"n"}
+{"op":"check","key":"n","if_none_match":"*"}
+{"op":"get","key":"n"})",
+                                       "atomic=true");
+    QCOMPARE(statusesOf(response), (QList<int>{200, 200, 200, 200, 200, 200, 200, 200, 200, 404}));
+    const QList<QJsonObject> lines = linesOf(response);
+    const core::Record written = m_api->table.find("a").value();
+    QCOMPARE(written.value, "[\n1]");
+    QCOMPARE(written.expiresAtMs, 2 * kNowMs);
+    QCOMPARE(lines[0][u"version"].toString().toUtf8(), old);
+    QCOMPARE(lines[1][u"value"].toInt(), 5);
+    QCOMPARE(lines[4][u"value"].toInt(), 5);
+    QCOMPARE(lines[6][u"value"].toObject().size(), 2);
+    QCOMPARE(lines[6][u"version"].toString().toUtf8(), tagOf(written).toString());
+    QVERIFY(!lines[8].contains(u"version") && !m_asked);
+    // Without a change, it takes no locks.
+    QCOMPARE(statusesOf(post(R"({"op":"check","key":"a","if_match":"*"})", "atomic=true&r=quorum")),
+             QList<int>{200});
+    QVERIFY(m_asked == core::ReadConcern{core::ReadConcern::Kind::Quorum});
+    QCOMPARE(statusesOf(post(R"({"op":"check","key":"a","if_match":"*"})")), QList<int>{400});
+}
+
+void TestBatch::transactionNamesTheLineThatFails_data()
+{
+    QTest::addColumn<QByteArray>("line");
+    QTest::addColumn<int>("status");
+    const auto row = [](const char *line, int status) {
+        QTest::newRow(line) << QByteArray(line) << status;
+    };
+    row(R"({"op":"check","key":"k","if_none_match":"*"})", 412);
+    row(R"({"op":"put","key":"new","value":2,"if_none_match":"*"})", 412);
+    row(R"({"op":"add","key":"k","amount":1})", 409);
+    row(R"({"op":"merge","key":"none","patch":{}})", 404);
+    row(R"({"op":"check","key":"k"})", 400);
+    row(R"({"op":"put","key":"k","json_b64":"WzEs"})", 400);
+    row(R"({"op":"put","key":"k","value":1,"ttl":"keep"})", 400);
+    row(R"({"op":"get","key":"k","at_least":"0000000000000001-0000000000000007"})", 400);
+    row("{", 400);
+}
+
+void TestBatch::transactionNamesTheLineThatFails()
+{
+    QFETCH(QByteArray, line);
+    QFETCH(int, status);
+    store("k", "true");
+    const HttpResponse response = post(R"({"op":"put","key":"new","value":1})"
+                                       "\n" +
+                                           line +
+                                           "\n"
+                                           R"({"op":"delete","key":"k"})",
+                                       "atomic=true");
+    QCOMPARE(response.status, status);
+    QCOMPARE(linesOf(response).value(0)[u"line"].toInt(), 2);
+    QCOMPARE(m_api->table.recordCount(), 1);
+    QCOMPARE(m_api->table.find("k")->value, "true");
+}
+
+void TestBatch::transactionNamesItsLimits()
+{
+    const auto puts = [this](int keys, qsizetype bytes) {
+        QByteArray body;
+        for (int i = 0; i < keys; ++i)
+            body += R"({"op":"put","key":"k)" + QByteArray::number(i) + R"(","value":)" +
+                    ('"' + QByteArray(bytes - 2, 'v') + '"') + "}\n";
+        return post(body, "atomic=true");
+    };
+    QVERIFY(puts(257, 2).body.contains("at most 256 keys"));
+    QVERIFY(puts(256, 4097).body.contains("at most 1 MiB"));
+    QCOMPARE(m_api->table.recordCount(), 0);
+    QCOMPARE(puts(256, 4096).status, 200);
+    QCOMPARE(puts(0, 0).status, 200);
+    const QByteArray get = R"({"op":"get","key":"k0"})"
+                           "\n";
+    QVERIFY(post(get.repeated(513) + R"({"op":"delete","key":"k0"})", "atomic=true")
+                .body.contains("at most 2 MiB"));
+    QCOMPARE(statusesOf(post(get.repeated(512), "atomic=true")), QList<int>(512, 200));
+    m_api->coordinator.setMembers(
+        {{.id = 99, .address = "old:6660", .knownLevel = core::kFirstLevel}});
+    QVERIFY(puts(2, 2).body.contains("upgrade old:6660"));
+}
+
+void TestBatch::lockedKeyIsNotReadFromTheTable()
+{
+    core::Record locked{"k", core::RecordKind::Value, {1, 7}, 0, {}, {}, "1"};
+    core::setLock(locked, core::Attempt{7});
+    m_api->table.apply(locked);
+    post(R"({"op":"get","key":"other"})");
+    QVERIFY(!m_asked);
+    post(R"({"op":"get","key":"k"})");
+    QVERIFY(m_asked);
+    const auto asksNode = [this](const QByteArray &path, const QByteArray &query,
+                                 const QByteArray &snapshot) {
+        HttpRequest request;
+        request.rights = security::unlimitedRights();
+        request.path = path;
+        request.query = query;
+        request.snapshot = snapshot;
+        return !std::holds_alternative<HttpResponse>(route(request, m_api->context));
+    };
+    QVERIFY(asksNode("/key/k", {}, {}) && !asksNode("/key/other", {}, {}));
+    QVERIFY(asksNode("/v1/keys", "prefix=k", "true"));
+    QVERIFY(!asksNode("/v1/keys", "prefix=k", {}) && !asksNode("/v1/keys", "prefix=o", "true"));
 }
 
 void TestBatch::waitingBatchesShareLimitedMemory()

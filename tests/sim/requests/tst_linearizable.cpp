@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/support/faulty_run.h"
 #include "tests/sim/support/real_wire.h"
-#include "tests/sim/support/sim_questions.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>
@@ -101,11 +101,12 @@ using Counts = std::map<QByteArray, int>;
 
 /// Runs one seed: clients send all kinds of strong requests for a few keys, and plain writes for
 /// one of them.
-class Run
+class Run : FaultyRun
 {
 public:
     Run(quint64 seed, bool hasFaults, bool hasMoves, Counts &counts)
-        : m_cluster(seed)
+        : FaultyRun(m_cluster)
+        , m_cluster(seed)
         , m_hasFaults(hasFaults)
         , m_hasMoves(hasMoves)
         , m_hasFullDisks(hasMoves && seed % 3 == 0)
@@ -197,24 +198,6 @@ private:
         History history = {};
         std::map<Value, Version> tags = {}; ///< As clients have seen them.
     };
-
-    int random(int bound) { return m_cluster.randomBelow(bound); }
-    int oneOf(const QList<int> &numbers)
-    {
-        return numbers[random(static_cast<int>(numbers.size()))];
-    }
-
-    void disturbMessages()
-    {
-        m_cluster.setDelay([this, lost = oneOf({0, 0, 10, 40}), late = oneOf({2, 20, 50})](
-                               int, int, const Message &message) -> std::optional<int> {
-            const bool isPush = std::holds_alternative<Push>(message);
-            if (isPush && random(100) < lost)
-                return std::nullopt;
-            return (isPush || laneOf(message) == Lane::Query) && random(100) < late ? random(80)
-                                                                                    : 0;
-        });
-    }
 
     void begin(Key &key, Client &client, int node, bool isReading)
     {
@@ -380,43 +363,6 @@ private:
                       each.endedMs, each.finds.value_or(-1), each.writes.value_or(-1), each.adds);
             }
         }
-    }
-
-    void injectFault()
-    {
-        const int node = random(m_cluster.count());
-        const int other = random(m_cluster.count());
-        const int fault = random(10);
-        if (fault < 2 && m_cluster.isRunning(node)) {
-            m_cluster.crash(node);
-            if (fault == 0)
-                m_cluster.start(node);
-        } else if (fault == 2) {
-            m_cluster.setPaused(node, true);
-        } else if (fault == 3) {
-            isolate(m_cluster, node);
-        } else if (fault == 4 && node != other) {
-            m_cluster.setCut(node, other, true);
-        } else if (fault == 5 && node != other) {
-            m_cluster.resetLinks(node, other);
-        } else {
-            heal();
-        }
-    }
-
-    void beginMoves()
-    {
-        const int node = random(m_cluster.count());
-        if (m_cluster.count() < 8 && random(4) == 0)
-            m_cluster.start(m_cluster.addNode({node}));
-        else if (m_cluster.isRunning(node))
-            m_cluster.beginOperation(node, settingCopies(oneOf({2, 3, 3, 4, 5})));
-    }
-
-    void heal()
-    {
-        m_cluster.healAll();
-        m_cluster.startAll();
     }
 
     SimCluster m_cluster;

@@ -279,11 +279,19 @@ size_t SimCluster::write(int node, const core::WriteRequest &request)
     return index;
 }
 
+size_t SimCluster::writeGroup(int node, const core::WriteGroup &group)
+{
+    const size_t index = m_groupsWritten.size();
+    m_groupsWritten.emplace_back();
+    deliver(node, m_nodes[at(node)].boot, core::Requested<core::WriteGroup>{index, group});
+    return index;
+}
+
 core::WriteGroup::Outcome SimCluster::outcomesOf(int node, const core::WriteGroup &group)
 {
-    deliver(node, m_nodes[at(node)].boot, core::Requested<core::WriteGroup>{0, group});
-    runUntil(5000, [this] { return !m_groupWritten.empty(); });
-    return std::exchange(m_groupWritten, {});
+    const size_t index = writeGroup(node, group);
+    runUntil(5000, [&] { return !groupOutcome(index).empty(); });
+    return std::exchange(m_groupsWritten[index], {});
 }
 
 core::ReadGroup::Outcome SimCluster::outcomesOf(int node, const core::ReadGroup &group)
@@ -315,6 +323,15 @@ size_t SimCluster::read(int node, const core::ReadRequest &request)
     return index;
 }
 
+size_t SimCluster::transact(int node, const core::TransactionRequest &request)
+{
+    const size_t index = m_transactions.size();
+    m_transactions.emplace_back();
+    deliver(node, m_nodes[at(node)].boot,
+            core::Requested<core::TransactionRequest>{index, request});
+    return index;
+}
+
 bool SimCluster::waitsForWrites(int node)
 {
     deliver(node, m_nodes[at(node)].boot, core::Requested<core::WaitForWrites>{0, {}});
@@ -335,9 +352,10 @@ size_t SimCluster::list(int node, const core::ListingRequest &request)
 
 size_t SimCluster::plainRead(int node, const QByteArray &key)
 {
-    if (!readsAlone(node, key))
+    const auto record = readsAlone(node, key) ? records(node).find(key) : std::nullopt;
+    if (!readsAlone(node, key) || (record && core::isLocked(*record)))
         return read(node, {key});
-    m_reads.push_back({true, {.record = records(node).find(key)}});
+    m_reads.push_back({true, {.record = record}});
     return m_reads.size() - 1;
 }
 
@@ -459,9 +477,12 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
         } else if (auto *reply = std::get_if<core::Answered<core::WriteRequest>>(&effect)) {
             answered(*reply);
         } else if (auto *written = std::get_if<core::Answered<core::WriteGroup>>(&effect)) {
-            m_groupWritten = std::move(written->outcome);
+            m_groupsWritten[written->request] = std::move(written->outcome);
         } else if (auto *found = std::get_if<core::Answered<core::ReadGroup>>(&effect)) {
             m_groupRead = std::move(found->outcome);
+        } else if (auto *ended = std::get_if<core::Answered<core::TransactionRequest>>(&effect)) {
+            if (std::exchange(m_transactions[ended->request], std::move(ended->outcome)))
+                m_violation = "a transaction was answered twice";
         } else if (auto *waited = std::get_if<core::Answered<core::WaitForWrites>>(&effect)) {
             m_hasWrites = waited->outcome;
         } else if (auto *operated = std::get_if<core::Answered<core::OperatorRequest>>(&effect)) {

@@ -224,9 +224,23 @@ public:
                core::WriteConcern concern = {}, std::optional<core::Durability> durability = {});
     size_t remove(int node, const QByteArray &key, core::WriteConcern concern = {});
     size_t write(int node, const core::WriteRequest &request);
+    /// Sends a group to a node and returns the number to pass to groupOutcome().
+    size_t writeGroup(int node, const core::WriteGroup &group);
+    /// Empty until the answer.
+    [[nodiscard]] const core::WriteGroup::Outcome &groupOutcome(size_t group) const
+    {
+        return m_groupsWritten[group];
+    }
     /// Sends a group to a node and runs until its answer. Empty if there is none within 5 s.
     core::WriteGroup::Outcome outcomesOf(int node, const core::WriteGroup &group);
     core::ReadGroup::Outcome outcomesOf(int node, const core::ReadGroup &group);
+    /// Sends a transaction to a node and returns the number to pass to transactionOutcome().
+    size_t transact(int node, const core::TransactionRequest &request);
+    [[nodiscard]] const std::optional<core::TransactionOutcome> &
+    transactionOutcome(size_t transaction) const
+    {
+        return m_transactions[transaction];
+    }
     /// Asks a node to wait for its missing writes. Returns whether it says that it has them.
     bool waitsForWrites(int node);
     /// Runs an operator request that the node answers at once.
@@ -467,11 +481,12 @@ private:
     int m_gatherMs = 0;
     std::map<std::pair<int, quint64>, core::RequestedTogether> m_gathered; ///< By node and boot.
     std::vector<ReadResult> m_reads;
-    core::WriteGroup::Outcome m_groupWritten;
+    std::vector<core::WriteGroup::Outcome> m_groupsWritten;
     core::ReadGroup::Outcome m_groupRead;
     std::optional<bool> m_hasWrites;
     std::vector<ListingResult> m_listingResults;
     std::vector<std::optional<core::OperatorOutcome>> m_operations;
+    std::vector<std::optional<core::TransactionOutcome>> m_transactions;
     std::vector<QByteArray> m_log;
     QByteArray m_violation;
     quint64 m_trace = 0;

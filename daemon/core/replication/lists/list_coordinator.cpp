@@ -7,7 +7,7 @@
 
 namespace dynakv::core {
 
-void ListCoordinator::handle(const Requested<ListingRequest> &listing, const Turn &turn)
+void ListCoordinator::handle(const Job<ListingRequest> &listing, const Turn &turn)
 {
     if (listing.what.query.hasDead)
         return listFromMajority(listing, turn);
@@ -37,9 +37,9 @@ void ListCoordinator::answered(LinkId link, const ListReply &reply, const Turn &
 
 void ListCoordinator::beginAgain(const Turn &turn)
 {
-    for (const Requested<ListingRequest> &listing : m_listings.takeAll(turn.now.monoMs))
+    for (const Job<ListingRequest> &listing : m_listings.takeAll(turn.now.monoMs))
         handle(listing, turn);
-    for (const Requested<ListingRequest> &listing : m_majority.takeAll(turn.now.monoMs))
+    for (const Job<ListingRequest> &listing : m_majority.takeAll(turn.now.monoMs))
         handle(listing, turn);
 }
 
@@ -55,7 +55,7 @@ void ListCoordinator::linkLost(LinkId link, const Turn &turn)
     m_majority.linkLost(link, turn);
 }
 
-void ListCoordinator::listFromMajority(const Requested<ListingRequest> &listing, const Turn &turn)
+void ListCoordinator::listFromMajority(const Job<ListingRequest> &listing, const Turn &turn)
 {
     std::vector<LinkId> links;
     if (m_node.readiness == Readiness::Ready)

@@ -21,7 +21,7 @@ public:
     {
     }
 
-    void handle(const Requested<ListingRequest> &listing, const Turn &turn);
+    void handle(const Job<ListingRequest> &listing, const Turn &turn);
     void serve(LinkId link, const ListRequest &request, const Turn &turn);
     void answered(LinkId link, const ListReply &reply, const Turn &turn);
     void beginAgain(const Turn &turn);
@@ -32,7 +32,7 @@ public:
     [[nodiscard]] quint64 watchResets() const { return m_listings.watchResets(); }
 
 private:
-    void listFromMajority(const Requested<ListingRequest> &listing, const Turn &turn);
+    void listFromMajority(const Job<ListingRequest> &listing, const Turn &turn);
     [[nodiscard]] std::vector<const Link *> servingLinks() const;
 
     const Voters &m_voters;

@@ -11,7 +11,7 @@ constexpr const char *kOverloaded = "overloaded: too much is being listed";
 
 } // namespace
 
-void ListingReader::list(const Requested<ListingRequest> &listing, std::deque<LinkId> links,
+void ListingReader::list(const Job<ListingRequest> &listing, std::deque<LinkId> links,
                          const Turn &turn)
 {
     m_listings.push_back({listing, std::move(links), turn.now.monoMs + listing.what.timeoutMs});
@@ -71,9 +71,9 @@ void ListingReader::serve(LinkId link, ListRequest request, const Turn &turn)
                  std::move(then), turn);
 }
 
-std::vector<Requested<ListingRequest>> ListingReader::takeAll(qint64 nowMs)
+std::vector<Job<ListingRequest>> ListingReader::takeAll(qint64 nowMs)
 {
-    std::vector<Requested<ListingRequest>> listings;
+    std::vector<Job<ListingRequest>> listings;
     for (const Open &open : std::exchange(m_listings, {}))
         listings.emplace_back(open).what.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
     return listings;
@@ -95,8 +95,12 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
     const qint64 leftMs = at->deadlineMs - turn.now.monoMs;
     const bool isLastChance = at->links.size() == 1 && (at->isStale || at->refused.empty());
     const qint64 dueMs = turn.now.monoMs + (isLastChance ? leftMs : (leftMs + 1) / 2);
-    const auto sharing =
-        std::ranges::count_if(m_listings, [](const Open &each) { return each.what.hasValues; });
+    // A snapshot must not end early only because others list too.
+    const auto sharing = at->what.locks == ListingRequest::Locks::Snapshot
+                             ? 1
+                             : std::ranges::count_if(m_listings, [](const Open &each) {
+                                   return each.what.hasValues;
+                               });
     const qsizetype pageBytes =
         std::max(base::limits::kValuePageBytesMax / std::max<qsizetype>(sharing, 1), kPageBytesMin);
     do {
@@ -139,7 +143,7 @@ void ListingReader::finish(Listings::iterator at, const char *fault, const Turn 
         outcome.page = std::move(at->pages.front());
     else
         outcome.page = joinPages(at->what.query, std::move(at->pages));
-    turn.answer<ListingRequest>(at->request, std::move(outcome));
+    at->answer(std::move(outcome), turn);
     m_listings.erase(at);
 }
 

@@ -37,11 +37,11 @@ public:
     }
 
     /// \a links: to the members that can answer, the nearest first. kOwnLink can be one of them.
-    void list(const Requested<ListingRequest> &listing, std::deque<LinkId> links, const Turn &turn);
+    void list(const Job<ListingRequest> &listing, std::deque<LinkId> links, const Turn &turn);
     /// Lists from this node's table for the member at \a link, or refuses.
     void serve(LinkId link, ListRequest request, const Turn &turn);
     /// Takes out the listings that are under way, each with the time it has left.
-    std::vector<Requested<ListingRequest>> takeAll(qint64 nowMs);
+    std::vector<Job<ListingRequest>> takeAll(qint64 nowMs);
     void answered(LinkId link, const ListReply &reply, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
     /// Asks the next member if one takes too long.
@@ -57,7 +57,7 @@ private:
         qint64 dueMs = 0; ///< When other members are asked.
         bool isStale = false;
     };
-    struct Open : Requested<ListingRequest>
+    struct Open : Job<ListingRequest>
     {
         std::deque<LinkId> links = {}; ///< The links to the members that have not failed.
         qint64 deadlineMs = 0;         ///< When the client gets an error.

@@ -65,12 +65,11 @@ ListingOutcome newestOf(const ListQuery &query, std::vector<ListedPage> pages,
 
 } // namespace
 
-void MajorityLister::list(const Requested<ListingRequest> &listing,
-                          const std::vector<LinkId> &links, const Turn &turn)
+void MajorityLister::list(const Job<ListingRequest> &listing, const std::vector<LinkId> &links,
+                          const Turn &turn)
 {
     if (m_listings.size() == kListingsMax)
-        return turn.answer<ListingRequest>(listing.request,
-                                           {.detail = "too many backups or exports are running"});
+        return listing.answer({.detail = "too many backups or exports are running"}, turn);
     Open &open = m_listings.emplace_back(Open{listing, turn.now.monoMs + listing.what.timeoutMs});
     for (const LinkId link : links) {
         const NodeId member =
@@ -125,7 +124,7 @@ void MajorityLister::proceed(Listings::iterator at, const Turn &turn)
         outcome.unread += at->asked[i] == 0 ? 1 : 0;
     }
     outcome.page->listing.totalEstimate /= std::max(std::ranges::max(at->asked), 1);
-    turn.answer<ListingRequest>(at->request, std::move(outcome));
+    at->answer(std::move(outcome), turn);
     m_listings.erase(at);
 }
 
@@ -167,15 +166,14 @@ void MajorityLister::expire(const Turn &turn)
     m_listings.remove_if([&turn](const Open &open) {
         const bool isLate = turn.now.monoMs >= open.deadlineMs;
         if (isLate)
-            turn.answer<ListingRequest>(open.request,
-                                        {.detail = "a member did not answer in time"});
+            open.answer({.detail = "a member did not answer in time"}, turn);
         return isLate;
     });
 }
 
-std::vector<Requested<ListingRequest>> MajorityLister::takeAll(qint64 nowMs)
+std::vector<Job<ListingRequest>> MajorityLister::takeAll(qint64 nowMs)
 {
-    std::vector<Requested<ListingRequest>> listings;
+    std::vector<Job<ListingRequest>> listings;
     for (const Open &open : std::exchange(m_listings, {}))
         listings.emplace_back(open).what.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
     return listings;

@@ -25,12 +25,12 @@ public:
 
     /// \a links: to the members that hold all they have acknowledged, the best first. kOwnLink can
     /// be one of them.
-    void list(const Requested<ListingRequest> &listing, const std::vector<LinkId> &links,
+    void list(const Job<ListingRequest> &listing, const std::vector<LinkId> &links,
               const Turn &turn);
     /// Lists from this node's table for the member at \a link, or refuses.
     void serve(LinkId link, ListRequest request, const Turn &turn) const;
     /// Takes out the listings that are under way, each with the time it has left.
-    std::vector<Requested<ListingRequest>> takeAll(qint64 nowMs);
+    std::vector<Job<ListingRequest>> takeAll(qint64 nowMs);
     void answered(LinkId link, const ListReply &reply, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
     void expire(const Turn &turn);
@@ -46,7 +46,7 @@ private:
         LinkId link = 0;
         ListQuery query = {};
     };
-    struct Open : Requested<ListingRequest>
+    struct Open : Job<ListingRequest>
     {
         qint64 deadlineMs = 0;
         std::vector<Source> sources = {};

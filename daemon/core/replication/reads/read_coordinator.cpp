@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/reads/read_coordinator.h"
 
+#include "daemon/core/data/lock.h"
 #include "daemon/core/replication/routing/router.h"
 
 #include <algorithm>
@@ -8,7 +9,7 @@
 namespace dynakv::core {
 
 /// A ReadGroup that is under way.
-struct ReadCoordinator::Reads : Requested<ReadGroup>
+struct ReadCoordinator::Reads : Job<ReadGroup>
 {
     qint64 deadlineMs = 0;
     ReadGroup::Outcome outcomes = {};
@@ -19,10 +20,15 @@ struct ReadCoordinator::Reads : Requested<ReadGroup>
 
 void ReadCoordinator::handle(const Requested<ReadRequest> &event, const Turn &turn)
 {
-    read({event.what, answerTo<ReadRequest>(event.request)}, turn);
+    read({event.what, answerTo<ReadRequest>(event.request)}, false, turn);
 }
 
 void ReadCoordinator::handle(Requested<ReadGroup> &group, const Turn &turn)
+{
+    read({std::move(group.what), answerTo<ReadGroup>(group.request)}, turn);
+}
+
+void ReadCoordinator::read(Job<ReadGroup> group, const Turn &turn)
 {
     auto outcomes = refusalOf(group.what, "there was no time left for this key");
     const qint64 deadlineMs = turn.now.monoMs + group.what.timeoutMs;
@@ -45,12 +51,16 @@ void ReadCoordinator::ask(Question question, const Turn &turn)
 
 /// A strong read whose record could not be settled, or has expired, goes on at the home of its
 /// key.
-void ReadCoordinator::read(Job<ReadRequest> job, const Turn &turn)
+void ReadCoordinator::read(Job<ReadRequest> job, bool seesLocks, const Turn &turn)
 {
-    const auto then = [this, answer = std::move(job.answer)](Found found, const Turn &later) {
+    const auto then = [this, seesLocks, answer = std::move(job.answer)](Found found,
+                                                                        const Turn &later) {
         const ReadOutcome &outcome = found.outcome;
-        if (outcome.record && m_node.placement.isStrong(found.read.concern, outcome.replicas) &&
-            (!outcome.isSettled || outcome.record->isExpired(later.wallMs())))
+        const auto &record = outcome.record;
+        const bool isOpen = record &&
+                            m_node.placement.isStrong(found.read.concern, outcome.replicas) &&
+                            (!outcome.isSettled || record->isExpired(later.wallMs()));
+        if (!seesLocks && (isOpen || (record && isLocked(*record) && !outcome.isStale)))
             settleAtHome(answer, found, later);
         else
             answer(std::move(found.outcome), later);
@@ -77,10 +87,10 @@ void ReadCoordinator::readNext(const std::shared_ptr<Reads> &reads, const Turn &
             request.atLeast = least->second;
         if (const auto told = group.announced.find(place); told != group.announced.end())
             request.announced = told->second;
-        read({std::move(request), then}, turn);
+        read({std::move(request), then}, group.seesLocks, turn);
     }
     if (reads->ended == reads->begun)
-        turn.answer<ReadGroup>(reads->request, std::move(reads->outcomes));
+        reads->answer(std::move(reads->outcomes), turn);
 }
 
 /// Lets the home of the key settle the record, and answers the read with it.
@@ -95,6 +105,12 @@ void ReadCoordinator::settleAtHome(Job<ReadRequest>::Answer answer, Found found,
         if (verdict.status == WriteOutcome::Status::TooFewReplicas &&
             later.now.monoMs < found.deadlineMs)
             return settleAtHome(answer, found, later);
+        // Rule 7 of transactions: a plain read stays available, with the value from before the
+        // lock.
+        if (!isDecided && !m_node.placement.isStrong(found.read.concern, outcome.replicas)) {
+            outcome.isStale = true;
+            return answer(outcome, later);
+        }
         const qsizetype countedBytes = std::exchange(outcome.record, {})->value.size();
         // The version that the client has seen may be on a minority only.
         const auto &least = found.read.atLeast;

@@ -13,7 +13,8 @@ class Router;
 /// Coordinates the reads that this node's own table must not answer, see Leases.
 ///
 /// It chooses the members that QuorumReader asks. A strong read returns only a settled record: if
-/// the reader cannot settle it, the home of the key does.
+/// the reader cannot settle it, the home of the key does. A read that finds the lock of a
+/// transaction waits there too.
 class ReadCoordinator : Part
 {
 public:
@@ -28,13 +29,14 @@ public:
 
     void handle(const Requested<ReadRequest> &event, const Turn &turn);
     void handle(Requested<ReadGroup> &group, const Turn &turn);
+    void read(Job<ReadGroup> group, const Turn &turn);
     /// Asks the voters of the key for their records, or for a promise.
     void ask(Question question, const Turn &turn);
 
 private:
     struct Reads;
 
-    void read(Job<ReadRequest> job, const Turn &turn);
+    void read(Job<ReadRequest> job, bool seesLocks, const Turn &turn);
     void readNext(const std::shared_ptr<Reads> &reads, const Turn &turn);
     void settleAtHome(Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
 

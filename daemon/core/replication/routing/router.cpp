@@ -2,6 +2,7 @@
 #include "daemon/core/replication/routing/router.h"
 
 #include "daemon/core/data/history.h"
+#include "daemon/core/replication/transactions/step.h"
 #include "daemon/core/replication/writes/joined_writes.h"
 
 #include <algorithm>
@@ -72,7 +73,16 @@ void Router::handle(Requested<WriteGroup> &group, const Turn &turn)
 void Router::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
-    const auto routeOfEach = [&](const WriteRequest &write, std::size_t) {
+    const bool hasLocks = m_node.records.hasLocks();
+    const auto routeOfEach = [&](WriteRequest &write, std::size_t) {
+        if (write.is<TransactionStep>())
+            m_clock.observe(tagOfStep(write).clock, turn.now); // Its ballot must be above its tag.
+        // A lock keeps the old tag, so a deletion by prefix waits at the home, and compares then.
+        if (hasLocks && write.is<PrefixDeletion>()) {
+            const auto clock = write.deletionClock();
+            if (const auto held = m_node.records.find(write.key); held && isLocked(*held))
+                write.purpose = StampedDeletion{*clock, {*clock, 0}};
+        }
         // A restored entry has a version of another cluster. Later writes must get greater ones.
         // The clock never goes back, so a client must not be able to move it far.
         if (const auto entry = HistoryEntry::fromRecordKey(write.key))

@@ -2,6 +2,7 @@
 #include "daemon/core/replication/updates/update_judge.h"
 
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/replication/transactions/step.h"
 #include "daemon/core/replication/writes/clock_round.h"
 
 #include <algorithm>
@@ -206,6 +207,7 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
     bool keepsValue = !round.hasChanged();
     const bool hasHistory = m_replicator.history().follows(at->first);
     std::vector<Revision> revisions;
+    bool hasParked = false;
     bool hasOwnValue = true; // Whether the round can be proposed as it is.
     while (!queue.waiting.empty() && (mayPropose || queue.proposed.empty())) {
         Update &update = queue.waiting.front();
@@ -216,8 +218,22 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
         }
         if (!step || step->needs)
             break;
-        // A plain write is answered only when the members with a lease have it or its successor.
-        const bool mustSpread = update.what.stampedVersion() && old;
+        if (step->isBlocked) {
+            queue.lock = round.lock().value();
+            queue.lockVersion =
+                round.hasChanged() ? found.promised.value_or(oldVersion) : oldVersion;
+            update.wasParked = hasParked = true;
+            queue.parked.splice(queue.parked.end(), queue.waiting, queue.waiting.begin());
+            continue;
+        }
+        // The lock is gone, and the parked updates come first.
+        if (!queue.parked.empty() && !round.lock() && !endsLock(update.what))
+            break;
+        // A plain write or a finish is answered only when the members with a lease have it or its
+        // successor.
+        const bool mustSpread = (update.what.stampedVersion() || isFinishStep(update.what)) && old;
+        // A transaction was checked for space before its commit, and must then be able to end.
+        const bool needsNoSpace = step->keepsValue || isFinishStep(update.what);
         if (!step->next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {
             answerFirst(queue, queue.waiting, withCopies(std::move(step->outcome), settled), turn);
         } else if (oldVersion.clock >= HybridClock::kFollowedMax) {
@@ -228,14 +244,14 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
                 turn);
         } else if (turn.now.monoMs >= update.deadlineMs) {
             answerFirst(queue, queue.waiting, undecided(at->first), turn);
-        } else if (auto refused =
-                       step->next ? refusalToStore(update.what, *step->next, step->keepsValue, turn)
-                                  : std::nullopt) {
+        } else if (auto refused = step->next
+                                      ? refusalToStore(update.what, *step->next, needsNoSpace, turn)
+                                      : std::nullopt) {
             answerFirst(queue, queue.waiting, *std::move(refused), turn);
         } else {
             update.outcome = std::move(step->outcome);
             update.isChange = step->next.has_value();
-            keepsValue &= !step->next || step->keepsValue;
+            keepsValue &= !step->next || needsNoSpace;
             if (hasHistory && step->next && !step->keepsValue &&
                 (update.outcome.existed || step->next->kind == RecordKind::Value))
                 revisions.push_back({*step->next, update.what.author});
@@ -247,6 +263,9 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
             queue.proposed.splice(queue.proposed.end(), queue.waiting, queue.waiting.begin());
         }
     }
+    queue.wakes |= !queue.parked.empty() && round.lock() != queue.lock;
+    if (hasParked && queue.proposed.empty())
+        queue.rounds = 0;
     if (!hasOwnValue)
         putBack(queue);
     if (queue.proposed.empty())

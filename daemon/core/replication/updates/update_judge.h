@@ -30,6 +30,9 @@ namespace dynakv::core {
 /// Usually one member, the home of the key, does this. Two at the same time are safe, but outbid
 /// each other.
 ///
+/// An update that meets the lock of a transaction is *parked* until that lock is gone. Parked
+/// updates go on in their order, but before any that would take the next lock.
+///
 /// It begins only as many rounds as it can finish, see update_lanes.cpp and
 /// docs/decisions/0044-overload.md. The driver and the Forwarder limit the updates that wait.
 class UpdateJudge : Part
@@ -55,6 +58,10 @@ public:
     void computed(const Computed &computed, const Turn &turn);
     /// Answers the updates whose time is up, and ends the backoff of keys.
     void tick(const Turn &turn);
+    /// Returns the locks that updates wait for.
+    [[nodiscard]] std::vector<HeldLock> awaitedLocks() const;
+    /// Refuses the updates that wait for the lock of \a key, because it cannot be settled now.
+    void refuseParked(const QByteArray &key, const Turn &turn);
     /// Returns the partitions that have updates here.
     [[nodiscard]] const PartitionSet &busyPartitions() const { return m_busy; }
 
@@ -67,7 +74,8 @@ private:
         qint64 deadlineMs = 0;
         RequestId arrived = 0;     ///< Counts the updates.
         WriteOutcome outcome = {}; ///< Its answer if the proposal is accepted.
-        bool isChange = false;     ///< The proposal contains its change.
+        bool wasParked = false;
+        bool isChange = false; ///< The proposal contains its change.
 
         [[nodiscard]] double shareOfTimeLeft(qint64 nowMs) const
         {
@@ -78,7 +86,7 @@ private:
     /// The updates of a key.
     struct Queue
     {
-        enum class State : quint8 { InLine, InRound, InBackoff };
+        enum class State : quint8 { InLine, InRound, InBackoff, Parked };
 
         Updates waiting = {};
         Updates proposed = {};
@@ -89,6 +97,10 @@ private:
         qsizetype weight = 0;          ///< The weight of its current round.
         qsizetype valueBytes = 0;      ///< Here, when the key has lined up.
         quint8 partition = 0;
+        Updates parked = {};
+        Attempt lock = {};        ///< The lock that they wait for.
+        Version lockVersion = {}; ///< The record that had it.
+        bool wakes = false;       ///< That lock may be gone, so the next round takes them again.
     };
     using Queues = std::map<QByteArray, Queue>;
     /// The rounds of one Effort.
@@ -118,6 +130,8 @@ private:
     refusalToBegin(const Queue &queue, const Update &update, qint64 nowMs) const;
     void goOn(Queues::iterator at, const Turn &turn);
     void remove(Queues::iterator at);
+    void unpark(Queue &queue);
+    [[nodiscard]] bool isLockReplaced(Queues::const_iterator at) const;
     static WriteOutcome tooLate(const Update &update);
 
     // update_judge.cpp
@@ -136,7 +150,10 @@ private:
     /// Lets the updates of a round wait for the next one. No proposal may contain their changes.
     static void putBack(Queue &queue)
     {
-        queue.waiting.splice(queue.waiting.begin(), queue.proposed);
+        // They came before the parked ones, which may wait for a lock that they have made.
+        queue.wakes |= !queue.proposed.empty() && !queue.parked.empty();
+        Updates &front = queue.wakes ? queue.parked : queue.waiting;
+        front.splice(front.begin(), queue.proposed);
     }
     Lane &laneOf(const Queue &queue) { return m_lanes[static_cast<std::size_t>(queue.effort)]; }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/replication/transactions/step.h"
 #include "daemon/core/replication/updates/update_judge.h"
 
 #include <algorithm>
@@ -17,6 +18,9 @@ constexpr qsizetype kUpdateWeight = 1024;
 constexpr std::array<qsizetype, kEfforts> kRoundWeights{kLaneWeightMax / 1024, kLaneWeightMax / 128,
                                                         kLaneWeightMax / 4};
 
+constexpr char kStillLocked[] = "a transaction has locked this key, and cannot be completed now; "
+                                "nothing was changed, try again";
+
 } // namespace
 
 void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
@@ -29,7 +33,11 @@ void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
     Queue &queue = at->second;
     const quint64 client = update.what.client;
     const qint64 deadlineMs = turn.now.monoMs + update.what.timeoutMs;
-    queue.waiting.push_back({std::move(update), deadlineMs, ++m_lastId});
+    const bool parks =
+        queue.state == Queue::State::Parked && waitsForLocks(update.what) && !isLockReplaced(at);
+    queue.wakes |= update.what.is<TransactionStep>() && endsLock(update.what);
+    (parks ? queue.parked : queue.waiting)
+        .push_back({std::move(update), deadlineMs, ++m_lastId, {}, parks});
     if (isNew) {
         queue.partition = slotOf(at->first).partition;
         ++m_queueCounts[queue.partition];
@@ -37,15 +45,64 @@ void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
         lineUp(at, turn);
     } else if (queue.state == Queue::State::InLine) {
         laneOf(queue).line.add(client, at->first); // This client may get its turn earlier.
+    } else if (queue.state == Queue::State::Parked && !parks) {
+        lineUp(at, turn);
     }
+}
+
+bool UpdateJudge::isLockReplaced(Queues::const_iterator at) const
+{
+    return m_node.records.stateOf(at->first, 0).version > at->second.lockVersion;
+}
+
+/// Puts the updates in the order in which most of them can pass in one round: those that end a
+/// lock, the parked ones that take none, the parked ones that do, and the others.
+void UpdateJudge::unpark(Queue &queue)
+{
+    if (!std::exchange(queue.wakes, false))
+        return;
+    queue.parked.sort(
+        [](const Update &a, const Update &b) { return !isLockStep(a.what) && isLockStep(b.what); });
+    queue.waiting.splice(queue.waiting.begin(), queue.parked);
+    queue.waiting.sort(
+        [](const Update &a, const Update &b) { return endsLock(a.what) && !endsLock(b.what); });
+    for (Update &update : queue.waiting)
+        update.arrived = ++m_lastId;
+    queue.begunUpTo = 0;
+}
+
+std::vector<HeldLock> UpdateJudge::awaitedLocks() const
+{
+    std::vector<HeldLock> locks;
+    for (const auto &[key, queue] : m_queues) {
+        if (!queue.parked.empty())
+            locks.push_back({key, queue.lock});
+    }
+    return locks;
+}
+
+void UpdateJudge::refuseParked(const QByteArray &key, const Turn &turn)
+{
+    const auto at = m_queues.find(key);
+    if (at == m_queues.end() || at->second.state != Queue::State::Parked)
+        return;
+    const Updates parked = std::exchange(at->second.parked, {});
+    remove(at);
+    for (const Update &update : parked)
+        update.answer(refusalOf(update.what, kStillLocked), turn);
 }
 
 /// Begins a round for a key that has none, or lets the key wait for one.
 void UpdateJudge::lineUp(Queues::iterator at, const Turn &turn)
 {
     Queue &queue = at->second;
-    if (queue.waiting.empty())
+    unpark(queue);
+    if (queue.waiting.empty() && queue.parked.empty())
         return remove(at);
+    if (queue.waiting.empty()) {
+        queue.state = Queue::State::Parked;
+        return;
+    }
     const WriteRequest &first = queue.waiting.front().what;
     queue.state = Queue::State::InLine;
     queue.valueBytes = m_node.records.valueBytesOf(at->first);
@@ -60,7 +117,8 @@ void UpdateJudge::lineUp(Queues::iterator at, const Turn &turn)
 void UpdateJudge::remove(Queues::iterator at)
 {
     // Each update is answered.
-    DYNAKV_INVARIANT(at->second.waiting.empty() && at->second.proposed.empty());
+    DYNAKV_INVARIANT(at->second.waiting.empty() && at->second.proposed.empty() &&
+                     at->second.parked.empty());
     const quint8 partition = at->second.partition;
     m_busy[partition] = --m_queueCounts[partition] > 0;
     m_queues.erase(at);
@@ -85,6 +143,7 @@ void UpdateJudge::begin(Queues::iterator at, const Turn &turn)
     Queue &queue = at->second;
     // A key has one round at a time, and a change enters at most one proposal.
     DYNAKV_INVARIANT(queue.state == Queue::State::InLine && queue.proposed.empty());
+    unpark(queue);
     qsizetype weight = 0;
     std::size_t count = 0;
     RequestId last = 0;
@@ -124,7 +183,8 @@ std::optional<WriteOutcome> UpdateJudge::refusalToBegin(const Queue &queue, cons
     if (!m_homes.isHome(queue.partition))
         return refusalOf(update.what, "another member has become the home of this key; nothing "
                                       "was changed, try again");
-    return update.shareOfTimeLeft(nowMs) < 0.5 ? std::optional(tooLate(update)) : std::nullopt;
+    return update.shareOfTimeLeft(nowMs) < 0.5 && !update.wasParked ? std::optional(tooLate(update))
+                                                                    : std::nullopt;
 }
 
 /// If it began now, the update would probably end with an unknown outcome.
@@ -172,7 +232,15 @@ void UpdateJudge::tick(const Turn &turn)
             }
             return true;
         });
-        if (queue.state == Queue::State::InBackoff ||
+        std::erase_if(queue.parked, [&](const Update &each) {
+            if (nowMs < each.deadlineMs && m_homes.isHome(queue.partition))
+                return false;
+            late.emplace_back(each.answer, refusalOf(each.what, kStillLocked));
+            return true;
+        });
+        const bool isParked = queue.state == Queue::State::Parked;
+        queue.wakes |= isParked && isLockReplaced(at);
+        if (isParked || queue.state == Queue::State::InBackoff ||
             (queue.state == Queue::State::InLine && queue.waiting.empty()))
             lineUp(at, turn);
     }

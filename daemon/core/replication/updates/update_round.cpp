@@ -2,6 +2,7 @@
 #include "daemon/core/replication/updates/update_round.h"
 
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/replication/transactions/step.h"
 
 namespace dynakv::core {
 namespace {
@@ -11,14 +12,6 @@ using Status = WriteOutcome::Status;
 std::optional<Version> liveTagOf(const std::optional<Record> &record, qint64 wallMs)
 {
     return record && record->isLive(wallMs) ? std::optional(tagOf(*record)) : std::nullopt;
-}
-
-/// The function of a put or a delete.
-Change replace(const WriteRequest &write, qint64 wallMs)
-{
-    if (write.kind == RecordKind::Tombstone)
-        return {Change::Kind::Delete};
-    return {Change::Kind::Value, write.value, write.contentType, write.expiryAt(wallMs)};
 }
 
 } // namespace
@@ -31,7 +24,7 @@ UpdateRound::UpdateRound(std::optional<Record> found, const Version &ballot, std
     , m_wallMs(wallMs)
 {
     const quint64 tagClock = m_record ? tagOf(*m_record).clock : 0;
-    if (m_record && m_record->isExpired(wallMs))
+    if (m_record && m_record->isExpired(wallMs) && !isLocked(*m_record))
         apply(*m_record);
     m_tagClock = tagClock; // Nobody has deleted a value that has expired.
 }
@@ -54,9 +47,17 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
     // Otherwise two values would get the same tag.
     DYNAKV_INVARIANT(m_updatesLeft > 0);
     --m_updatesLeft;
+    if (m_record && isLocked(*m_record) && waitsForLocks(write))
+        return {.isBlocked = true};
     if (const Effort needed = effortOf(write, m_record ? m_record->value.size() : 0);
         needed > write.effort)
         return {.needs = needed};
+    if (write.is<TransactionStep>()) {
+        auto [outcome, next, keepsValue] = runStep(write, m_record, m_ballot, m_wallMs);
+        m_bytes += write.value.size() +
+                   (outcome.records.empty() ? 0 : outcome.records.front().value.size());
+        return {std::move(outcome), std::move(next), keepsValue};
+    }
     const auto live = liveTagOf(m_record, m_wallMs);
     Step step{{.existed = live.has_value()}};
     WriteOutcome &outcome = step.outcome;
@@ -79,7 +80,7 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
 
     Change change;
     if (write.function.isEmpty()) {
-        change = replace(write, m_wallMs);
+        change = replacementBy(write, m_wallMs);
     } else if (const auto known = functions.find(write.function); known != functions.end()) {
         m_bytes += write.value.size();
         m_valueBytes += live ? m_record->value.size() : 0;
@@ -112,7 +113,7 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
 void UpdateRound::apply(Record next)
 {
     // Without the tombstone, a member with a slower clock would show the value again.
-    if (next.isExpired(m_wallMs))
+    if (next.isExpired(m_wallMs) && !isLocked(next))
         next = recordOf(next.key, {Change::Kind::Delete}, originOf(next));
     m_record = std::move(next);
     m_record->takeOver(m_ballot);

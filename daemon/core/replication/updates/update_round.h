@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/lock.h"
 #include "daemon/core/data/update.h"
 
 namespace dynakv::core {
@@ -24,11 +25,12 @@ public:
         std::optional<Effort> needs = {}; ///< If set, the update has not run. It needs this effort.
         /// `next` has the value of a later step instead of its own, so the round cannot end here.
         bool isSuperseded = false;
+        bool isBlocked = false; ///< The update has not run. It waits for the lock of the record.
     };
 
     /// Begins with the record \a found, whose clock must be below that of \a ballot. At most
     /// \a updates follow. If \a found has expired at the Unix time \a wallMs, it becomes a
-    /// tombstone.
+    /// tombstone, unless it is locked.
     UpdateRound(std::optional<Record> found, const Version &ballot, std::size_t updates,
                 qint64 wallMs);
 
@@ -52,6 +54,10 @@ public:
     [[nodiscard]] bool hasChanged() const { return m_changes > 0; }
     /// Counts the calls of apply().
     [[nodiscard]] std::size_t changes() const { return m_changes; }
+    [[nodiscard]] std::optional<Attempt> lock() const
+    {
+        return m_record ? lockOf(m_record->context) : std::nullopt;
+    }
     /// Returns the last state, under the ballot. The key must have a record.
     [[nodiscard]] Record proposal() const;
 

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/replication/transactions/step_sender.h"
+
+namespace dynakv::core {
+
+/// The slots of this node. One attempt at a time uses a slot.
+///
+/// A slot is handed out only after this process has claimed it, and when all keys of its last
+/// commit are finished (rules 6 and 9). There are as many as were ever needed at the same time.
+class SlotPool : Part
+{
+public:
+    /// Gets a new attempt, or nothing and the reason.
+    using Taken =
+        std::function<void(std::optional<Attempt>, const WriteOutcome &failure, const Turn &)>;
+    enum class Use : quint8 {
+        NoCommit, ///< The attempt has not committed, and never will.
+        Finished,
+        InDoubt, ///< The slot may have a commit that is not finished.
+    };
+
+    SlotPool(const NodeContext &node, StepSender &sender)
+        : Part(node)
+        , m_sender(sender)
+    {
+    }
+
+    /// Begins an attempt in a slot of \a partition. \a then may be called before this returns.
+    void take(quint8 partition, int timeoutMs, Taken then, const Turn &turn);
+    void giveBack(const Attempt &attempt, Use use, qint64 nowMs);
+    /// Drops the changes from slots that are not in use, because they may be secret.
+    void tick(const Turn &turn);
+
+private:
+    struct Partition
+    {
+        std::vector<Attempt> free = {}; ///< The last attempt of each claimed slot.
+        std::vector<quint64> unclaimed = {};
+        quint64 nextNumber = 0; ///< Where the search for another slot goes on.
+    };
+
+    quint64 takeUnclaimed(quint8 partition);
+    void claim(quint8 partition, int timeoutMs, Taken then, const Turn &turn);
+
+    StepSender &m_sender;
+    std::map<quint8, Partition> m_partitions;
+    std::map<quint64, quint8> m_partitionOfSlot;
+    /// The finished commit that each slot still holds, and since when.
+    std::map<quint64, std::pair<Attempt, qint64>> m_finished;
+};
+
+} // namespace dynakv::core

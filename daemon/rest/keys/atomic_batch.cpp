@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/keys/atomic_batch.h"
+
+#include "daemon/updates/functions.h"
+
+namespace dynakv::rest {
+
+core::TransactionResult AtomicBatch::operator()(const core::TransactionInput &input) const
+{
+    using Kind = core::Change::Kind;
+    using Status = core::WriteOutcome::Status;
+    core::TransactionResult result;
+    Run run{input};
+    // What earlier lines have written. No client knows its version, which is zero here.
+    std::map<QByteArray, core::Record> written;
+    const auto liveOf = [&](const QByteArray &key) {
+        const auto own = written.find(key);
+        return own == written.end()               ? input.live(key)
+               : own->second.isLive(input.wallMs) ? &own->second
+                                                  : nullptr;
+    };
+    qsizetype readBytes = 0;
+    for (std::size_t i = 0; i <= writes.size(); ++i) {
+        for (auto [get, end] = gets.equal_range(i); get != end; ++get) {
+            const core::Record *const live = liveOf(get->second);
+            if (readBytes += live ? live->value.size() : 0; readBytes > kReadBytesMax)
+                return {.reply = Run{.isTooLarge = true}};
+        }
+        if (i == writes.size())
+            break;
+        core::WriteRequest write = writes[i];
+        write.effort = input.effort;
+        const core::Record *const live = liveOf(write.key);
+        const auto tag = live ? std::optional(tagOf(*live)) : std::nullopt;
+        core::WriteOutcome &outcome =
+            run.outcomes.emplace_back(core::WriteOutcome{.existed = live != nullptr});
+        if (isCheck[i] || !write.condition.holds(tag)) {
+            outcome.tag = written.contains(write.key) ? std::nullopt : tag;
+            if (write.condition.holds(tag))
+                continue;
+            outcome.status = Status::ConditionFailed;
+            return {.reply = std::move(run)};
+        }
+        core::Change change =
+            write.function.isEmpty()
+                ? replacementBy(write, input.wallMs)
+                : updates::functions().at(write.function)(write, live, input.wallMs, 0);
+        if (change.kind == Kind::TooLong)
+            return {.needsMoreEffort = true};
+        // The result of a merge is in the response too.
+        if (readBytes +=
+            change.kind == Kind::Value && write.function == "merge" ? change.value.size() : 0;
+            readBytes > kReadBytesMax)
+            return {.reply = Run{.isTooLarge = true}};
+        outcome.reply = std::exchange(change.reply, {});
+        if (change.kind == Kind::Rejected) {
+            outcome.status = Status::Rejected;
+            outcome.detail = change.detail;
+            return {.reply = std::move(run)};
+        }
+        if (change.kind != Kind::Value && change.kind != Kind::Delete) {
+            outcome.tag = written.contains(write.key) ? std::nullopt : tag;
+            continue;
+        }
+        written[write.key] = {write.key,
+                              change.kind == Kind::Value ? core::RecordKind::Value
+                                                         : core::RecordKind::Tombstone,
+                              {},
+                              change.expiresAtMs,
+                              change.contentType,
+                              {},
+                              change.value};
+        result.changes[write.key] = std::move(change);
+    }
+    result.reply = std::move(run);
+    return result;
+}
+
+} // namespace dynakv::rest

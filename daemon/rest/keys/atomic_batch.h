@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/transaction.h"
+#include "shared/base/limits.h"
+
+namespace dynakv::rest {
+
+/// The lines of `POST /v1/batch?atomic=true`, as the function of a transaction.
+struct AtomicBatch
+{
+    /// Limit for the values of its gets. As JSON, they fit into the response.
+    static constexpr qsizetype kReadBytesMax = 2 * base::limits::kTransactionBytesMax;
+
+    /// What a run has found. It is the reply of the transaction.
+    struct Run
+    {
+        core::TransactionInput input = {};
+        /// One for each write, up to the first that has failed. Then nothing has changed.
+        std::vector<core::WriteOutcome> outcomes = {};
+        bool isTooLarge = false; ///< Its gets would not fit into the response. Nothing has changed.
+    };
+
+    std::vector<core::WriteRequest> writes = {};
+    std::vector<bool> isCheck = {}; ///< For each write: whether only its condition counts.
+    std::multimap<std::size_t, QByteArray> gets = {}; ///< By the number of writes before them.
+
+    core::TransactionResult operator()(const core::TransactionInput &input) const;
+};
+
+} // namespace dynakv::rest

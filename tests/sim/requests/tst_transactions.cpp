@@ -1,0 +1,376 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/transactions/step.h"
+#include "tests/sim/support/sim_questions.h"
+
+#include <QTest>
+
+using namespace dynakv::core;
+using namespace dynakv::sim;
+
+namespace {
+
+const std::vector<QByteArray> kPair{"p/a", "p/b"};
+
+/// Gives all \a keys one value, or deletes them if that is empty.
+TransactionRequest settingAll(const std::vector<QByteArray> &keys, const QByteArray &value)
+{
+    return {keys, [keys, value](const TransactionInput &) {
+                TransactionResult result;
+                for (const QByteArray &key : keys)
+                    result.changes[key] = {
+                        value.isEmpty() ? Change::Kind::Delete : Change::Kind::Value, value};
+                return result;
+            }};
+}
+
+/// Three nodes, and the keys of kPair with the value `0`.
+struct Bench : SimCluster
+{
+    explicit Bench(quint64 seed = 1, qint64 memoryBytes = 0)
+        : SimCluster(seed)
+    {
+        setPurgeDelay(1000);
+        for (int node = 0; node < 3; ++node)
+            setMemoryMax(addNode(std::vector<int>(node == 0 ? 0 : 1, 0)), memoryBytes);
+        startAll();
+        converges(*this);
+        run(5000);
+        for (const QByteArray &key : kPair)
+            succeeds(*this, put(0, key, "0", kAll));
+    }
+
+    TransactionOutcome ended(std::size_t transaction)
+    {
+        until([&] { return transactionOutcome(transaction).has_value(); });
+        return transactionOutcome(transaction).value_or(TransactionOutcome{{WriteStatus::Failed}});
+    }
+    WriteStatus statusOf(int node, const TransactionRequest &request)
+    {
+        return ended(transact(node, request)).written.status;
+    }
+    /// Stops in the millisecond in which \a condition holds, or after 10 s.
+    bool until(const std::function<bool()> &condition)
+    {
+        for (int ms = 0; ms < 10'000 && !condition(); ++ms)
+            run(1);
+        return condition();
+    }
+    /// Whether a slot on \a node has a commit.
+    [[nodiscard]] bool hasCommit(int node) const
+    {
+        return std::ranges::any_of(records(node).locks({}), isSlotKey, &HeldLock::key);
+    }
+    /// Begins a transaction at node 0 whose function takes \a ms. Returns when all nodes have its
+    /// locks.
+    std::size_t beginSlowly(TransactionRequest request, qint64 ms)
+    {
+        setComputeMs([left = ms](Effort) mutable { return std::exchange(left, 1); });
+        request.effort = Effort::Short;
+        request.timeoutMs = 9000;
+        const std::size_t transaction = transact(0, request);
+        run(80);
+        return transaction;
+    }
+    /// Reads the keys of kPair one after the other.
+    QByteArray pairAt(int node)
+    {
+        QByteArray values;
+        for (const QByteArray &key : kPair) {
+            const ReadOutcome outcome = readOutcomeOf(*this, read(node, {key, kQuorum}));
+            values += outcome.status != ReadStatus::Done            ? "?"
+                      : outcome.record && outcome.record->isLive(0) ? outcome.record->value
+                                                                    : "-";
+        }
+        return values;
+    }
+};
+
+} // namespace
+
+/// The rules of docs/decisions/0053-transactions.md, one situation each. tst_serializable mixes
+/// them.
+class TestTransactions : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void othersWaitLittleForKilledCoordinator_data()
+    {
+        QTest::addColumn<bool>("hasCommitted");
+        QTest::addColumn<bool>("isSilent");
+        for (const bool hasCommitted : {false, true}) {
+            for (const bool isSilent : {false, true})
+                QTest::addRow("%s, %s", hasCommitted ? "committed" : "locked",
+                              isSilent ? "power off" : "killed")
+                    << hasCommitted << isSilent;
+        }
+    }
+
+    void othersWaitLittleForKilledCoordinator()
+    {
+        QFETCH(const bool, hasCommitted);
+        QFETCH(const bool, isSilent);
+        for (quint64 seed = 1; seed <= 6; ++seed) {
+            Bench bench(seed);
+            bench.beginSlowly(settingAll(kPair, "1"), 200);
+            if (hasCommitted)
+                QVERIFY(bench.until([&] { return bench.hasCommit(1); }));
+            QVERIFY(isLocked(*bench.records(1).find("p/a")));
+            isSilent ? bench.powerOff(0) : bench.crash(0);
+            const qint64 killedMs = bench.nowMs();
+            QCOMPARE(bench.pairAt(1), hasCommitted ? "11" : "00");
+            // A silent member also holds a lease, which any write has to outlast.
+            QVERIFY2(bench.nowMs() - killedMs <= (isSilent ? 3000 : 1500),
+                     QByteArray::number(bench.nowMs() - killedMs).constData());
+            QCOMPARE(bench.statusOf(2, settingAll(kPair, "2")), WriteStatus::Done);
+        }
+    }
+
+    void slowTransactionRunsAgainAfterItWasSettled()
+    {
+        Bench bench;
+        const std::size_t slow = bench.beginSlowly(settingAll(kPair, "1"), 4000);
+        QCOMPARE(bench.pairAt(1), "00");
+        QVERIFY(!bench.transactionOutcome(slow));
+        QCOMPARE(bench.ended(slow).written.status, WriteStatus::Done);
+        QCOMPARE(bench.pairAt(1), "11");
+    }
+
+    void plainRequestsStayAvailable()
+    {
+        Bench bench;
+        bench.beginSlowly(settingAll(kPair, "1"), 8000);
+        const qint64 beganMs = bench.nowMs();
+        QCOMPARE(outcomeAtOnce(bench, bench.put(1, "p/b", "5")).status, WriteStatus::Done);
+        QVERIFY(bench.nowMs() - beganMs < 50);
+        bench.crash(0);
+        bench.crash(2);
+        const ReadOutcome outcome = readOutcomeOf(bench, bench.read(1, {"p/a"}));
+        QVERIFY(outcome.status == ReadStatus::Done && outcome.isStale);
+        QCOMPARE(outcome.record.value().value, "0");
+        QCOMPARE(outcomeOf(bench, bench.put(1, "p/a", "6", kDefaultWriteConcern)).status,
+                 WriteStatus::Done);
+    }
+
+    void hotKeysServeEachClientInTurn()
+    {
+        Bench bench;
+        std::array<std::size_t, 30> open{};
+        std::array<int, 30> done{};
+        const auto send = [&](std::size_t client) {
+            open[client] = bench.transact(static_cast<int>(client % 3), settingAll(kPair, "1"));
+        };
+        for (std::size_t client = 0; client < open.size(); ++client)
+            send(client);
+        for (int ms = 0; ms < 10'000; ++ms, bench.run(1)) {
+            for (std::size_t client = 0; client < open.size(); ++client) {
+                if (const auto &outcome = bench.transactionOutcome(open[client])) {
+                    QCOMPARE(outcome->written.status, WriteStatus::Done);
+                    ++done[client];
+                    send(client);
+                }
+            }
+        }
+        const auto [least, most] = std::ranges::minmax(done);
+        QVERIFY2(least >= 3 && most <= 2 * least,
+                 qPrintable(QStringLiteral("%1 to %2").arg(least).arg(most)));
+        // A read and an update get their turn too.
+        QCOMPARE(bench.pairAt(1), "11");
+        QVERIFY(succeeds(bench, bench.write(2, additionOf("p/a"))));
+    }
+
+    void lockedRecordsNeitherExpireNorArePurged()
+    {
+        Bench bench;
+        QVERIFY(succeeds(
+            bench, bench.write(0, {.key = "p/a", .value = "7", .ttlMs = 300, .concern = kAll})));
+        QVERIFY(succeeds(bench, bench.remove(0, "p/b", kAll)));
+        const TransactionRequest copy{
+            kPair, [](const TransactionInput &input) {
+                const Record *const live = input.live("p/a");
+                return TransactionResult{
+                    {{"p/a", {Change::Kind::Expiry}},
+                     {"p/b", {Change::Kind::Value, live ? live->value : "expired"}}}};
+            }};
+        QCOMPARE(bench.ended(bench.beginSlowly(copy, 1800)).written.status, WriteStatus::Done);
+        QCOMPARE(bench.pairAt(1), "77");
+        const Record locked = runStep(lockStep("gone", {1}, false, 0), {}, {5, 1}, 0).next.value();
+        QVERIFY(!isPurgeable(locked, {.clock = 100}));
+    }
+
+    void deletionByPrefixTakesNoHalf()
+    {
+        Bench bench;
+        const quint64 before = bench.records(1).newestClock() + 1;
+        bench.run(100);
+        const std::size_t later = bench.beginSlowly(settingAll({"p/a", "p/b", "p/new"}, "1"), 300);
+        const std::size_t listing =
+            bench.list(1, {.query = {.prefix = "p/"}, .locks = ListingRequest::Locks::Wait});
+        QVERIFY(bench.until([&] { return bench.hasCommit(1); }));
+        // The clock of this deletion is above those of the locks, but it has begun before the
+        // commit.
+        const quint64 aboveLocks =
+            std::max(before, bench.records(1).find("p/a")->version.clock + 1);
+        const std::size_t deletion = bench.write(1, {.key = "p/a",
+                                                     .kind = RecordKind::Tombstone,
+                                                     .concern = kQuorum,
+                                                     .purpose = PrefixDeletion{aboveLocks}});
+        QVERIFY(succeeds(bench, deletion));
+        QCOMPARE(bench.ended(later).written.status, WriteStatus::Done);
+        QCOMPARE(bench.pairAt(2), "11");
+        QCOMPARE(bench.listingResult(listing).outcome.page.value().listing.keys.size(), 3U);
+    }
+
+    void fullMemoryRefusesAllOrNothing()
+    {
+        Bench bench(1, 20'000);
+        for (int i = 0; i < 40; ++i)
+            outcomeOf(bench, bench.put(0, keyOf(i), QByteArray(1000, '1'), kAll));
+        bench.run(2000);
+        QCOMPARE(bench.statusOf(1, settingAll(kPair, QByteArray(2000, '1'))), WriteStatus::NoSpace);
+        QCOMPARE(bench.pairAt(2), "00");
+        QCOMPARE(bench.statusOf(1, settingAll(kPair, {})), WriteStatus::Done);
+        QCOMPARE(bench.pairAt(2), "--");
+    }
+
+    void limitsAreNamed()
+    {
+        Bench bench;
+        std::vector<QByteArray> keys;
+        for (int i = 0; i < 256; ++i)
+            keys.push_back(keyOf(i));
+        QCOMPARE(bench.statusOf(0, settingAll(keys, QByteArray(4096, '1'))), WriteStatus::Done);
+        QCOMPARE(bench.statusOf(1, settingAll(keys, QByteArray(4096, '2'))), WriteStatus::Done);
+        const auto refusal = [&](const TransactionRequest &request) {
+            const TransactionOutcome outcome = bench.ended(bench.transact(2, request));
+            return outcome.isBeyondLimit ? outcome.written.detail : QByteArray();
+        };
+        QVERIFY(refusal(settingAll(keys, QByteArray(4097, '3'))).contains("1 MiB of new values"));
+        keys.front() = "large";
+        QVERIFY(succeeds(bench, bench.put(0, "large", QByteArray(5000, '1'), kAll)));
+        QVERIFY(refusal(settingAll(keys, "3")).contains("1 MiB of old values"));
+        keys.emplace_back("one more");
+        QVERIFY(refusal(settingAll(keys, "3")).contains("256 keys"));
+        QVERIFY(bench.until([&] { return !bench.records(0).hasLocks(); }));
+        QCOMPARE(valueOn(bench, 0, keyOf(9)), QByteArray(4096, '2'));
+    }
+
+    void noLockBelowTheFeatureLevel()
+    {
+        SimCluster cluster(1);
+        cluster.addNode({});
+        cluster.setKnownLevel(cluster.addNode({0}), kFirstLevel);
+        cluster.start(1);
+        cluster.setKnownLevel(0, kFirstLevel);
+        cluster.start(0);
+        QVERIFY(converges(cluster));
+        cluster.crash(0);
+        cluster.setKnownLevel(0, kKnownLevel);
+        cluster.start(0);
+        QVERIFY(converges(cluster));
+        const std::size_t transaction = cluster.transact(0, settingAll(kPair, "1"));
+        cluster.run(4000);
+        QVERIFY(isRefusal(cluster.transactionOutcome(transaction).value().written.status));
+        QCOMPARE(cluster.records(1).recordCount(), 0);
+    }
+
+    void slotsKeepNoValues()
+    {
+        for (const bool isKilled : {false, true}) {
+            Bench bench;
+            QCOMPARE(bench.statusOf(0, settingAll(kPair, "secret")), WriteStatus::Done);
+            if (isKilled)
+                bench.crash(0);
+            bench.run(4000);
+            for (const auto &[key, record] : bench.records(1).all())
+                QCOMPARE(record.value.contains("secret"), !isSlotKey(key));
+            QCOMPARE(bench.records(1)
+                         .list({.hasDead = true, .hasHidden = true}, false)
+                         .listing.keys.size(),
+                     2U);
+        }
+    }
+
+    /// Its next commit would replace the only record of the changes.
+    void newProcessFinishesTheCommitInItsSlot()
+    {
+        Bench bench;
+        const Attempt old{bench.idOf(0), 0, 1, 1, 1};
+        QByteArray first;
+        for (int i = 0; first.isEmpty(); ++i)
+            first = slotOf("a" + keyOf(i)).partition == slotOf(slotKeyOf(old.node, 0)).partition
+                        ? "a" + keyOf(i)
+                        : QByteArray();
+        const Commit commit{
+            transactionTag(bench.records(0).newestClock() + 1, 1),
+            {},
+            {{"p/a", {Change::Kind::Value, "1"}}, {"p/b", {Change::Kind::Value, "1"}}}};
+        for (const WriteRequest &step : {claimStep(old), lockStep("p/a", old, false, 9),
+                                         lockStep("p/b", old, false, 9), commitStep(old, commit)})
+            QCOMPARE(outcomeAtOnce(bench, bench.write(0, step)).status, WriteStatus::Done);
+        QCOMPARE(bench.statusOf(0, settingAll({first, "z"}, "2")), WriteStatus::Done);
+        QCOMPARE(bench.pairAt(1), "11");
+    }
+
+    /// The slot alone decides, whatever comes late or twice.
+    void slotGivesOneAnswer()
+    {
+        std::optional<Record> slot;
+        quint64 clock = 0;
+        const auto run = [&](const WriteRequest &step) {
+            const StepResult result = runStep(step, slot, {++clock, 1}, 0);
+            slot = result.next ? result.next : slot;
+            return result.outcome.status;
+        };
+        const auto attempt = [](quint64 epoch, quint64 counter) {
+            return Attempt{7, 0, epoch, counter, 9};
+        };
+        const Commit commit{{5, 6}, {3, "ci"}, {{"k", {Change::Kind::Value, "1", {}, 258}}}};
+        run(claimStep(attempt(0, 1)));
+        run(settleStep(attempt(1, 1)));
+        QCOMPARE(run(commitStep(attempt(1, 1), commit)), WriteStatus::ConditionFailed);
+        QCOMPARE(run(commitStep(attempt(1, 2), commit)), WriteStatus::Done);
+        run(settleStep(attempt(1, 2)));
+        QCOMPARE(run(commitStep(attempt(1, 2), commit)), WriteStatus::Done);
+        run(emptyStep(attempt(1, 1)));
+        // These bytes are on disks, see docs/formats/storage_db.md.
+        QCOMPARE(slot->key, "\xFF"
+                            "dynakv/\xFF"
+                            "slot/00000000000000070000000000000000");
+        QCOMPARE(slot->value.toHex(), "0000000000000001"
+                                      "0000000000000002"
+                                      "0000000000000001"
+                                      "0000000000000002"
+                                      "0000000000000005"
+                                      "0000000000000006"
+                                      "0000000000000003"
+                                      "000000026369"
+                                      "000000016b"
+                                      "02"
+                                      "0000000000000102"
+                                      "00000000"
+                                      "0000000131");
+        QCOMPARE(slot->context.sliced(32).toHex(), "0700000000000000"
+                                                   "0000000000000000"
+                                                   "0100000000000000"
+                                                   "0200000000000000"
+                                                   "0900000000000000");
+        run(claimStep(attempt(0, 1)));
+        QCOMPARE(run(commitStep(attempt(1, 3), commit)), WriteStatus::Rejected);
+    }
+
+    /// A finish that comes again must not undo a later write.
+    void finishNeedsItsLock()
+    {
+        const Record locked =
+            runStep(lockStep("k", {1, 0, 1, 2}, false, 0), {}, {5, 1}, 0).next.value();
+        const WriteRequest late =
+            finishStep("k", {1, 0, 1, 1}, {{3, 1}}, {Change::Kind::Value, "old"});
+        QVERIFY(!runStep(late, locked, {6, 1}, 0).next);
+        QVERIFY(!runStep(releaseStep("k", {1, 0, 1, 1}), locked, {6, 1}, 0).next);
+        QCOMPARE(runStep(lockStep("k", {2}, false, 0), locked, {6, 1}, 0).outcome.status,
+                 WriteStatus::ConditionFailed);
+    }
+};
+
+QTEST_APPLESS_MAIN(TestTransactions)
+#include "tst_transactions.moc"

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/support/transaction_clients.h"
+
+namespace dynakv::sim {
+namespace {
+
+using serial::kNothing;
+
+constexpr std::size_t kRequestsMax = 70;
+constexpr int kTransactionMs = 3000;
+const std::vector<std::size_t> kAllKeys{0, 1, 2, 3};
+
+serial::Value numberIn(const core::Record *live)
+{
+    return live != nullptr ? live->value.toInt() : kNothing;
+}
+
+QByteArray describe(const serial::Values &values)
+{
+    QByteArray text;
+    for (const auto &[key, value] : values)
+        text += ' ' + QByteArray::number(key) + '=' + QByteArray::number(value);
+    return text;
+}
+
+} // namespace
+
+bool TransactionClients::proceed(int thinkMs)
+{
+    const bool hasMore = m_operations.size() < kRequestsMax;
+    for (Client &client : m_clients) {
+        if (client.poll) {
+            const bool isLost = m_cluster.nowMs() - client.beganMs > kTransactionMs + 500;
+            m_counts["no answer"] += isLost ? 1 : 0;
+            if (isLost || client.poll())
+                client = {};
+        } else if (hasMore && random(thinkMs) == 0) {
+            const int node = random(m_cluster.count());
+            if (isReady(m_cluster, node) || (m_cluster.isRunning(node) && random(10) == 0))
+                client = {begin(node), m_cluster.nowMs()};
+        }
+    }
+    return hasMore ||
+           std::ranges::any_of(m_clients, [](const Client &each) { return bool(each.poll); });
+}
+
+TransactionClients::Poll TransactionClients::begin(int node)
+{
+    const int choice = random(20);
+    const auto key = static_cast<std::size_t>(random(serial::kKeys));
+    if (choice < 8)
+        return change(node, m_use == Use::Whole ? kAllKeys : someKeys());
+    if (choice < 11)
+        return readTogether(node, someKeys());
+    if (choice < 14)
+        return read(node, key);
+    if (m_use == Use::Whole)
+        return choice < 17 ? readWithLease(node) : list(node);
+    return choice == 19 && m_deletions++ == 0 ? deleteByPrefix(node) : write(node, key);
+}
+
+std::vector<std::size_t> TransactionClients::someKeys()
+{
+    std::vector<std::size_t> keys = kAllKeys;
+    for (int dropped = random(3); dropped > 0; --dropped)
+        keys.erase(keys.begin() + random(static_cast<int>(keys.size())));
+    return keys;
+}
+
+serial::Operation &TransactionClients::addOperation()
+{
+    return m_operations.emplace_back(serial::Operation{.beganMs = m_cluster.nowMs()});
+}
+
+void TransactionClients::end(serial::Operation &operation, const char *what, WriteStatus status)
+{
+    ++m_counts[what + (' ' + toText(status))];
+    if (status == WriteStatus::Done)
+        operation.endedMs = m_cluster.nowMs();
+    else if (status != WriteStatus::TooFewReplicas && status != WriteStatus::Failed)
+        operation = {};
+}
+
+TransactionClients::Poll TransactionClients::change(int node, const std::vector<std::size_t> &keys)
+{
+    const serial::Value value = ++m_lastValue;
+    const bool isMixed = m_use == Use::Mixed;
+    const bool expires = isMixed && random(5) == 0;
+    if (expires)
+        m_expiring.insert(value);
+    const core::Change put{.kind = core::Change::Kind::Value,
+                           .value = QByteArray::number(value),
+                           .expiresAtMs = expires ? m_cluster.wallMs(node) + 5 + random(300) : 0};
+    std::map<std::size_t, core::Change> changes;
+    int kind = random(6);
+    for (const std::size_t key : keys) {
+        kind = isMixed ? random(6) : kind;
+        if (kind == 0)
+            changes[key] = {core::Change::Kind::Delete};
+        else if (kind > 1 || !isMixed)
+            changes[key] = put;
+    }
+    core::TransactionRequest request;
+    if (random(6) == 0)
+        request.reads = kQuorum;
+    return transact(node, request, keys, changes);
+}
+
+TransactionClients::Poll TransactionClients::readTogether(int node,
+                                                          const std::vector<std::size_t> &keys)
+{
+    return transact(node, {.reads = kQuorum}, keys, {});
+}
+
+/// Its function reads all \a keys. Sometimes it names only the last one in advance.
+TransactionClients::Poll
+TransactionClients::transact(int node, core::TransactionRequest request,
+                             const std::vector<std::size_t> &keys,
+                             const std::map<std::size_t, core::Change> &changes)
+{
+    serial::Operation &operation = addOperation();
+    request.timeoutMs = kTransactionMs;
+    request.effort = static_cast<core::Effort>(std::max(0, random(5) - 2));
+    for (const std::size_t key : random(4) == 0 ? std::vector{keys.back()} : keys)
+        request.keys.push_back(keyOf(key));
+    // Only the last run can have committed.
+    request.function = [=, this, &operation](const core::TransactionInput &input) {
+        core::TransactionResult result;
+        operation = {.beganMs = operation.beganMs};
+        for (const std::size_t key : keys) {
+            result.neededKeys.push_back(keyOf(key));
+            if (!input.records.contains(keyOf(key))) {
+                result.neededKeys.push_back(keyOf(keys.back()));
+                return result;
+            }
+            operation.finds[key] = numberIn(input.live(keyOf(key)));
+        }
+        for (const auto &[key, change] : changes) {
+            operation.writes[key] = change.value.toInt();
+            result.changes[keyOf(key)] = change;
+        }
+        result.neededKeys.clear();
+        result.reply = operation.finds;
+        return result;
+    };
+    return [this, &operation, asked = m_cluster.transact(node, request),
+            writes = !changes.empty()] {
+        const auto &outcome = m_cluster.transactionOutcome(asked);
+        if (!outcome)
+            return false;
+        if (outcome->written.status == WriteStatus::Done &&
+            std::any_cast<serial::Values>(outcome->reply) != operation.finds)
+            m_wrong = "a transaction has answered with the reply of an earlier run";
+        end(operation, writes ? "transaction" : "read of several keys", outcome->written.status);
+        return true;
+    };
+}
+
+TransactionClients::Poll TransactionClients::read(int node, std::size_t key)
+{
+    return [this, key, &operation = addOperation(),
+            asked = m_cluster.read(node, {keyOf(key), kQuorum})] {
+        const auto &[isAnswered, outcome] = m_cluster.readResult(asked);
+        if (!isAnswered)
+            return false;
+        // Core decides whether the value of a strong read has expired.
+        operation.finds[key] =
+            numberIn(outcome.record && outcome.record->isLive(0) ? &*outcome.record : nullptr);
+        end(operation, "read",
+            outcome.status == ReadStatus::Done ? WriteStatus::Done : WriteStatus::NotReady);
+        return true;
+    };
+}
+
+TransactionClients::Poll TransactionClients::write(int node, std::size_t key)
+{
+    serial::Operation &operation = addOperation();
+    core::WriteRequest write{.key = keyOf(key), .concern = kQuorum};
+    const int kind = random(6);
+    operation.writes[key] = kind == 0 ? kNothing : ++m_lastValue;
+    if (kind == 0)
+        write.kind = core::RecordKind::Tombstone;
+    else
+        write.value = QByteArray::number(m_lastValue);
+    if (kind == 1) {
+        write.condition.ifNoneMatch = core::VersionSet{true};
+        operation.finds[key] = kNothing;
+    }
+    // A write of a batch does not go to the home of its key, so it replaces a lock without asking.
+    if (kind > 3) {
+        return [this, &operation, asked = m_cluster.writeGroup(node, {{write}})] {
+            const auto &outcomes = m_cluster.groupOutcome(asked);
+            if (!outcomes.empty())
+                end(operation, "write of a batch", outcomes.front().status);
+            return !outcomes.empty();
+        };
+    }
+    return [this, &operation, asked = m_cluster.write(node, write)] {
+        const WriteResult &result = m_cluster.result(asked);
+        if (result.isAnswered)
+            end(operation, "write", result.outcome.status);
+        return result.isAnswered;
+    };
+}
+
+/// A later page of such a deletion. Each key may be deleted or not.
+TransactionClients::Poll TransactionClients::deleteByPrefix(int node)
+{
+    core::WriteGroup group;
+    for (const std::size_t key : kAllKeys) {
+        addOperation().writes[key] = kNothing;
+        group.writes.push_back(
+            {.key = keyOf(key),
+             .kind = core::RecordKind::Tombstone,
+             .concern = kQuorum,
+             .purpose = core::PrefixDeletion{m_cluster.records(node).newestClock() + 1}});
+    }
+    ++m_counts["deletion by prefix done"];
+    return [this, asked = m_cluster.writeGroup(node, group)] {
+        return !m_cluster.groupOutcome(asked).empty();
+    };
+}
+
+/// Reads as the interfaces do: from the table, if no key is locked there.
+TransactionClients::Poll TransactionClients::readWithLease(int node)
+{
+    std::vector<serial::Value> values;
+    for (const std::size_t key : kAllKeys) {
+        const auto record = m_cluster.records(node).find(keyOf(key));
+        if (!m_cluster.readsAlone(node, keyOf(key)) || (record && core::isLocked(*record)))
+            return readPlainly(node);
+        values.push_back(numberIn(record && record->isLive(0) ? &*record : nullptr));
+    }
+    checkWhole(values, "read with a lease");
+    return {};
+}
+
+TransactionClients::Poll TransactionClients::readPlainly(int node)
+{
+    core::TransactionRequest request{.reads = core::ReadConcern{}};
+    for (const std::size_t key : kAllKeys)
+        request.keys.push_back(keyOf(key));
+    request.function = [keys = request.keys](const core::TransactionInput &input) {
+        std::vector<serial::Value> values;
+        values.reserve(keys.size());
+        for (const QByteArray &key : keys)
+            values.push_back(numberIn(input.live(key)));
+        return core::TransactionResult{.reply = values};
+    };
+    return [this, asked = m_cluster.transact(node, request)] {
+        const auto &outcome = m_cluster.transactionOutcome(asked);
+        if (outcome && outcome->written.status == WriteStatus::Done)
+            checkWhole(std::any_cast<std::vector<serial::Value>>(outcome->reply),
+                       "plain read of several keys");
+        return outcome.has_value();
+    };
+}
+
+TransactionClients::Poll TransactionClients::list(int node)
+{
+    const core::ListingRequest request{.query = {.prefix = m_prefix},
+                                       .hasValues = true,
+                                       .locks = core::ListingRequest::Locks::Snapshot};
+    return [this, asked = m_cluster.list(node, request)] {
+        const auto &[isAnswered, outcome] = m_cluster.listingResult(asked);
+        if (isAnswered && outcome.page && !outcome.isStale) {
+            std::vector<serial::Value> values;
+            for (const core::Record &record : outcome.page->values)
+                values.push_back(numberIn(&record));
+            values.resize(serial::kKeys, kNothing);
+            checkWhole(values, "snapshot");
+        } else if (isAnswered) {
+            ++m_counts["snapshot failed"];
+        }
+        return isAnswered;
+    };
+}
+
+void TransactionClients::checkWhole(const std::vector<serial::Value> &values, const char *what)
+{
+    ++m_counts[what + QByteArray(" done")];
+    if (std::ranges::count(values, values.front()) != std::ssize(values))
+        m_wrong = QByteArray::number(m_cluster.nowMs()) + ": a " + what +
+                  " has shown a part of a transaction";
+}
+
+QByteArray TransactionClients::check()
+{
+    for (int node = 0; node < m_cluster.count(); ++node) {
+        if (!m_cluster.isRunning(node))
+            continue;
+        m_cluster.run(1);
+        m_cluster.runUntil(kTransactionMs + 500,
+                           [poll = readTogether(node, kAllKeys), isOver = false]() mutable {
+                               return isOver = isOver || poll();
+                           });
+        if (m_operations.back().endedMs == serial::kNever)
+            return "a read failed in a healthy cluster";
+    }
+    if (!m_wrong.isEmpty() ||
+        serial::isStrictlySerializable({{m_operations.begin(), m_operations.end()}, m_expiring}))
+        return m_wrong;
+    for (const serial::Operation &each : m_operations) {
+        if (!each.finds.empty() || !each.writes.empty())
+            qInfo("%lld to %lld: finds%s, writes%s", each.beganMs,
+                  each.endedMs == serial::kNever ? -1 : each.endedMs,
+                  describe(each.finds).constData(), describe(each.writes).constData());
+    }
+    return "no order explains the answers below " + m_prefix;
+}
+
+} // namespace dynakv::sim
