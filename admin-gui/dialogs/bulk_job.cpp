@@ -231,6 +231,10 @@ void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
     closeProgress();
     static constexpr auto kCreate = bulk::Change::Kind::Create;
     m_preview.isReadOnly = !m_target->mayWrite();
+    m_preview.whyInSteps = [status = m_target->status(),
+                            policy = m_target->client()->policy()](const auto &changes) {
+        return bulk::whyInSteps(changes, status, policy);
+    };
     auto *const dialog = new PreviewDialog(m_preview, *plan.value, m_page);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     connect(dialog, &QDialog::rejected, this, &BulkJob::end);
@@ -271,7 +275,7 @@ void BulkJob::write(std::vector<bulk::Change> changes)
         writer->stop("you stopped it");
         showWritten(*writer);
     });
-    writer->addAll(std::move(changes));
+    writer->addTogether(std::move(changes));
 }
 
 /// Tells the caches of the clients that all keys of the prefix are back.
@@ -294,14 +298,20 @@ void BulkJob::showWritten(bulk::ChangeWriter &writer)
     m_progress->showProgress(tr("Changed %1 of %2"), writer.done(), m_total);
     if (!writer.isIdle())
         return;
-    if (writer.stopReason().isEmpty() && writer.counts().failed == 0)
+    if (writer.stopReason().isEmpty() && writer.counts().failed == 0 && writer.done() == m_total)
         noteEndOfRestore();
     end();
     const qint64 changed = writer.counts().written + writer.counts().deleted;
-    if (!writer.stopReason().isEmpty())
-        m_faults += displaySentence(writer.stopReason()) + u' ' +
-                    tr("Some other keys may have been changed too.");
-    if (!m_faults.isEmpty())
+    if (!writer.stopReason().isEmpty() && !(writer.isTogether() && changed > 0))
+        m_faults += displaySentence(writer.stopReason()) +
+                    (writer.isTogether() ? QString()
+                                         : u' ' + tr("Some other keys may have been changed too."));
+    if (!m_faults.isEmpty() && writer.isTogether())
+        showText(m_page,
+                 writer.isOutcomeUnknown() ? tr("Either all keys were changed or none")
+                                           : tr("Nothing was changed"),
+                 m_faults.join(u'\n'));
+    else if (!m_faults.isEmpty())
         showText(m_page,
                  tr("Changed only %1 of %2").arg(displayCount(changed), displayKeyCount(m_total)),
                  m_faults.join(u'\n'));

@@ -5,6 +5,7 @@
 #include "admin-gui/values/difference_view.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/row_table.h"
+#include "shared/base/limits.h"
 
 #include <QCheckBox>
 #include <QHeaderView>
@@ -61,6 +62,7 @@ QString previewTextOf(const std::optional<client::Value> &value,
 PreviewDialog::PreviewDialog(const Content &content, bulk::Plan plan, QWidget *parent)
     : QDialog(parent)
     , m_isReadOnly(content.isReadOnly)
+    , m_whyInSteps(content.whyInSteps)
     , m_model(new PlanModel(std::move(plan), this))
     , m_table(named(new RowTable(28, this), "previewTable"))
     , m_difference(newDifferenceView("previewDifference", this))
@@ -200,13 +202,18 @@ void PreviewDialog::showCounts()
     setRole(m_apply, losesValues ? "destructive" : "primary")
         ->setText(displayCount(all, tr("&Apply 1 change"), tr("&Apply %1 changes")));
     m_apply->setEnabled(all > 0 && !m_isReadOnly);
+    // Beyond the limit, any that many changes give the reason.
+    const bool isMany = std::cmp_greater(all, base::limits::kTransactionKeysMax);
+    const QByteArray why = m_whyInSteps(
+        isMany ? std::vector<bulk::Change>(base::limits::kTransactionKeysMax + 1) : chosen());
     setRole(m_help, hidden > 0 && !m_isReadOnly ? "bad" : "muted")
         ->setText(
             m_isReadOnly ? tr("This connection is read only, so you can only compare.")
             : hidden > 0
                 ? displayCount(hidden, tr("The filter hides 1 ticked change. It is applied too."),
                                tr("The filter hides %1 ticked changes. They are applied too."))
-                : tr("Red is the current value, and green is the new one."));
+            : !why.isEmpty() ? tr("The keys change in steps: %1.").arg(QString::fromUtf8(why))
+                             : tr("Red is the current value, and green is the new one."));
 }
 
 void PreviewDialog::showFirstRow()

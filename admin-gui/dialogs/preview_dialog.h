@@ -19,6 +19,8 @@ class PreviewDialog final : public QDialog
 {
     Q_OBJECT
 public:
+    /// See bulk::whyInSteps().
+    using WhyInSteps = std::function<QByteArray(const std::vector<bulk::Change> &)>;
     struct Content
     {
         QString title = {}; ///< The action and its target, such as `Import into Production`.
@@ -26,6 +28,7 @@ public:
         bool choosesDeletes = false; ///< Otherwise the user has to tick the keys to delete.
         bool isReadOnly = false;     ///< The user can only look.
         bool canSwap = false; ///< It compares two clusters, and the other one can be the target.
+        WhyInSteps whyInSteps = [](const auto &) { return QByteArray(); };
     };
 
     PreviewDialog(const Content &content, bulk::Plan plan, QWidget *parent);
@@ -55,6 +58,7 @@ private:
     void showRow(const QModelIndex &row);
 
     bool m_isReadOnly;
+    WhyInSteps m_whyInSteps;
     PlanModel *m_model;
     RowTable *m_table;
     ValueEditor *m_difference;

@@ -106,10 +106,13 @@ Response Session::askOnly(const base::Endpoint &node, client::Request request)
     return ask(std::move(request));
 }
 
-Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values)
+Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values,
+                            int *pageCount)
 {
-    client::ListQuery query{
-        .prefix = prefix, .limit = base::limits::kPageKeysMax, .hasValues = true};
+    client::ListQuery query{.prefix = prefix,
+                            .limit = base::limits::kPageKeysMax,
+                            .hasValues = true,
+                            .isSnapshot = true};
     client::PageReader pages(*m_client);
     while (true) {
         Response response = askPage(pages, query);
@@ -119,6 +122,8 @@ Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, clien
             return response;
         for (const auto &[entry, value] : page.value->keys)
             values[entry.key.mid(prefix.size())] = value;
+        if (pageCount != nullptr)
+            ++*pageCount;
         query.after = page.value->next;
         if (query.after.isEmpty())
             return response;

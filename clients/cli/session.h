@@ -58,7 +58,8 @@ public:
     Response askOnly(const base::Endpoint &node, client::Request request);
     /// Reads all keys of \a prefix into \a values, by the rest of their names. Returns the first
     /// response that has failed, or else the last one.
-    Response askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values);
+    Response askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values,
+                       int *pageCount = nullptr);
     /// Reads \a key in order to replace it, see client::RestClient::getSettled().
     client::Result<client::Value> readSettled(const QByteArray &key);
     /// Stores \a value if \a key still has the value \a old, or still has none. It keeps its

@@ -16,6 +16,7 @@ dynakv_library(dynakv_bulk
         revert_plan.h revert_plan.cpp
         selection_job.h selection_job.cpp
         settings_file.h settings_file.cpp settings_lines.cpp settings_yaml.cpp
+        transaction.h transaction.cpp
         yaml_reader.h yaml_reader.cpp
     LINK dynakv_client dynakv_transfer dynakv_text dynakv_base Qt6::Core)
 

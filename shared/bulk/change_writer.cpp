@@ -99,6 +99,60 @@ void ChangeWriter::addAll(std::vector<Change> changes)
     QTimer::singleShot(0, this, &ChangeWriter::progressed);
 }
 
+void ChangeWriter::addTogether(std::vector<Change> changes)
+{
+    if (changes.size() < 2 || m_client.policy().isWaived || !fitsIntoTransaction(changes))
+        return addAll(std::move(changes));
+    const auto hasExpired = [nowMs = m_wallMs()](const Change &each) {
+        return each.hasExpired(nowMs);
+    };
+    for (auto expired = std::erase_if(changes, hasExpired); expired > 0; --expired) {
+        m_slots.emplace_back();
+        close(m_done + 1, &WriteCounts::expired);
+    }
+    m_together = std::move(changes);
+    sendTogether();
+}
+
+void ChangeWriter::sendTogether()
+{
+    ++m_inFlight;
+    writeTogether(m_client, m_together, this, [this](const TransactionEnd &end) {
+        --m_inFlight;
+        onTransactionEnd(end);
+        Q_EMIT progressed();
+    });
+}
+
+void ChangeWriter::onTransactionEnd(const TransactionEnd &end)
+{
+    switch (end.kind) {
+    case TransactionEnd::Kind::Done:
+        for (const Change &change : m_together)
+            ++(change.after ? m_counts.written : m_counts.deleted);
+        m_done += std::ssize(m_together);
+        return;
+    case TransactionEnd::Kind::Conflict:
+        ++m_counts.conflicts;
+        Q_EMIT conflicted(end.key);
+        return;
+    case TransactionEnd::Kind::Refused:
+        ++m_counts.failed;
+        Q_EMIT recordRefused(0, end.key, end.why);
+        return;
+    case TransactionEnd::Kind::Impossible:
+        if (m_stopReason.isEmpty())
+            addAll(std::exchange(m_together, {}));
+        return;
+    case TransactionEnd::Kind::Unavailable:
+        return pause(end.why);
+    case TransactionEnd::Kind::Unknown:
+    case TransactionEnd::Kind::Failed:
+        m_isOutcomeUnknown = end.kind == TransactionEnd::Kind::Unknown;
+        return stop(end.why);
+    }
+}
+
 void ChangeWriter::addQueued()
 {
     while (!m_queued.empty() && hasSpace()) {
@@ -260,7 +314,12 @@ void ChangeWriter::tryAgain(qint64 number, const QByteArray &why)
     if (!m_stopReason.isEmpty())
         return;
     m_again.push_back(number);
-    if (m_pauseTimer.isActive())
+    pause(why);
+}
+
+void ChangeWriter::pause(const QByteArray &why)
+{
+    if (!m_stopReason.isEmpty() || m_pauseTimer.isActive())
         return;
     const auto pauseMs = m_pause.refused(m_elapsed.elapsed());
     if (!pauseMs)
@@ -272,6 +331,8 @@ void ChangeWriter::tryAgain(qint64 number, const QByteArray &why)
 void ChangeWriter::sendAgain()
 {
     m_client.useNextNode();
+    if (isTogether())
+        return sendTogether();
     for (const qint64 number : std::exchange(m_again, {}))
         collect(number);
     Q_EMIT progressed();

@@ -3,6 +3,7 @@
 
 #include "shared/bulk/change.h"
 #include "shared/bulk/retry_pause.h"
+#include "shared/bulk/transaction.h"
 #include "shared/client/rest_client.h"
 
 #include <QElapsedTimer>
@@ -63,6 +64,9 @@ public:
     /// Adds all \a changes as space becomes free, the deletes last. The writer is idle again when
     /// they are done.
     void addAll(std::vector<Change> changes);
+    /// Writes all \a changes as planned, in one transaction. If that is not possible, it is like
+    /// addAll(). Call it only once, and nothing else that adds records.
+    void addTogether(std::vector<Change> changes);
     /// Counts the next record as done, without writing it.
     void skip();
     /// Stops sending. Open requests still finish, see isIdle(). Only the first reason counts.
@@ -70,11 +74,14 @@ public:
 
     [[nodiscard]] bool isIdle() const
     {
-        return m_inFlight == 0 && m_again.empty() && m_collected.isEmpty();
+        return m_inFlight == 0 && m_again.empty() && m_collected.isEmpty() &&
+               !m_pauseTimer.isActive();
     }
     [[nodiscard]] const QByteArray &stopReason() const { return m_stopReason; }
     /// Returns whether the writer has stopped because a write may have been stored or not.
     [[nodiscard]] bool isOutcomeUnknown() const { return m_isOutcomeUnknown; }
+    /// Whether all records change or none, see addTogether().
+    [[nodiscard]] bool isTogether() const { return !m_together.empty(); }
     /// The first records of the file, which are all done.
     [[nodiscard]] qint64 done() const { return m_done; }
     /// Of the first done() records.
@@ -99,6 +106,9 @@ private:
     // Records are identified by their number in the file, which begins at 1.
     Slot &slot(qint64 number);
     void addQueued();
+    void sendTogether();
+    void onTransactionEnd(const TransactionEnd &end);
+    void pause(const QByteArray &why);
     void begin(qint64 number);
     void collect(qint64 number);
     void sendAlone(qint64 number);
@@ -114,8 +124,9 @@ private:
     const WriteMode m_mode;
     std::function<qint64()> m_wallMs;
     client::RestClient &m_client;
-    std::deque<Change> m_queued; ///< See addAll().
-    std::deque<Slot> m_slots;    ///< The records after the first m_done.
+    std::deque<Change> m_queued;    ///< See addAll().
+    std::vector<Change> m_together; ///< See addTogether().
+    std::deque<Slot> m_slots;       ///< The records after the first m_done.
     qint64 m_done = 0;
     WriteCounts m_counts = {};
     bool m_hasRefusedPut;

@@ -14,6 +14,7 @@ using Fate = CheckedWriter::Fate;
 
 constexpr int kListedKeys = base::limits::kPageKeysMax;
 constexpr const char *kChangedByOther = "another client has changed it";
+constexpr const char *kNameIsTaken = "a key with the new name already exists";
 
 client::ListQuery queryForValues()
 {
@@ -76,9 +77,10 @@ void SelectionJob::find(const client::ListQuery &search, const std::shared_ptr<M
 void SelectionJob::copy(const QByteArray &name, bool isMove)
 {
     forEachPage(queryForValues(), [=, this](const Listed &page, const Next &next) {
+        const bool isAll = page.isLast && m_report.done + m_report.leftAlone == 0;
         const client::Selection::Range &range = m_selection.ranges.front();
         Writes copies;
-        std::vector<base::api::KeyEntry> sources;
+        Sources sources;
         for (const auto &[entry, value] : page.keys) {
             const QByteArray key = name + entry.key.sliced(range.name.size());
             if (range.isPrefix() ? key.startsWith(range.name) : key == range.name) {
@@ -87,23 +89,80 @@ void SelectionJob::copy(const QByteArray &name, bool isMove)
                 leaveAlone(entry.key, "its new name belongs to another database");
             } else {
                 copies.push_back({key, valueUntil(value, entry.expiresAtMs.value_or(0))});
-                sources.push_back(entry);
+                sources.push_back({entry, value});
             }
         }
-        m_writer.write(std::move(copies), [=, this](const Writes &written, const auto &error) {
-            std::vector<base::api::KeyEntry> copied;
-            for (std::size_t i = 0; i < written.size(); ++i) {
-                if (written[i].fate == Fate::Unexpected)
-                    leaveAlone(sources[i].key, "a key with the new name already exists");
-                else if (written[i].fate != Fate::Unknown)
-                    copied.push_back(sources[i]);
+        const std::size_t keys = copies.size() * (isMove ? 2 : 1);
+        if (isAll && keys > 1 && keys <= base::limits::kTransactionKeysMax &&
+            !m_client.policy().isWaived)
+            copyTogether(copies, sources, isMove, next);
+        else
+            copyInSteps(copies, sources, isMove, next);
+    });
+}
+
+void SelectionJob::copyTogether(const Writes &copies, const Sources &sources, bool isMove,
+                                const Next &next)
+{
+    Page page{.isLast = true};
+    for (const CheckedWriter::Write &each : copies)
+        page.add({each.key, each.value});
+    auto *const planner = new Planner(
+        m_client, {client::commonPrefix(copies.front().key, copies.back().key)},
+        [page](const client::Callback<Page> &take) { take({page}); }, this);
+    planner->next([=, this](const client::Result<Page> &compared) {
+        planner->deleteLater();
+        const auto isUnread = [](const Change &each) { return each.kind == Change::Kind::Unread; };
+        if (!compared.ok() || std::ranges::any_of(compared.value->changes, isUnread))
+            return copyInSteps(copies, sources, isMove, next); // That names the error.
+        std::vector<Change> changes;
+        QByteArrayList taken;
+        for (std::size_t i = 0; i < copies.size(); ++i) {
+            const Change &copy = compared.value->changes[i];
+            client::Value old = sources[i].value;
+            old.version = sources[i].entry.version;
+            if (copy.kind == Change::Kind::Update)
+                taken += sources[i].entry.key;
+            if (copy.kind == Change::Kind::Create)
+                changes.push_back(copy);
+            if (copy.kind != Change::Kind::Update && isMove)
+                changes.push_back({.key = sources[i].entry.key, .before = old});
+        }
+        if (changes.empty() || !fitsIntoTransaction(changes))
+            return copyInSteps(copies, sources, isMove, next);
+        writeTogether(m_client, changes, this, [=, this](const TransactionEnd &end) {
+            using Kind = TransactionEnd::Kind;
+            if (end.kind == Kind::Impossible)
+                return copyInSteps(copies, sources, isMove, next);
+            if (end.kind != Kind::Done) {
+                m_report.error = {end.kind == Kind::Conflict ? kChangedByOther : end.why, end.key,
+                                  end.kind == Kind::Unknown};
+                return next();
             }
-            m_report.error = error;
-            if (isMove && !error.isInDoubt)
-                return removeCopied(copied, next);
-            m_report.done += isMove ? 0 : std::ssize(copied);
+            for (const QByteArray &key : taken)
+                leaveAlone(key, kNameIsTaken);
+            m_report.done += std::ssize(copies) - taken.size();
             next();
         });
+    });
+}
+
+void SelectionJob::copyInSteps(const Writes &copies, const Sources &sources, bool isMove,
+                               const Next &next)
+{
+    m_writer.write(copies, [=, this](const Writes &written, const auto &error) {
+        std::vector<base::api::KeyEntry> copied;
+        for (std::size_t i = 0; i < written.size(); ++i) {
+            if (written[i].fate == Fate::Unexpected)
+                leaveAlone(sources[i].entry.key, kNameIsTaken);
+            else if (written[i].fate != Fate::Unknown)
+                copied.push_back(sources[i].entry);
+        }
+        m_report.error = error;
+        if (isMove && !error.isInDoubt)
+            return removeCopied(copied, next);
+        m_report.done += isMove ? 0 : std::ssize(copied);
+        next();
     });
 }
 

@@ -41,7 +41,8 @@ public:
     /// Adds the keys that \a search finds to \a matches. Report::done counts the searched keys.
     void find(const client::ListQuery &search, const std::shared_ptr<Matches> &matches);
     /// Copies each key with its expiry. In the new name, \a name replaces that of the only range.
-    /// With \a isMove, deletes each key that has its copy. An equal key counts as a copy.
+    /// With \a isMove, deletes each key that has its copy. An equal key counts as a copy. If all of
+    /// that fits into a transaction, it is one.
     void copy(const QByteArray &name, bool isMove);
     /// Lets the keys expire after \a seconds, or never if that is 0.
     void setExpiry(qint64 seconds);
@@ -72,6 +73,9 @@ private:
     /// Calls \a next, or ends the job if it has failed or was stopped.
     void proceed(const Next &next);
     void write(Writes writes, const Next &next);
+    using Sources = std::vector<client::ListedValue>;
+    void copyTogether(const Writes &copies, const Sources &sources, bool isMove, const Next &next);
+    void copyInSteps(const Writes &copies, const Sources &sources, bool isMove, const Next &next);
     void removeCopied(const std::vector<base::api::KeyEntry> &copied, const Next &next);
     void renew(const std::shared_ptr<QByteArrayList> &keys, qint64 seconds, const Next &next);
     void removeRanges(std::size_t first);

@@ -100,6 +100,7 @@ Request listRequest(const ListQuery &query)
                     .responseBytesMax =
                         std::max(kListResponseMax, query.hasValues ? kValueResponseMax : 0),
                     .isShown = query.isShown};
+    request.isSnapshot = query.isSnapshot;
     if (query.limit != 0)
         addParameter(request.target, "limit", QByteArray::number(query.limit));
     addParameter(request.target, "prefix", query.prefix);

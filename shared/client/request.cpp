@@ -58,14 +58,29 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs)
     return request;
 }
 
+static bool fitsIntoLine(const Value &value)
+{
+    return value.isRaw || !(value.bytes.contains('\n') || text::findJsonFault(value.bytes));
+}
+
 std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate,
                                     const QByteArray &ifVersion)
 {
-    if (!value.isRaw && (value.bytes.contains('\n') || text::findJsonFault(value.bytes)))
+    if (!fitsIntoLine(value))
         return std::nullopt;
+    Value plain = value;
+    plain.keepsExpiry = false;
+    return putLine(key, plain, isCreate, ifVersion);
+}
+
+QByteArray putLine(const QByteArray &key, const Value &value, bool isCreate,
+                   const QByteArray &ifVersion)
+{
     base::api::JsonWriter json(value.bytes.size() + key.size() + 100);
     json.beginObject().text("op", "put").bytes("key", key);
-    if (value.ttlSeconds > 0)
+    if (value.keepsExpiry && !ifVersion.isEmpty())
+        json.text("ttl", "keep");
+    else if (value.ttlSeconds > 0)
         json.integer("ttl", value.ttlSeconds);
     else if (value.expiresAtMs > 0)
         json.timestamp("expires_at", value.expiresAtMs);
@@ -77,8 +92,10 @@ std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, b
         json.text("content_type", value.contentType);
     if (value.isRaw)
         json.base64("value_b64", value.bytes);
-    else
+    else if (fitsIntoLine(value))
         json.raw("value", value.bytes);
+    else
+        json.base64("json_b64", value.bytes);
     return json.endObject().endLine().take();
 }
 

@@ -37,6 +37,7 @@ struct Request
     int extraWaitMs = 0;       ///< A node that has the request may be silent for so much longer.
     bool isOneRound = false;   ///< The request ends when each node has failed once.
     bool isRepeatable = false; ///< A write that does no harm twice: a renewal or a release.
+    bool isSnapshot = false;   ///< The `DynaKV-Snapshot` header.
     bool isDryRun = false;     ///< It changes nothing, whatever its method.
     /// The result is only shown, with its stale mark. See SafetyPolicy.
     bool isShown = false;
@@ -108,6 +109,10 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs = 0)
 /// contains a line break, which must not be changed, or is not exactly one value.
 std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate,
                                     const QByteArray &ifVersion = {});
+/// The same for any value, and with Value::keepsExpiry. Nodes of the first release refuse those
+/// two.
+QByteArray putLine(const QByteArray &key, const Value &value, bool isCreate,
+                   const QByteArray &ifVersion);
 /// Returns the line that deletes \a key if it has \a version, or in any case if that is empty.
 QByteArray deleteLine(const QByteArray &key, const QByteArray &version);
 

@@ -110,7 +110,8 @@ public:
     /// Sends several writes in one request and returns one result for each, in the same order.
     /// \a lines are results of batchLine(), up to limits::kBatchLinesMax and kBatchBytesMax.
     /// They need a majority, unless that is waived.
-    void batch(const QByteArray &lines, QObject *context, Callback<std::vector<LineResult>> done);
+    void batch(const QByteArray &lines, QObject *context, Callback<std::vector<LineResult>> done,
+               bool isAtomic = false);
     /// With \a ifVersion, fails with status 412 unless that version is stored.
     void remove(const QByteArray &key, QObject *context, const Callback<Receipt> &done,
                 const QByteArray &ifVersion = {});

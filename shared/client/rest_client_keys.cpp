@@ -153,7 +153,7 @@ void RestClient::sendWrite(const Write &write, QObject *context, const Callback<
 }
 
 void RestClient::batch(const QByteArray &lines, QObject *context,
-                       Callback<std::vector<LineResult>> done)
+                       Callback<std::vector<LineResult>> done, bool isAtomic)
 {
     Request request{.method = Method::Post,
                     .target = "/v1/batch?timeout=" + QByteArray::number(m_deadlineMs / 4),
@@ -162,6 +162,7 @@ void RestClient::batch(const QByteArray &lines, QObject *context,
                     .responseBytesMax = kLinesResponseMax,
                     .isWaivable = true};
     addParameter(request.target, "w", m_policy.bulkReplicas());
+    addParameter(request.target, "atomic", isAtomic ? "true" : "");
     const auto read = [count = lines.count('\n')](
                           const Response &response) -> base::Result<std::vector<LineResult>> {
         auto answers = readLines(response);

@@ -90,6 +90,7 @@ struct ListQuery
     bool isOfMajority = false;   ///< Each partition is read from a majority of its members.
     QByteArray kind =
         {}; ///< Only values of this kind, such as `hash`. It makes the listing a search.
+    bool isSnapshot = false; ///< If there is only one page, it shows no part of a transaction.
 };
 
 struct ListedValue

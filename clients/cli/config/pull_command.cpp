@@ -91,6 +91,8 @@ private:
     PulledFolder m_folder;
     bool m_hasChanged; ///< Files have changed since the command last ran.
     bool m_hasPulled = false;
+    /// The version of each key at the last pull. Nothing: they did not fit into one page.
+    std::optional<std::map<QByteArray, QByteArray>> m_versions = {};
     bool m_hasMetOtherCluster = false;
     bool m_isOutdated = true;            ///< Keys may have changed since the last pull began.
     std::optional<Paths> m_changed = {}; ///< Those keys, without the prefix. Nothing: any of them.
@@ -135,19 +137,23 @@ std::optional<Puller::Values> Puller::readSome(const Paths &paths)
     return values;
 }
 
-/// Reads the keys first, so that an outage in between changes no file. These are the changed keys
-/// and those with faults if that is enough, and otherwise all.
+/// Reads the keys first, so that an outage in between changes no file. It writes only the changed
+/// keys and those with faults if that is enough. It still reads all that fit into one page, because
+/// only that is a snapshot.
 ExitCode Puller::pull()
 {
     auto changed = std::exchange(m_changed, Paths());
-    if (changed && !m_hasFailed && m_folder.isKnown()) {
+    if (m_hasFailed || !m_folder.isKnown())
+        changed.reset();
+    if (changed) {
         for (const auto &[path, why] : m_faults)
             changed->insert(path);
-        if (const auto values = readSome(*changed))
+        if (const auto values = m_versions ? std::nullopt : readSome(*changed))
             return write(*values, changed);
     }
     Values values;
-    const Response response = m_session.askValues(m_options.prefix, values);
+    int pages = 0;
+    const Response response = m_session.askValues(m_options.prefix, values, &pages);
     if (!isDone(response))
         return m_options.watches || response.isStale
                    ? warnOnce(ExitCode::Refused, response.failure.message)
@@ -155,7 +161,23 @@ ExitCode Puller::pull()
     // A wrong prefix or a new cluster must not delete the files of an earlier run.
     if (values.empty() && !m_hasPulled)
         return warnOnce(ExitCode::NotFound, "no key begins with " + m_options.prefix);
-    return write(values, {});
+    auto before = std::exchange(m_versions, std::nullopt);
+    if (pages == 1) {
+        m_versions.emplace();
+        for (const auto &[path, value] : values)
+            (*m_versions)[path] = value.version;
+    }
+    if (!changed || !before || !m_versions)
+        return write(values, {});
+    // The page can show changes whose events have not come yet.
+    for (const auto &[path, version] : *m_versions) {
+        if (const auto old = before->extract(path); !old || old.mapped() != version)
+            changed->insert(path);
+    }
+    for (const auto &[path, version] : *before)
+        changed->insert(path);
+    std::erase_if(values, [&](const auto &each) { return !changed->contains(each.first); });
+    return write(values, changed);
 }
 
 /// \a values are those of all keys, or of the keys among \a only.

@@ -54,14 +54,22 @@ ExitCode writeChanges(Session &session, std::vector<bulk::Change> changes)
         if (writer.isIdle())
             loop.quit();
     });
-    writer.addAll(std::move(changes));
+    writer.addTogether(std::move(changes));
     loop.exec();
     const bulk::WriteCounts &counts = writer.counts();
     const qint64 done = counts.written + counts.deleted;
-    if (!writer.stopReason().isEmpty())
+    if (!writer.stopReason().isEmpty()) {
+        const char *const rest =
+            !writer.isTogether() ? "; only some keys may have been changed. Run the command again "
+                                   "to change the others"
+            : writer.isOutcomeUnknown()
+                ? "; either all keys were changed or none. Run the command again to find out"
+                : "; no key was changed";
         return fail(writer.isOutcomeUnknown() ? ExitCode::OutcomeUnknown : ExitCode::Refused,
-                    writer.stopReason() + "; only some keys may have been changed. Run the "
-                                          "command again to change the others");
+                    writer.stopReason() + rest);
+    }
+    if (done < total && writer.isTogether())
+        return fail(exitCodeOf(counts), "no key was changed, because they change only together");
     if (done < total)
         return fail(exitCodeOf(counts),
                     "changed only " + QByteArray::number(done) + " of " + countText(total, "key"));
@@ -182,6 +190,9 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
     for (const auto &[key, why] : plan.leftAlone)
         printNote(key + " is left alone, because " + why);
     print(counts.text());
+    if (const QByteArray why = bulk::whyInSteps(plan.changes, *status, session.client().policy());
+        !why.isEmpty())
+        print("The keys change in steps, so programs can see a part of the change: " + why + ".\n");
     if (!isPossible)
         return fail(ExitCode::Refused, "the nodes would refuse these changes; nothing was changed");
     const ExitCode complete = plan.leftAlone.empty() ? ExitCode::Done : ExitCode::SomeRefused;

@@ -40,8 +40,8 @@ struct PlanOptions
 };
 
 /// Waits for the plan that \a makePlan passes to its callback, and prints it. Fails if a
-/// node would refuse a part of it. Then asks for a confirmation, and writes each key with a
-/// condition.
+/// node would refuse a part of it. Then asks for a confirmation, and writes the keys if they
+/// are still as planned: in one transaction if that is possible.
 ExitCode carryOut(Session &session, const PlanOptions &options,
                   const std::function<void(QObject *, client::Callback<bulk::Plan>)> &makePlan);
 

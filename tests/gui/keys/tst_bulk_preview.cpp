@@ -72,7 +72,19 @@ void BulkPreviewTest::stagingIsComparedWithProductionAndCopied()
     QTest::keyClick(&table, Qt::Key_Space);
     QVERIFY(production.rest(0).putValue("config/raced", "4"));
     m_driver->press("previewApply");
-    confirm("Changed only 2 of 3 keys");
+    confirm("Nothing was changed");
+    QCOMPARE(production.rest(0).value("config/changed"), "1");
+    QCOMPARE(production.rest(0).get("/key/config/new").status, 404);
+
+    m_driver->press("folderCopy");
+    confirm("another cluster");
+    QCOMPARE(previewRows().size(), 5);
+    for (int row = 0; row < 2; ++row) {
+        QTest::keyClick(&m_driver->find<QTableView>("previewTable"), Qt::Key_Down);
+        QTest::keyClick(&m_driver->find<QTableView>("previewTable"), Qt::Key_Space);
+    }
+    m_driver->press("previewApply");
+    QTRY_COMPARE(production.rest(0).value("config/new"), "3");
     for (const auto &[key, value] :
          {std::pair("changed", "2"), {"kept", "1"}, {"new", "3"}, {"only", "1"}, {"raced", "4"}})
         QCOMPARE(production.rest(0).value("config/" + QByteArray(key)), value);

@@ -18,6 +18,7 @@ sys.path.append(str(HERE.parent.parent / "support"))
 import real_nodes
 from real_nodes import wait_for
 
+RACED = {key: 3 for key in ("changed", "created", "lines.json", "pruned")}
 ACCESS = ["--node", ",".join(real_nodes.ADDRESSES), "--access-file", "cluster.secret"]
 DIFFERS = 10
 
@@ -90,22 +91,36 @@ class ConfigFromGit(CommandTest):
         self.assertIn("nothing was changed", self.expect(4, "apply", "large", "config/", "--prune", "--yes"))
         self.assertEqual(self.values("config/"), {"kept": 1})
 
-    def test_key_that_changes_after_the_preview_is_left_alone(self):
+    def test_key_that_changes_after_the_preview_stops_the_deployment(self):
         self.start_cluster(size=1)
+        errors = self.apply_while_others_write({})
+        self.assertEqual((errors.count("by another client"), errors.count("no key was changed")), (1, 1))
+        self.assertEqual(self.values("config/"), RACED)
+
+    def test_deployment_in_steps_leaves_changed_keys_alone(self):
+        self.start_cluster(size=1)
+        many = {f"k{i}": i for i in range(252)}
+        self.assertEqual(self.apply_while_others_write(many).count("by another client"), 4)
+        self.assertEqual(self.values("config/"), RACED | many | {"other": 2})
+
+    def apply_while_others_write(self, more):
+        """Returns the errors of a deployment, of which four keys change after the preview."""
         for key in ("changed", "lines.json", "pruned"):
             self.dynakv("put", f"config/{key}", "1")
         write({"changed": "2", "created": "2", "lines.json": "[\n2]", "other": "2"}, "git")
+        write({key: str(value) for key, value in more.items()}, "git")
         keyboard, terminal = pty.openpty()
         process = self.start("dynakv", "apply", "git", "config/", "--prune", *ACCESS, stdin=terminal,
                              stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        next(line for line in process.stdout if "2 to create, 2 to change, 1 to delete" in line)
-        raced = {key: 3 for key in ("changed", "created", "lines.json", "pruned")}
-        for key in raced:
+        next(line for line in process.stdout if f"{2 + len(more)} to create, 2 to change, 1 to delete" in line)
+        if more:
+            self.assertIn("The keys change in steps", process.stdout.readline())
+        for key in RACED:
             self.dynakv("put", f"config/{key}", "3")
         os.write(keyboard, b"y\n")
-        self.assertEqual(process.communicate()[1].count("by another client"), 4)
+        errors = process.communicate()[1]
         self.assertEqual(process.returncode, 3)
-        self.assertEqual(self.values("config/"), raced | {"other": 2})
+        return errors
 
     def test_pull_touches_only_its_own_files(self):
         self.start_cluster(size=1)
