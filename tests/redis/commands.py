@@ -421,20 +421,34 @@ def transaction(*keys):
             return choice([["PING"], ["ECHO", value()], ["TIME"], ["UNWATCH"], ["MULTI"], ["WATCH", key], ["NOTHING"]])
         return script_on_key(key) if random() < 0.1 else on_key(key)
 
-    commands = [queued() for _ in range(randint(0, 6))]
+    return as_transaction([queued() for _ in range(randint(0, 6))])
+
+
+def as_transaction(commands):
     loads = [["SCRIPT", "LOAD", each[1]] for each in commands if each[0] in ("EVAL", "EVAL_RO") and len(each) > 1]
     return [*loads, ["MULTI"], *commands, choices(["EXEC", "DISCARD", "RESET"], [20, 2, 1])]
+
+
+def new_expiry(key):
+    """Returns a command that gives the key no expiry, or one that no other command sets. See differences.py."""
+    return choice([["PERSIST", key], ["PEXPIREAT", key, randrange(10**13, 10**14)]])
+
+
+def without_expiry_undone(commands):
+    """Leaves out the commands that could remove an expiry that an earlier one has set."""
+    return commands[:1] + [each for each in commands[1:] if each[0].upper() not in ("PERSIST", "GETEX")]
 
 
 def watched_transaction(key):
     if random() < 0.7:
         entries = ["a", 1, "b", 2] if key != "zset" else [1, "a", 2, "b"]
         before = [ADDS[key], key, *entries] if key in ADDS else ["SET", key, value()]
-        between = [on_key(key) for _ in range(randint(0, 2))]
+        between = without_expiry_undone([on_key(key) for _ in range(randint(0, 2))])
     else:
         before, between = ["DEL", key], [on_key(key, ["GET", "DEL", "INCR", "SETNX", "EXPIRE", "SADD", "HDEL"]),
                                          *choice([[], [["DEL", key]]])]
-    return [before, ["WATCH", key], *between, *choice([[], [], [], [["UNWATCH"]], [["WATCH", key]]]), *transaction(key)]
+    return [before, new_expiry(key), ["WATCH", key], *between,
+            *choice([[], [], [], [["UNWATCH"]], [["WATCH", key]]]), *transaction(key)]
 
 
 def on_database():
@@ -449,15 +463,15 @@ def scan_options():
             *choice([[], [], ["TYPE", choice(["string", "STRING", "stream", "Hash", *ADDS])]])]
 
 
-def group(keys_in_transaction):
+def group():
     """Returns a few commands. They leave no transaction open and no key watched."""
     weights = {lambda: [on_key(key())]: 70, on_many_keys: 4, lambda: [script_on_key(key())]: 10, script_cache: 1,
                lambda: [script_on_key(key(), [key(), key()])]: 2, rename: 0.5, new_collection: 4,
                lex_ranges: 1, sorting: 1,
-               lambda: transaction(*(key() for _ in range(keys_in_transaction))): 3,
+               lambda: transaction(*(key() for _ in range(randint(1, 4)))): 3,
                lambda: watched_transaction(key()): 3, on_database: 2, lambda: [choice(OTHERS)]: 6}
     return choices(list(weights), weights.values())[0]()
 
 
-def pipeline(keys_in_transaction):
-    return [command for _ in range(choice([1, 2, 5, 20, randint(1, 200)])) for command in group(keys_in_transaction)]
+def pipeline():
+    return [command for _ in range(choice([1, 2, 5, 20, randint(1, 200)])) for command in group()]

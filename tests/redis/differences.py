@@ -5,6 +5,7 @@ The random commands avoid these differences:
 - Scripts have no cmsgpack, struct or string.dump. They may change library tables, for their own run.
 - `pairs` has another order if a key has 32 bytes or more.
 - An EVAL between MULTI and DISCARD loads its script.
+- A long pipeline does not keep the order of a key that a script uses without declaring it.
 - The contents of INFO, CONFIG and COMMAND differ.
 
 STATED has the differences with a fixed reply, and `agree` has those that the comparison allows.
@@ -14,33 +15,35 @@ from commands import FIXED_TIMES_MS, inner_command
 
 MIB = 1 << 20
 TOO_LARGE = "-ERR string exceeds maximum allowed size"
+BEYOND_LIMIT = "-ERR a transaction has at most"
+TOO_MANY_KEYS = range(257)
+OVER_HALF = "x" * (MIB // 2 + 1)
 
 # Only DynaKV gets these commands, and they leave no keys behind. The last word of each is the start of its reply.
-ONE_KEY_RULE = "a transaction has one key, unless the operator allows more"
 STATED = {
-    ONE_KEY_RULE: [
-        ("MULTI", "+OK"), ("SET", "a", 1, "+QUEUED"), ("SET", "b", 1, "+QUEUED"), ("EXEC", "-CROSSSLOT")],
-    "WATCH takes one key": [
-        ("WATCH", "a", "+OK"), ("WATCH", "b", "-CROSSSLOT"), ("UNWATCH", "+OK"),
-        ("WATCH", "a", "b", "-CROSSSLOT"), ("UNWATCH", "+OK")],
-    "a script touches one key": [
-        ("EVAL", "redis.call('SET', KEYS[1], 1) redis.call('SET', KEYS[2], 1)", 2, "a", "b", "-"),
-        ("EXISTS", "a", "b", ":0")],
-    "MSETNX takes one key": [("MSETNX", "a", 1, "b", 1, "-CROSSSLOT")],
-    "a transaction or a script cannot rename a key": [
-        ("MULTI", "+OK"), ("RENAME", "a", "b", ""), ("EXEC", "-"),
-        ("EVAL", "redis.call('SET', KEYS[1], 1) redis.call('RENAME', KEYS[1], KEYS[2])", 2, "a", "b", "-"),
-        ("EXISTS", "a", "b", ":0")],
+    "a transaction has at most 256 keys": [
+        ("MULTI", "+OK"), *[("SET", key, 1, "+QUEUED") for key in TOO_MANY_KEYS], ("EXEC", BEYOND_LIMIT),
+        ("WATCH", *TOO_MANY_KEYS, BEYOND_LIMIT), ("UNWATCH", "+OK"),
+        ("MSETNX", *(word for key in TOO_MANY_KEYS for word in (key, 1)), BEYOND_LIMIT),
+        ("SUNION", *TOO_MANY_KEYS, BEYOND_LIMIT),
+        ("EVAL", "for _, key in ipairs(ARGV) do redis.call('SET', key, 1) end", 0, *TOO_MANY_KEYS, BEYOND_LIMIT),
+        ("EXISTS", *TOO_MANY_KEYS, ":0")],
+    "a transaction has at most 1 MiB of new values": [
+        ("MSETNX", "a", OVER_HALF, "b", OVER_HALF, BEYOND_LIMIT), ("EXISTS", "a", "b", ":0")],
+    "a transaction has at most 1 MiB of old values": [
+        ("SET", "a", OVER_HALF, "+OK"), ("SET", "b", OVER_HALF, "+OK"),
+        ("MULTI", "+OK"), ("DEL", "a", "+QUEUED"), ("DEL", "b", "+QUEUED"), ("EXEC", BEYOND_LIMIT),
+        ("DEL", "a", "b", ":2")],
+    "WATCH does not notice an expiry that is the same again": [
+        ("SET", "a", 1, "+OK"), ("WATCH", "a", "+OK"), ("EXPIRE", "a", 1000, ":1"), ("PERSIST", "a", ":1"),
+        ("MULTI", "+OK"), ("DEL", "a", "+QUEUED"), ("EXEC", "*[:1]")],
     "hashes and sets have the order of their bytes, and a scan of a collection has one page": [
         ("HSET", "h", "b", 1, "a", 2, ":2"), ("HKEYS", "h", "*[$b'a', $b'b']"),
         ("SADD", "s", *range(1000), ":1000"), ("SSCAN", "s", 0, "COUNT", 1, "*[$b'0', *[$b'0', $b'1', $b'10',"),
         ("DEL", "h", "s", ":2")],
     "SORT uses one key": [("SORT", "a", "STORE", "b", "-CROSSSLOT"), ("SORT", "a", "BY", "b*", "-CROSSSLOT")],
-    "there are no queues, streams, messages or commands that combine keys": [
-        (*command.split(), "-ERR unknown command") for command in ("BLPOP a 1", "XADD a * b c", "SUNION a b")],
-    "that key is KEYS[1]": [
-        ("EVAL", "return redis.call('GET', KEYS[2])", 2, "a", "b", "-CROSSSLOT"),
-        ("EVAL", "return redis.call('SET', 'b', 1)", 1, "a", "-"), ("EVAL", "return redis.call('GET', 'b')", 0, "-")],
+    "there are no queues or streams, and no ZRANGESTORE": [
+        (*command.split(), "-ERR unknown command") for command in ("BLPOP a 1", "XADD a * b c", "ZRANGESTORE")],
     "a transaction has only commands on keys, scripts, PING, ECHO, TIME and UNWATCH": [
         ("MULTI", "+OK"), ("FLUSHDB", "-ERR"), ("EXEC", "-EXECABORT")],
     "a transaction has at most 1000 commands": [
@@ -57,6 +60,7 @@ STATED = {
 # Only the start of these errors must be equal. All other errors must have the whole text of Redis.
 ERROR_STARTS = (b"ERR unknown command", b"ERR unknown subcommand", b"ERR string exceeds maximum allowed size",
                 b"NOSCRIPT", b"NOPROTO")
+UNORDERED = ("KEYS", "SCAN", "HKEYS", "HVALS", "SMEMBERS", "SPOP", "SUNION", "SINTER", "SDIFF")
 CLOCK_TOLERANCE_S = 600  # The two servers do not run a command at the same moment.
 
 
@@ -97,7 +101,7 @@ def agree(command, redis, dynakv):
         if all(abs(redis.value * unit_ms - fixed) > 1000 for fixed in FIXED_TIMES_MS):
             return abs(redis.value - dynakv.value) * unit_ms <= CLOCK_TOLERANCE_S * 1000
     # The order differs. The caller joins the pages of SCAN.
-    if name in ("KEYS", "SCAN", "HKEYS", "HVALS", "SMEMBERS", "SPOP") and isinstance(redis.value, list):
+    if name in UNORDERED and isinstance(redis.value, list):
         return sorted(redis.value) == sorted(dynakv.value)
     if name == "HGETALL":
         return pairs(redis) == pairs(dynakv)

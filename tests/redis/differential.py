@@ -17,7 +17,8 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import commands
 import random_scripts
-from differences import ONE_KEY_RULE, STATED, agree, have_same_shape
+import several_keys
+from differences import STATED, agree, have_same_shape
 from real_nodes import enter_namespaces, start_cluster, wait_until
 from resp import Connection, Reply, to_bytes
 from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost
@@ -56,8 +57,7 @@ def members_in(reply):
 
 
 class Comparison:
-    def __init__(self, redis, nodes, multi_key):
-        self.multi_key = multi_key
+    def __init__(self, redis, nodes):
         # Each pair of connections has its own database, protocol and name.
         self.pairs = [(Connection(redis.address), Connection(node.address)) for node in nodes * 2]
         self.ran, self.succeeded = Counter(), Counter()
@@ -65,8 +65,6 @@ class Comparison:
 
     def check_stated_differences(self):
         for rule, steps in STATED.items():
-            if self.multi_key and rule == ONE_KEY_RULE:
-                continue
             for step, reply in zip(steps, self.pairs[0][1].pipeline([step[:-1] for step in steps])):
                 if not (reply.kind.encode() + to_bytes(reply.value)).startswith(step[-1].encode()):
                     print(f"{rule}: {show(step[:-1])}\n    expected {step[-1]}\n    DynaKV   {reply!r:.300}")
@@ -151,10 +149,12 @@ class Comparison:
         for kind in commands.ADDS:
             for pipeline in commands.large_collection(kind, 12000):
                 self.compare(pipeline, *(connection.pipeline(pipeline) for connection in self.pairs[0]))
+        for pipeline in several_keys.large_pipelines():
+            self.compare(pipeline, *(connection.pipeline(pipeline) for connection in self.pairs[0]))
         while self.ran.total() < count and self.differences < MAX_DIFFERENCES and self.unavailable <= MAX_UNAVAILABLE:
             pair = random.choice(self.pairs)
-            pipeline = commands.pipeline(random.randint(1, 4) if self.multi_key else 1)
-            self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
+            for pipeline in commands.pipeline(), *several_keys.pipelines():
+                self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
             if random.random() < 0.3:
                 self.compare_random_members(pair)
                 self.check_random_entries(pair)
@@ -166,8 +166,9 @@ class Comparison:
 
     def judge(self):
         """Prints the result and returns whether the run has passed."""
-        print("succeeded/ran:", ", ".join(f"{name} {self.succeeded[name]}/{self.ran[name]}" for name in commands.NAMES))
-        missing = [name for name in commands.NAMES if not self.succeeded[name]]
+        names = dict.fromkeys(commands.NAMES + several_keys.NAMES)
+        print("succeeded/ran:", ", ".join(f"{name} {self.succeeded[name]}/{self.ran[name]}" for name in names))
+        missing = [name for name in names if not self.succeeded[name]]
         if missing:
             print("never succeeded:", *missing)
         print(f"{self.ran.total()} commands, {self.differences} differences, {self.unavailable} times unavailable")
@@ -180,7 +181,6 @@ def main():
     parser.add_argument("--commands", type=int, default=100000, help="number of commands (100000)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="decides all commands (random)")
     parser.add_argument("--nodes", type=int, default=1, help="number of nodes; each pipeline goes to a random one (1)")
-    parser.add_argument("--multi-key", action="store_true", help="allow and send transactions over several keys")
     options = parser.parse_args()
     enter_namespaces()
     random.seed(options.seed)
@@ -188,11 +188,10 @@ def main():
     print(f"seed {options.seed}, logs: {directory}", flush=True)
     redis = RedisHost(directory)
     redis.start()
-    settings = ["--durability", "os", *(["--redis-multi-key-transactions"] if options.multi_key else [])]
-    nodes = [DynaKVHost(options.dynakvd, directory, *settings) for _ in range(options.nodes)]
+    nodes = [DynaKVHost(options.dynakvd, directory, "--durability", "os") for _ in range(options.nodes)]
     start_cluster(nodes)
     redis.wait_until_ready()
-    comparison = Comparison(redis, nodes, options.multi_key)
+    comparison = Comparison(redis, nodes)
     comparison.run(options.commands)
     for host in redis, *nodes:
         host.check_and_kill()

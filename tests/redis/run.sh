@@ -19,7 +19,7 @@ check() { # COMMAND...
     timeout 900 "$@" || failed=1
 }
 check tests/redis/differential.py "$dynakvd"
-check tests/redis/differential.py "$dynakvd" --nodes 4 --commands 30000 --multi-key
+check tests/redis/differential.py "$dynakvd" --nodes 4 --commands 60000
 check python3 tests/redis/clients/tst_redis_clients.py
 check python3 tests/redis/tst_channels.py
 check python3 tests/redis/tst_import.py
