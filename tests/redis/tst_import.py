@@ -156,8 +156,8 @@ class Import(real_nodes.NodeTest):
         run_all(self.redis, [["RPUSH", "a", 1], ["LPOS", "a", 1], ["CLIENT", "ID"]])
         for _ in range(2):  # The second run sees the commands of the first.
             self.assertIn("DynaKV has all commands", self.run_import(10, URL, "--dry-run"))
-        run_all(self.redis, [["SUNION", "b"], ["SUNION", "b"], ["CLIENT", "LIST"]])
-        self.assertIn("has run: CLIENT LIST (1 call), SUNION (2 calls).", self.run_import(10, URL, "--dry-run"))
+        run_all(self.redis, [["PFCOUNT", "b"], ["PFCOUNT", "b"], ["CLIENT", "LIST"]])
+        self.assertIn("has run: CLIENT LIST (1 call), PFCOUNT (2 calls).", self.run_import(10, URL, "--dry-run"))
 
     def test_dry_run_says_that_memory_is_short(self):
         self.start_servers(node_options=["--max-memory", "32M"])

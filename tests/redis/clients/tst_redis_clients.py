@@ -17,7 +17,6 @@ from resp import PORT, Connection, ask
 
 HOSTS = [address.split(":")[0] for address in ADDRESSES]
 DEBIAN_PYTHON = "/usr/bin/python3"  # Another Python does not find the packages of Debian.
-MULTI_KEY = "--redis-multi-key-transactions"  # Django and LaunchDarkly need it.
 OK = "+", b"OK"
 
 
@@ -71,14 +70,14 @@ class OpenCluster(ClientTests, real_nodes.NodeTest):
     def setUp(self):
         super().setUp()
         for address in ADDRESSES:
-            self.start_node(address, *ADDRESSES, "--redis-port", str(PORT), MULTI_KEY, secret=None)
+            self.start_node(address, *ADDRESSES, "--redis-port", str(PORT), secret=None)
         self.wait_for_servers()
 
 
 class ProtectedCluster(ClientTests, real_nodes.NodeTest):
     def setUp(self):
         super().setUp()
-        self.start_cluster("--redis-port", str(PORT), MULTI_KEY)
+        self.start_cluster("--redis-port", str(PORT))
         self.password = self.token("app", "--write", "redis/0/")
         self.urls = [f"rediss://:{self.password}@{host}:{PORT}/0" for host in HOSTS]
         for host in HOSTS:
@@ -147,6 +146,22 @@ class ProtectedCluster(ClientTests, real_nodes.NodeTest):
             self.assertNotIn("ready", repr(limited.call(*command)))
         self.assertEqual(limited.call("GET", "own:a").value, b"1")
         self.assert_error(limited.pipeline([["SELECT", 1], ["SET", "own:a", 1]])[-1], b"NOPERM")
+
+    def test_rights_count_for_each_key_of_transaction(self):
+        limited = self.connect(self.token("limited", "--write", "redis/0/own:", "--read", "redis/0/ready"))
+        self.assertEqual(limited.call("COPY", "ready", "own:a"), (":", 1))
+        self.assertEqual(limited.call("EVAL", "return redis.call('GET', 'ready')", 1, "own:a").value, b"1")
+        transaction = [["WATCH", "ready"], ["MULTI"], ["SET", "own:b", 2], ["EXEC"]]
+        self.assertEqual(limited.pipeline(transaction)[-1].value, [OK])
+        for command in ("COPY own:b ready REPLACE", "COPY other own:c", "COPY own:a own:a DB 1", "RENAMENX ready own:c",
+                        "SMOVE ready own:c 1", "LMOVE own:c ready LEFT LEFT", "MSETNX own:c 1 other 1",
+                        "SUNIONSTORE ready own:c", "ZUNIONSTORE own:c 2 own:d other", "SINTERCARD 2 own:c other"):
+            self.assert_error(limited.call(*command.split()), b"NOPERM")
+        for call in "'SET', 'ready', 2", "'GET', 'other'", "'RENAME', 'own:b', 'ready'":
+            for keys in [0], [1, "own:a"]:
+                self.assert_error(limited.call("EVAL", f"return redis.call({call})", *keys), b"NOPERM")
+        values = limited.call("MGET", "ready", "own:a", "own:b", "own:c").value
+        self.assertEqual([each.value for each in values], [b"1", b"1", b"2", None])
 
     def test_database_is_key_prefix(self):
         admin = self.connect(self.token("admin", "--unlimited"))
