@@ -9,83 +9,32 @@ Needs Linux, iproute2 and the right to make namespaces. Keeps the logs and reque
 """
 
 import argparse
-import itertools
 import random
 import shutil
 import sys
 import tempfile
-import threading
 import time
 from collections import Counter, defaultdict
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import NamedTuple
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
-from real_nodes import Server, enter_namespaces, start_cluster, wait_until
-from resp import Connection
-from servers import UNKNOWN, DynaKVHost, SentinelHost
-
-CLIENTS_PER_HOST = 2
-ROUND_S = 0.1  # All clients begin a round at the same moment, so even few requests overlap.
-FAULTS = [Server.killed, Server.cut_off, Server.cut_partly]
-FAULT_SECONDS = [0.5, 1.5, 3, 7, 10]
-KINDS = ["SET NX", "SET", "INCR", "GET"]
+from faulty_run import ROUND_S, Client, FaultyRun
+from real_nodes import Server, enter_namespaces, start_cluster
+from servers import DynaKVHost, SentinelHost
 
 
-class Request(NamedTuple):
-    start: float
-    host: str
-    kind: str
-    command: tuple
-    outcome: str  # done, refused, unknown or unexpected
-    reply: object
+class Run(FaultyRun):
+    fault_kinds = [Server.killed, Server.cut_off, Server.cut_partly]
+    request_kinds = ["SET NX", "SET", "INCR", "GET"]
 
-
-class Client:
-    def __init__(self, host, history):
-        self.host = host
-        self.history = history
-        self.connection = None
-
-    def send(self, kind, *command):
-        start = time.monotonic()
-        outcome, reply = self.exchange(command)
-        request = Request(start, self.host.name, kind, command, outcome, reply)
-        self.history.append(request)
-        if outcome != "done" and self.connection:
-            self.connection.close()
-            self.connection = None
-        return request
-
-    def exchange(self, command):
-        try:
-            if not self.connection and (server := self.host.server()):
-                self.connection = Connection(server, timeout=20)
-            if not self.connection:
-                return "refused", "no master"
-            reply = self.connection.call(*command)
-        except OSError as error:
-            return "unknown" if self.connection else "refused", str(error)
-        if not reply.is_error():
-            return "done", reply.value
-        if reply.is_error(*self.host.refusals):
-            return "refused", reply.value
-        return "unknown" if reply.is_error(UNKNOWN) else "unexpected", reply.value
-
-
-class Run:
     def __init__(self, hosts):
-        self.hosts = hosts
-        self.history = []
-        self.faults = []
+        super().__init__(hosts)
         self.counts = [0]  # The replies to INCR.
         self.stale_reads = []
-        self.is_over = threading.Event()
 
     def send_requests(self, host, name):
         client, chance = Client(host, self.history), random.Random()
-        while not self.is_over.wait(ROUND_S - time.monotonic() % ROUND_S):
+        while self.wait_for_round():
             now = round(time.monotonic() / ROUND_S)
             # Older keys show what a fault has left behind.
             age = 0 if chance.random() < 0.7 else chance.randrange(150)
@@ -97,38 +46,12 @@ class Run:
             if (read := client.send("GET", "GET", "counter")).outcome == "done" and int(read.reply or 0) < acknowledged:
                 self.stale_reads.append(read)
 
-    def strike(self, seconds):
-        """Strikes one host at a time, until the time is over and each kind of fault has happened."""
-        end = time.monotonic() + seconds
-        for fault in itertools.cycle(FAULTS):
-            time.sleep(random.uniform(0.5, 2))
-            if time.monotonic() > end and len(self.faults) >= len(FAULTS):
-                return
-            host, start = random.choice(self.hosts), time.monotonic()
-            duration_s = random.choice(FAULT_SECONDS)
-            with fault(host):
-                time.sleep(duration_s)
-            self.faults.append((fault.__name__, host.name, start, time.monotonic()))
-            host.wait_until_ready()
-
-    def run(self, seconds):
-        with ThreadPoolExecutor(len(self.hosts) * CLIENTS_PER_HOST) as pool:
-            tasks = [pool.submit(self.send_requests, host, f"client{number}")
-                     for number, host in enumerate(self.hosts * CLIENTS_PER_HOST)]
-            try:
-                self.strike(seconds)
-            finally:
-                self.is_over.set()
-        for task in tasks:
-            task.result()
-
     def read_all(self, host):
         """Returns the final value of each key."""
         keys, values, client = sorted({request.command[1] for request in self.history}), {}, Client(host, [])
         for first in range(0, len(keys), 200):
             some = keys[first:first + 200]
-            wait_until(lambda: client.send("MGET", "MGET", *some).outcome == "done", f"{host.name} can read")
-            values.update(zip(some, (each.value for each in client.history.pop().reply)))
+            values.update(zip(some, (each.value for each in client.send_until_done("MGET", *some).reply)))
         return values
 
     def violations(self):
@@ -157,25 +80,7 @@ class Run:
                 "keys with two winners of SET NX": shared,
                 "counters outside of their bounds": [count for count in counters if not least <= count <= most],
                 "numbers that INCR returned twice": [n for n, times in Counter(self.counts).items() if times > 1],
-                "reads that lack an acknowledged INCR": self.stale_reads,
-                "unexpected replies": [request for request in self.history if request.outcome == "unexpected"]}
-
-    def judge(self, seconds):
-        """Prints the result and returns whether the run has passed."""
-        print("faults:", dict(Counter(fault[0] for fault in self.faults)))
-        problems = ["too few faults"] if len(self.faults) < seconds // 30 else []
-        for kind in KINDS:
-            requests = [request for request in self.history if request.kind == kind]
-            print(f"{kind}:", dict(Counter(request.outcome for request in requests)))
-            # A cluster that refuses everything would lose nothing too.
-            done = Counter(request.host for request in requests if request.outcome == "done")
-            problems += [f"too few {kind} on {host.name}" for host in self.hosts if done[host.name] < max(seconds, 10)]
-        for what, examples in self.violations().items():
-            print(f"{what}: {len(examples)}")
-            problems += [f"{what}, for example {example}" for example in itertools.islice(examples, 1)]
-        for problem in problems:
-            print(problem)
-        return not problems
+                "reads that lack an acknowledged INCR": self.stale_reads}
 
 
 def main():
@@ -197,12 +102,8 @@ def main():
         hosts = [DynaKVHost(options.dynakvd, directory) for _ in range(3)]
     start_cluster(hosts)
     run = Run(hosts)
-    try:
-        run.run(options.seconds)
-    finally:
-        for name, lines in ("requests", run.history), ("faults", run.faults):
-            (directory / name).write_text("".join(f"{line}\n" for line in lines))
-    has_passed = run.judge(options.seconds)
+    run.run(options.seconds, directory)
+    has_passed = run.judge(options.seconds, least_done=max(options.seconds, 10))
     for host in hosts:
         host.check_and_kill()
     if not has_passed and not options.sentinel:
