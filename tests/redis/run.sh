@@ -24,6 +24,7 @@ check python3 tests/redis/clients/tst_redis_clients.py
 check python3 tests/redis/tst_channels.py
 check python3 tests/redis/tst_import.py
 check tests/redis/faults.py "$dynakvd" --seconds 30
+check tests/redis/transfers.py "$dynakvd" --seconds 30
 check tests/redis/failover.py "$dynakvd"
 check tests/redis/failover.py "$dynakvd" --protected
 exit "$failed"
