@@ -81,7 +81,7 @@ packages_of() {
         echo "php-cli php-predis php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
         ;;
     failover) echo "iproute2 etcd-server etcd-client golang-go golang-etcd-server-dev redis-server python3-redis" ;;
-    width) echo "etcd-server redis-server nginx-light nghttp2-client wrk golang-go python3" ;;
+    width) echo "etcd-server redis-server nginx-light nghttp2-client wrk golang-go golang-etcd-server-dev python3" ;;
     instructions) echo "valgrind python3" ;;
     examples)
         echo "prometheus prometheus-node-exporter prometheus-redis-exporter systemd"

@@ -158,6 +158,8 @@ Entries Combining::result()
         add(operand, entries);
     if (isSorted())
         std::ranges::stable_sort(entries, {}, &Entry::score);
+    for (Entry &entry : isSorted() ? std::span<Entry>() : entries)
+        entry.score = 0; // Otherwise the set would be stored in the order of these.
     return entries;
 }
 

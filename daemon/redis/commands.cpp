@@ -2,7 +2,9 @@
 #include "daemon/redis/commands.h"
 
 #include "daemon/redis/handlers.h"
+#include "daemon/redis/key_space.h"
 #include "daemon/redis/unsupported_commands.h"
+#include "shared/base/limits.h"
 #include "shared/text/field_text.h"
 
 #include <algorithm>
@@ -196,6 +198,35 @@ std::size_t Command::keysEnd(const Args &args) const
                    : 0;
     }
     return has(TwoKeys) ? 3 : args.size();
+}
+
+std::vector<QByteArray> Command::furtherKeys(const Args &args, const QByteArray &prefix) const
+{
+    std::vector<QByteArray> keys;
+    if (has(Script) && keysEnd(args) > 0) {
+        const auto named = std::min(static_cast<std::size_t>(*toInteger(args[2])),
+                                    base::limits::kTransactionKeysMax);
+        for (std::size_t i = 1; i < named; ++i)
+            keys.push_back(prefix + args[3 + i]);
+    }
+    for (std::size_t i = 3; onKey == h::copy && i + 1 < args.size(); ++i) {
+        if (const auto other = databasePrefix(args[i + 1]); other && isWord(args[i], "db"))
+            keys = {*other + args[2]};
+    }
+    return keys;
+}
+
+std::expected<QByteArray, const char *> databasePrefix(const QByteArray &word)
+{
+    const auto database = toInteger(word);
+    if (!database)
+        return std::unexpected(kNotAnInteger);
+    if (*database != static_cast<int>(*database))
+        return std::unexpected(
+            "ERR value is out of range, value must between -2147483648 and 2147483647");
+    if (*database < 0 || *database >= kDatabases)
+        return std::unexpected("ERR DB index is out of range");
+    return prefixOf(static_cast<int>(*database));
 }
 
 bool Command::returnsValue(const Args &args) const

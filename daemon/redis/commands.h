@@ -3,6 +3,7 @@
 
 #include "daemon/redis/resp.h"
 
+#include <expected>
 #include <span>
 
 namespace dynakv::redis {
@@ -69,6 +70,9 @@ struct Command
     {
         return has(Writes) && (has(Stores) ? &key == &args[1] : name != "copy" || &key == &args[2]);
     }
+    /// Returns the stored keys that \a args name besides those of allKeys(), and that it may use.
+    [[nodiscard]] std::vector<QByteArray> furtherKeys(const Args &args,
+                                                      const QByteArray &prefix) const;
     [[nodiscard]] bool returnsValue(const Args &args) const;
     /// Returns whether the old value of the key matters neither for the new one nor for the reply.
     [[nodiscard]] bool isPlainWrite(const Args &args) const;
@@ -80,6 +84,9 @@ struct Command
 std::span<const Command> commands();
 /// Returns the command \a name, in upper or lower case, or null.
 const Command *findCommand(QByteArrayView name);
+
+/// Reads the number of a database, and returns its prefix. Otherwise it returns the error.
+std::expected<QByteArray, const char *> databasePrefix(const QByteArray &word);
 
 /// Whether \a word is \a lowerCase, in upper or lower case.
 bool isWord(QByteArrayView word, QByteArrayView lowerCase);

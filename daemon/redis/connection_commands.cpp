@@ -45,11 +45,13 @@ void describe(const Command &command, Reply &reply)
     reply.array(10);
     reply.bulk(command.name);
     reply.integer(command.arity);
-    reply.array(command.firstKey > 0 || command.has(Command::Writes) ? 1 : 0);
-    if (command.firstKey > 0 || command.has(Command::Writes))
-        reply.status(isMovable                      ? "movablekeys"
-                     : command.has(Command::Writes) ? "write"
-                                                    : "readonly");
+    const bool hasAccess =
+        (command.firstKey > 0 || command.has(Command::Writes)) && !command.has(Command::Script);
+    reply.array(int{hasAccess} + int{isMovable});
+    if (hasAccess)
+        reply.status(command.has(Command::Writes) ? "write" : "readonly");
+    if (isMovable)
+        reply.status("movablekeys");
     reply.integer(hasFixedKeys ? 1 : 0);
     reply.integer(hasFixedKeys ? lastKey : 0);
     reply.integer(hasFixedKeys ? std::max(command.keyStep, 1) : 0);
@@ -131,15 +133,10 @@ void handlers::auth(Args &args, Session &session)
 
 void handlers::select(Args &args, Session &session)
 {
-    const auto database = toInteger(args[1]);
-    if (!database)
-        return session.reject(kNotAnInteger);
-    if (*database != static_cast<int>(*database))
-        return session.reject(
-            "ERR value is out of range, value must between -2147483648 and 2147483647");
-    if (*database < 0 || *database >= kDatabases)
-        return session.reject("ERR DB index is out of range");
-    session.state.prefix = prefixOf(static_cast<int>(*database));
+    const auto prefix = databasePrefix(args[1]);
+    if (!prefix)
+        return session.reject(prefix.error());
+    session.state.prefix = *prefix;
     session.reply().ok();
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/collection_commands.h"
-#include "daemon/redis/key_space.h"
 
 /// The commands that move or copy something from their first key to their second. Both can be the
 /// same. Each changes the second key first, because only that can fail.
@@ -81,12 +80,10 @@ void handlers::copy(const Args &args, KeyContext &keyContext, Reply &reply)
         }
         if (!isWord(args[i], "db") || ++i == args.size())
             return reply.error(kSyntaxError);
-        const auto database = toInteger(args[i]);
-        if (!database)
-            return reply.error(kNotAnInteger);
-        if (*database < 0 || *database >= kDatabases)
-            return reply.error("ERR DB index is out of range");
-        target = prefixOf(static_cast<int>(*database)) + args[2];
+        const auto prefix = databasePrefix(args[i]);
+        if (!prefix)
+            return reply.error(prefix.error());
+        target = *prefix + args[2];
     }
     if (target == keyContext.keyOf(args[1]))
         return reply.error("ERR source and destination objects are the same");

@@ -109,7 +109,9 @@ qsizetype Session::commandBytes() const
 {
     return m_pipeline.commandBytes() + bytesOf(m_held) + (m_isPaused ? m_lastBytes : 0) +
            (state.transaction ? state.transaction->task.program.commands.size() +
-                                    std::ssize(state.transaction->keys) * Pipeline::kTaskBytes
+                                    (std::ssize(state.transaction->keys) +
+                                     std::ssize(state.transaction->furtherKeys)) *
+                                        Pipeline::kTaskBytes
                               : 0) +
            std::ssize(state.watches) * Pipeline::kTaskBytes +
            (state.subscriber ? state.subscriber->nameBytes() : 0);
@@ -285,15 +287,11 @@ Pipeline::Task Session::wideTaskFor(const Command &command, const Args &args) co
         args, [&](const QByteArray &name) { return keys.push_back(state.prefix + name), true; });
     Pipeline::Task task = taskFor(keys.empty() ? kNoKey : keys.front(), command, args);
     task.wide = std::make_shared<Pipeline::Wide>(Pipeline::Wide{state.prefix});
-    // The keys that a script names keep their order, whether it uses them or not.
-    const qint64 named =
-        command.has(Command::Script) && !keys.empty() ? toInteger(args[2]).value_or(0) : 0;
-    for (std::size_t i = 1; std::cmp_less(i, named) && i < base::limits::kTransactionKeysMax; ++i)
-        keys.push_back(state.prefix + args[3 + i]);
+    if (std::ranges::count(keys, task.program.key) < std::ssize(keys))
+        task.wide->together = keys;
+    std::ranges::move(command.furtherKeys(args, state.prefix), std::back_inserter(keys));
     std::ranges::sort(keys);
     keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-    if (keys.size() > 1 && named == 0)
-        task.wide->together = keys;
     std::erase(keys, task.program.key);
     task.wide->keys = std::move(keys);
     return task;
@@ -350,6 +348,8 @@ void Session::queue(const Command &command, const Args &args)
             program.key = key;
         return true;
     });
+    for (QByteArray &key : command.furtherKeys(args, state.prefix))
+        transaction.furtherKeys.insert(std::move(key));
     if (transaction.fault == nullptr)
         appendCommand(program.commands, args);
     reply().status("QUEUED");

@@ -45,6 +45,7 @@ public:
         std::optional<qint64> largeSinceMs = {}; ///< See sweep().
         const char *fault = nullptr;             ///< If set, EXEC answers with this error.
         std::set<QByteArray> keys = {};
+        std::set<QByteArray> furtherKeys = {}; ///< See Command::furtherKeys().
     };
     struct Watch
     {

@@ -178,14 +178,16 @@ void handlers::exec(Args &, Session &session)
     // A script without keys could name the watched key, which may be read-only for this token.
     if (keys.size() == 1 && task.isWrite && !session.host.rights()->mayWrite(program.key))
         task.wide->together = {program.key};
+    const bool maySplit = keys.size() > 1 && watches.empty();
+    keys.merge(transaction->furtherKeys);
     keys.erase(program.key);
     task.wide->keys = {keys.begin(), keys.end()};
-    if (session.context.allowsMultiKeyTransactions && watches.empty() && !keys.empty()) {
+    if (session.context.allowsMultiKeyTransactions && maySplit) {
         task.wide->inSteps = [isWrite = task.isWrite, &context = session.context](
                                  const Program &whole, const QByteArray &prefix) {
             return stepsOfTransaction(whole, prefix, isWrite, context);
         };
-    } else if (watches.empty() && !keys.empty()) {
+    } else if (maySplit) {
         task.wide->hint = ". Nodes with --redis-multi-key-transactions run it key by key";
     }
     program.isTransaction = true;

@@ -6,6 +6,7 @@ The name of each row begins with its part:
 
 redis:    each family of commands on one node, against Redis and Valkey with `appendfsync always`
 rest:     the routes on three nodes, against etcd's gRPC
+transactions: puts of several keys on three nodes, against those of etcd
 node:     REST on one node against nginx and Redis, and the memory of a key
 task:     the command line on three nodes, against loading the same keys through /v1/batch
 library:  the clients for Python, JavaScript and Go, against h2load
@@ -31,10 +32,11 @@ import width_node
 import width_redis
 import width_rest
 import width_tasks
+import width_transactions
 from width_report import full_table, publish
 from width_results import Bench
 
-PARTS = [width_redis, width_channels, width_rest, width_node, width_tasks, width_libraries]
+PARTS = [width_redis, width_channels, width_rest, width_transactions, width_node, width_tasks, width_libraries]
 
 
 def main():

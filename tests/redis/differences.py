@@ -84,6 +84,13 @@ def scanned_entries(name, reply):
     return pairs(entries) if name == "HSCAN" else sorted(entries.value)
 
 
+def without_negative_zero(reply):
+    """Redis stores the score -0 as 0 in a small sorted set, and DynaKV in each."""
+    if isinstance(reply.value, list):
+        return reply._replace(value=list(map(without_negative_zero, reply.value)))
+    return reply._replace(value=b"0") if reply.value == b"-0" else reply
+
+
 def agree(command, redis, dynakv):
     """Returns whether the reply of DynaKV to the command is as good as that of Redis."""
     name = inner_command(command)[0].upper()
@@ -114,4 +121,6 @@ def agree(command, redis, dynakv):
     if name == "HELLO":  # The contents describe another server.
         theirs, ours = ({k.value: v for k, v in zip(each.value[::2], each.value[1::2])} for each in (redis, dynakv))
         return theirs.keys() <= ours.keys() and theirs[b"proto"] == ours[b"proto"]
+    if name.startswith("Z"):
+        return without_negative_zero(redis) == without_negative_zero(dynakv)
     return redis == dynakv
