@@ -14,8 +14,6 @@
 namespace dynakv::bulk {
 namespace {
 
-using Kind = Change::Kind;
-
 /// If two keys have one hash, a key is written without need, or is not pruned.
 std::size_t hashOf(const QByteArray &key)
 {
@@ -83,7 +81,7 @@ client::Result<Page> failedPage(const QByteArray &why)
     return {.failure = {client::FailureKind::Refused, why}};
 }
 
-qint64 Plan::count(Kind kind) const
+qint64 Plan::count(Change::Kind kind) const
 {
     return std::ranges::count(changes, kind, &Change::kind);
 }
@@ -228,11 +226,12 @@ void Planner::finish(Comparison &comparison)
     for (Change &change : page.changes) {
         // A history entry is not read, because it never changes.
         change.isStale =
-            m_isStale && (change.kind != Kind::Unread || base::api::isHidden(change.key));
+            m_isStale && (change.kind != Change::Kind::Unread || base::api::isHidden(change.key));
         // The read may have come before the write of an earlier value of this key.
-        if (change.kind == Kind::Same && change.before && m_changed.contains(hashOf(change.key)))
-            change.kind = Kind::Update;
-        else if (change.kind != Kind::Same && !*m_wasEmpty)
+        if (change.kind == Change::Kind::Same && change.before &&
+            m_changed.contains(hashOf(change.key)))
+            change.kind = Change::Kind::Update;
+        else if (change.kind != Change::Kind::Same && !*m_wasEmpty)
             m_changed.insert(hashOf(change.key));
     }
     m_hasSourceEnded = page.isLast;
@@ -275,12 +274,12 @@ void Planner::collect(const std::shared_ptr<Collection> &collection)
         for (const Change &change : page.value->changes) {
             if (base::api::isHidden(change.key))
                 continue;
-            if (change.kind == Kind::Unread)
+            if (change.kind == Change::Kind::Unread)
                 return collection->done(
                     {.failure = {client::FailureKind::Refused,
                                  "cannot read " + change.key.left(128) + ": " + change.fault}});
             ++collection->keys;
-            if (change.kind == Kind::Same)
+            if (change.kind == Change::Kind::Same)
                 ++collection->same;
             else if (!change.hasExpired(collection->nowMs))
                 collection->changes.insert_or_assign(change.key, change);
