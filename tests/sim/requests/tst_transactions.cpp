@@ -178,6 +178,32 @@ private Q_SLOTS:
         QVERIFY(succeeds(bench, bench.write(2, additionOf("p/a"))));
     }
 
+    void largeTransactionsGetThroughOnSlowDisks_data()
+    {
+        QTest::addColumn<int>("coordinators");
+        QTest::addColumn<int>("largeBytes");
+        QTest::newRow("three at the same time") << 3 << 1;
+        QTest::newRow("one old value is above its share") << 1 << 100'000;
+    }
+
+    void largeTransactionsGetThroughOnSlowDisks()
+    {
+        QFETCH(const int, coordinators);
+        QFETCH(const int, largeBytes);
+        Bench bench;
+        std::vector<QByteArray> keys;
+        for (int i = 0; i < 256; ++i)
+            keys.push_back(keyOf(i));
+        QVERIFY(succeeds(bench, bench.put(0, keys[100], QByteArray(largeBytes, '0'), kAll)));
+        std::vector<std::size_t> transactions;
+        for (int node = 0; node < 3; ++node)
+            bench.setSyncMs(node, 10);
+        for (int node = 0; node < coordinators; ++node)
+            transactions.push_back(bench.transact(node, settingAll(keys, "1")));
+        for (const std::size_t transaction : transactions)
+            QCOMPARE(bench.ended(transaction).written.status, WriteStatus::Done);
+    }
+
     void lockedRecordsNeitherExpireNorArePurged()
     {
         Bench bench;

@@ -38,22 +38,23 @@ void Transactions::beginAttempt(const Transaction &open, const Turn &turn)
                  turn);
 }
 
-/// Rule 1. The first attempt asks for all keys at once, and gives each a share of the limit. A
-/// later one waits at each key in their order, so that no two wait for each other.
+/// Rule 1. An attempt goes through its keys in their order, so that no two wait for each other. The
+/// keys between those of Open::waitsAt are asked for at once, each with a share of the limit.
 void Transactions::lockNext(const Transaction &open, const Turn &turn)
 {
     constexpr qsizetype kBytesMax = base::limits::kTransactionBytesMax;
     const Attempt attempt = *open->attempt;
-    std::vector<QByteArray> keys{open->keys.begin(), open->keys.end()};
-    qsizetype bytesMax = 4 * kBytesMax / std::ssize(keys);
-    if (open->waitsForLocks) {
-        keys = {keys[open->mayHold.size()]};
-        bytesMax = kBytesMax - oldBytesOf(open->input);
-    }
+    const auto waitsAt = [&](const QByteArray &key) { return open->waitsAt.contains(key); };
+    const auto first = std::next(open->keys.begin(), std::ssize(open->mayHold));
+    const bool waits = waitsAt(*first);
+    const std::vector<QByteArray> keys{
+        first, waits ? std::next(first) : std::find_if(first, open->keys.end(), waitsAt)};
+    const qsizetype bytesMax =
+        waits ? kBytesMax - oldBytesOf(open->input) : 4 * kBytesMax / std::ssize(open->keys);
     std::vector<WriteRequest> steps;
     steps.reserve(keys.size());
     for (const QByteArray &key : keys) {
-        steps.push_back(lockStep(key, attempt, open->waitsForLocks, std::min(bytesMax, kBytesMax)));
+        steps.push_back(lockStep(key, attempt, waits, std::min(bytesMax, kBytesMax)));
         open->mayHold.push_back(key);
     }
     const auto then = [this, open, attempt, keys](const WriteGroup::Outcome &outcomes,
@@ -70,6 +71,7 @@ void Transactions::locked(const Transaction &open, const std::vector<QByteArray>
                           const WriteGroup::Outcome &outcomes, const Turn &turn)
 {
     const WriteOutcome *failure = nullptr;
+    std::vector<QByteArray> denied;
     for (std::size_t i = 0; i < keys.size(); ++i) {
         const WriteOutcome &outcome = outcomes[i];
         const bool isHeld =
@@ -81,12 +83,18 @@ void Transactions::locked(const Transaction &open, const std::vector<QByteArray>
             failure = &outcome;
         }
         if (outcome.status == WriteOutcome::Status::ConditionFailed ||
-            outcome.status == WriteOutcome::Status::Rejected)
+            outcome.status == WriteOutcome::Status::Rejected) {
             std::erase(open->mayHold, keys[i]);
+            denied.push_back(keys[i]);
+        }
     }
     if (oldBytesOf(open->input) > base::limits::kTransactionBytesMax ||
-        (failure && failure->status == WriteOutcome::Status::Rejected && open->waitsForLocks))
+        (failure && failure->status == WriteOutcome::Status::Rejected &&
+         open->waitsAt.contains(keys.front())))
         return endBeyond(open, "1 MiB of old values", turn);
+    if (failure != nullptr && (failure->status == WriteOutcome::Status::ConditionFailed ||
+                               failure->status == WriteOutcome::Status::Rejected))
+        return tryAgain(open, turn, std::move(denied));
     if (failure != nullptr)
         return failed(open, *failure, turn);
     if (open->mayHold.size() < open->keys.size())
@@ -104,18 +112,21 @@ void Transactions::failed(const Transaction &open, const WriteOutcome &outcome, 
                     .replicas = outcome.replicas,
                     .detail = outcome.detail},
                    turn);
-    if (outcome.status == WriteOutcome::Status::ConditionFailed ||
-        outcome.status == WriteOutcome::Status::Rejected)
-        return tryAgain(open, turn);
     endAttempt(*open, turn);
     m_sender.afterPause([this, open](const Turn &later) { beginAttempt(open, later); });
 }
 
-void Transactions::tryAgain(const Transaction &open, const Turn &turn)
+/// Rule 1. Each conflict doubles the keys at which the transaction waits, beginning with those that
+/// were \a denied. To wait at all of 256 keys would take longer than a lock lasts.
+void Transactions::tryAgain(const Transaction &open, const Turn &turn,
+                            std::vector<QByteArray> denied)
 {
     ++m_conflictCount;
     endAttempt(*open, turn);
-    open->waitsForLocks = true;
+    const std::size_t count = std::max<std::size_t>(2, 2 * open->waitsAt.size());
+    denied.insert(denied.end(), open->keys.begin(), open->keys.end());
+    for (auto key = denied.begin(); key != denied.end() && open->waitsAt.size() < count; ++key)
+        open->waitsAt.insert(*key);
     beginAttempt(open, turn);
 }
 

@@ -57,8 +57,8 @@ private:
         qint64 deadlineMs = 0;
         std::set<QByteArray> keys = {};
         bool isInLines = false;
-        std::size_t linesAhead = 0; ///< The lines in which another transaction is before it.
-        bool waitsForLocks = false; ///< It locks its keys in their order.
+        std::size_t linesAhead = 0;        ///< The lines in which another transaction is before it.
+        std::set<QByteArray> waitsAt = {}; ///< The keys that an attempt asks for one by one.
         int readPasses = 0;
         std::optional<Attempt> attempt = {};
         std::vector<QByteArray> mayHold = {}; ///< The keys that the attempt may have locked.
@@ -96,7 +96,7 @@ private:
     void endAttempt(Open &open, const Turn &turn);
     void release(const Attempt &attempt, const std::vector<QByteArray> &keys, const Turn &turn);
     void failed(const Transaction &open, const WriteOutcome &outcome, const Turn &turn);
-    void tryAgain(const Transaction &open, const Turn &turn);
+    void tryAgain(const Transaction &open, const Turn &turn, std::vector<QByteArray> denied = {});
 
     HybridClock &m_clock;
     StepSender &m_sender;
