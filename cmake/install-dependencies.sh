@@ -60,7 +60,7 @@ packages_of() {
     test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;
     pictures) echo "fonts-inter gifsicle imagemagick" ;;
     display) echo "xvfb openbox" ;;
-    lint) echo "clang-22 libclang-rt-22-dev clang-tidy-22 clang-format lld-22 shellcheck git patch" ;;
+    lint) echo "clang-22 libclang-rt-22-dev clang-tidy-22 clang-format lld-22 shellcheck git patch golang-etcd-server-dev" ;;
     package) echo "dpkg-dev file git" ;;
     package-checks) echo "desktop-file-utils appstream lintian man-db shellcheck rpm" ;;
     package-test) echo "mmdebstrap systemd-container" ;;

@@ -78,8 +78,9 @@ def check_go(files: Sequence[str]) -> bool:
     for path in map(Path, files):
         # `go vet` needs the whole package. Its findings in old files do not count.
         is_in_module = any((folder / "go.mod").exists() for folder in path.parents)
+        debian = {} if is_in_module else {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode"}
         vet = subprocess.run(["go", "vet", "." if is_in_module else path.name], cwd=path.parent, text=True,
-                             capture_output=True, check=False)
+                             env=os.environ | debian, capture_output=True, check=False)
         findings += [line for line in vet.stderr.splitlines()
                      if line.startswith(("vet: ", "go: ")) or re.match(rf"(\./)?{re.escape(path.name)}:", line)]
     print(*findings, sep="\n", end="\n" * bool(findings))

@@ -218,14 +218,15 @@ std::vector<QByteArray> Command::furtherKeys(const Args &args, const QByteArray 
 
 std::expected<QByteArray, const char *> databasePrefix(const QByteArray &word)
 {
+    using Result = std::expected<QByteArray, const char *>;
     const auto database = toInteger(word);
     if (!database)
-        return std::unexpected(kNotAnInteger);
+        return Result(std::unexpect, kNotAnInteger);
     if (*database != static_cast<int>(*database))
-        return std::unexpected(
-            "ERR value is out of range, value must between -2147483648 and 2147483647");
+        return Result(std::unexpect,
+                      "ERR value is out of range, value must between -2147483648 and 2147483647");
     if (*database < 0 || *database >= kDatabases)
-        return std::unexpected("ERR DB index is out of range");
+        return Result(std::unexpect, "ERR DB index is out of range");
     return prefixOf(static_cast<int>(*database));
 }
 

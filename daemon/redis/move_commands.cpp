@@ -78,9 +78,9 @@ void handlers::copy(const Args &args, KeyContext &keyContext, Reply &reply)
             replaces = true;
             continue;
         }
-        if (!isWord(args[i], "db") || ++i == args.size())
+        if (!isWord(args[i], "db") || i + 1 == args.size())
             return reply.error(kSyntaxError);
-        const auto prefix = databasePrefix(args[i]);
+        const auto prefix = databasePrefix(args[++i]);
         if (!prefix)
             return reply.error(prefix.error());
         target = *prefix + args[2];

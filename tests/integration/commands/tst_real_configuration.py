@@ -35,7 +35,8 @@ class RealConfiguration(basics.CommandTest):
         for encoding in "utf-8-sig", "utf-16":
             secret = ("\r\n" + pathlib.Path("cluster.secret").read_text()).encode(encoding)
             flag, patch = "false\r\n".encode(encoding), '{"b": 2}\r\n'.encode(encoding)
-            write({"s/flag": flag, "s/o.json": '{"a": 1}'.encode(encoding), "cluster.secret.new": secret, "patch": patch})
+            write({"s/flag": flag, "s/o.json": '{"a": 1}'.encode(encoding), "cluster.secret.new": secret,
+                   "patch": patch})
             os.chmod("cluster.secret.new", 0o600)
             subprocess.run(["dynakv", "apply", "s", "c/", *ACCESS[:-1], "cluster.secret.new"], input="", check=True)
             with open("patch") as file:
@@ -97,7 +98,8 @@ class RealConfiguration(basics.CommandTest):
         os.symlink("..2027_01", "s/..data")
         os.symlink("..data/beta", "s/beta")
         self.expect(0, "apply", "s", "c/")
-        for name, target in ("note", "../private"), ("note", ".git/config"), ("note", ".git"), (".dynakvignore", "../private"):
+        for name, target in [("note", "../private"), ("note", ".git/config"), ("note", ".git"),
+                             (".dynakvignore", "../private")]:
             os.symlink(target, f"s/{name}")
             output = self.expect(65, "apply", "s", "c/", "--dry-run")
             self.assertTrue("--follow-links" in output and "marker" not in output, output)
@@ -158,7 +160,8 @@ class RealConfiguration(basics.CommandTest):
         self.assertIn("--timeout", self.expect(124, "pull", "c/", "out", "--timeout", "1s", "--exec", hang))
         wait_for(lambda: has_ended("pid"))
         for number in signal.SIGTERM, signal.SIGKILL:
-            puller = self.start("dynakv", "pull", "c/", "out", "--watch", "--exec", hang, *ACCESS, stdout=subprocess.PIPE)
+            puller = self.start("dynakv", "pull", "c/", "out", "--watch", "--exec", hang, *ACCESS,
+                                stdout=subprocess.PIPE)
             puller.stdout.readline()
             puller.send_signal(number)
             self.assertNotEqual(puller.wait(), 0)

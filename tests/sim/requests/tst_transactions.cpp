@@ -9,7 +9,17 @@ using namespace dynakv::sim;
 
 namespace {
 
-const std::vector<QByteArray> kPair{"p/a", "p/b"};
+std::vector<QByteArray> twoKeys()
+{
+    return {"p/a", "p/b"};
+}
+
+std::vector<QByteArray> mostKeys()
+{
+    std::vector<QByteArray> keys(256);
+    std::ranges::generate(keys, [i = 0]() mutable { return keyOf(i++); });
+    return keys;
+}
 
 /// Gives all \a keys one value, or deletes them if that is empty.
 TransactionRequest settingAll(const std::vector<QByteArray> &keys, const QByteArray &value)
@@ -23,7 +33,7 @@ TransactionRequest settingAll(const std::vector<QByteArray> &keys, const QByteAr
             }};
 }
 
-/// Three nodes, and the keys of kPair with the value `0`.
+/// Three nodes, and the keys of twoKeys() with the value `0`.
 struct Bench : SimCluster
 {
     explicit Bench(quint64 seed = 1, qint64 memoryBytes = 0)
@@ -35,7 +45,7 @@ struct Bench : SimCluster
         startAll();
         converges(*this);
         run(5000);
-        for (const QByteArray &key : kPair)
+        for (const QByteArray &key : twoKeys())
             succeeds(*this, put(0, key, "0", kAll));
     }
 
@@ -71,11 +81,11 @@ struct Bench : SimCluster
         run(80);
         return transaction;
     }
-    /// Reads the keys of kPair one after the other.
+    /// Reads the keys of twoKeys() one after the other.
     QByteArray pairAt(int node)
     {
         QByteArray values;
-        for (const QByteArray &key : kPair) {
+        for (const QByteArray &key : twoKeys()) {
             const ReadOutcome outcome = readOutcomeOf(*this, read(node, {key, kQuorum}));
             values += outcome.status != ReadStatus::Done            ? "?"
                       : outcome.record && outcome.record->isLive(0) ? outcome.record->value
@@ -111,7 +121,7 @@ private Q_SLOTS:
         QFETCH(const bool, isSilent);
         for (quint64 seed = 1; seed <= 6; ++seed) {
             Bench bench(seed);
-            bench.beginSlowly(settingAll(kPair, "1"), 200);
+            bench.beginSlowly(settingAll(twoKeys(), "1"), 200);
             if (hasCommitted)
                 QVERIFY(bench.until([&] { return bench.hasCommit(1); }));
             QVERIFY(isLocked(*bench.records(1).find("p/a")));
@@ -121,14 +131,14 @@ private Q_SLOTS:
             // A silent member also holds a lease, which any write has to outlast.
             QVERIFY2(bench.nowMs() - killedMs <= (isSilent ? 3000 : 1500),
                      QByteArray::number(bench.nowMs() - killedMs).constData());
-            QCOMPARE(bench.statusOf(2, settingAll(kPair, "2")), WriteStatus::Done);
+            QCOMPARE(bench.statusOf(2, settingAll(twoKeys(), "2")), WriteStatus::Done);
         }
     }
 
     void slowTransactionRunsAgainAfterItWasSettled()
     {
         Bench bench;
-        const std::size_t slow = bench.beginSlowly(settingAll(kPair, "1"), 4000);
+        const std::size_t slow = bench.beginSlowly(settingAll(twoKeys(), "1"), 4000);
         QCOMPARE(bench.pairAt(1), "00");
         QVERIFY(!bench.transactionOutcome(slow));
         QCOMPARE(bench.ended(slow).written.status, WriteStatus::Done);
@@ -138,7 +148,7 @@ private Q_SLOTS:
     void plainRequestsStayAvailable()
     {
         Bench bench;
-        bench.beginSlowly(settingAll(kPair, "1"), 8000);
+        bench.beginSlowly(settingAll(twoKeys(), "1"), 8000);
         const qint64 beganMs = bench.nowMs();
         QCOMPARE(outcomeAtOnce(bench, bench.put(1, "p/b", "5")).status, WriteStatus::Done);
         QVERIFY(bench.nowMs() - beganMs < 50);
@@ -157,7 +167,7 @@ private Q_SLOTS:
         std::array<std::size_t, 30> open{};
         std::array<int, 30> done{};
         const auto send = [&](std::size_t client) {
-            open[client] = bench.transact(static_cast<int>(client % 3), settingAll(kPair, "1"));
+            open[client] = bench.transact(static_cast<int>(client % 3), settingAll(twoKeys(), "1"));
         };
         for (std::size_t client = 0; client < open.size(); ++client)
             send(client);
@@ -191,13 +201,12 @@ private Q_SLOTS:
         QFETCH(const int, coordinators);
         QFETCH(const int, largeBytes);
         Bench bench;
-        std::vector<QByteArray> keys;
-        for (int i = 0; i < 256; ++i)
-            keys.push_back(keyOf(i));
+        std::vector<QByteArray> keys = mostKeys();
         QVERIFY(succeeds(bench, bench.put(0, keys[100], QByteArray(largeBytes, '0'), kAll)));
-        std::vector<std::size_t> transactions;
         for (int node = 0; node < 3; ++node)
             bench.setSyncMs(node, 10);
+        std::vector<std::size_t> transactions;
+        transactions.reserve(3);
         for (int node = 0; node < coordinators; ++node)
             transactions.push_back(bench.transact(node, settingAll(keys, "1")));
         for (const std::size_t transaction : transactions)
@@ -211,7 +220,7 @@ private Q_SLOTS:
             bench, bench.write(0, {.key = "p/a", .value = "7", .ttlMs = 300, .concern = kAll})));
         QVERIFY(succeeds(bench, bench.remove(0, "p/b", kAll)));
         const TransactionRequest copy{
-            kPair, [](const TransactionInput &input) {
+            twoKeys(), [](const TransactionInput &input) {
                 const Record *const live = input.live("p/a");
                 return TransactionResult{
                     {{"p/a", {Change::Kind::Expiry}},
@@ -252,18 +261,17 @@ private Q_SLOTS:
         for (int i = 0; i < 40; ++i)
             outcomeOf(bench, bench.put(0, keyOf(i), QByteArray(1000, '1'), kAll));
         bench.run(2000);
-        QCOMPARE(bench.statusOf(1, settingAll(kPair, QByteArray(2000, '1'))), WriteStatus::NoSpace);
+        QCOMPARE(bench.statusOf(1, settingAll(twoKeys(), QByteArray(2000, '1'))),
+                 WriteStatus::NoSpace);
         QCOMPARE(bench.pairAt(2), "00");
-        QCOMPARE(bench.statusOf(1, settingAll(kPair, {})), WriteStatus::Done);
+        QCOMPARE(bench.statusOf(1, settingAll(twoKeys(), {})), WriteStatus::Done);
         QCOMPARE(bench.pairAt(2), "--");
     }
 
     void limitsAreNamed()
     {
         Bench bench;
-        std::vector<QByteArray> keys;
-        for (int i = 0; i < 256; ++i)
-            keys.push_back(keyOf(i));
+        std::vector<QByteArray> keys = mostKeys();
         QCOMPARE(bench.statusOf(0, settingAll(keys, QByteArray(4096, '1'))), WriteStatus::Done);
         QCOMPARE(bench.statusOf(1, settingAll(keys, QByteArray(4096, '2'))), WriteStatus::Done);
         const auto refusal = [&](const TransactionRequest &request) {
@@ -293,7 +301,7 @@ private Q_SLOTS:
         cluster.setKnownLevel(0, kKnownLevel);
         cluster.start(0);
         QVERIFY(converges(cluster));
-        const std::size_t transaction = cluster.transact(0, settingAll(kPair, "1"));
+        const std::size_t transaction = cluster.transact(0, settingAll(twoKeys(), "1"));
         cluster.run(4000);
         QVERIFY(isRefusal(cluster.transactionOutcome(transaction).value().written.status));
         QCOMPARE(cluster.records(1).recordCount(), 0);
@@ -303,7 +311,7 @@ private Q_SLOTS:
     {
         for (const bool isKilled : {false, true}) {
             Bench bench;
-            QCOMPARE(bench.statusOf(0, settingAll(kPair, "secret")), WriteStatus::Done);
+            QCOMPARE(bench.statusOf(0, settingAll(twoKeys(), "secret")), WriteStatus::Done);
             if (isKilled)
                 bench.crash(0);
             bench.run(4000);

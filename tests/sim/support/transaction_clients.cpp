@@ -8,7 +8,10 @@ using serial::kNothing;
 
 constexpr std::size_t kRequestsMax = 70;
 constexpr int kTransactionMs = 3000;
-const std::vector<std::size_t> kAllKeys{0, 1, 2, 3};
+std::vector<std::size_t> allKeys()
+{
+    return {0, 1, 2, 3};
+}
 
 serial::Value numberIn(const core::Record *live)
 {
@@ -49,7 +52,7 @@ TransactionClients::Poll TransactionClients::begin(int node)
     const int choice = random(20);
     const auto key = static_cast<std::size_t>(random(serial::kKeys));
     if (choice < 8)
-        return change(node, m_use == Use::Whole ? kAllKeys : someKeys());
+        return change(node, m_use == Use::Whole ? allKeys() : someKeys());
     if (choice < 11)
         return readTogether(node, someKeys());
     if (choice < 14)
@@ -61,7 +64,7 @@ TransactionClients::Poll TransactionClients::begin(int node)
 
 std::vector<std::size_t> TransactionClients::someKeys()
 {
-    std::vector<std::size_t> keys = kAllKeys;
+    std::vector<std::size_t> keys = allKeys();
     for (int dropped = random(3); dropped > 0; --dropped)
         keys.erase(keys.begin() + random(static_cast<int>(keys.size())));
     return keys;
@@ -207,7 +210,7 @@ TransactionClients::Poll TransactionClients::write(int node, std::size_t key)
 TransactionClients::Poll TransactionClients::deleteByPrefix(int node)
 {
     core::WriteGroup group;
-    for (const std::size_t key : kAllKeys) {
+    for (const std::size_t key : allKeys()) {
         addOperation().writes[key] = kNothing;
         group.writes.push_back(
             {.key = keyOf(key),
@@ -225,7 +228,7 @@ TransactionClients::Poll TransactionClients::deleteByPrefix(int node)
 TransactionClients::Poll TransactionClients::readWithLease(int node)
 {
     std::vector<serial::Value> values;
-    for (const std::size_t key : kAllKeys) {
+    for (const std::size_t key : allKeys()) {
         const auto record = m_cluster.records(node).find(keyOf(key));
         if (!m_cluster.readsAlone(node, keyOf(key)) || (record && core::isLocked(*record)))
             return readPlainly(node);
@@ -238,7 +241,7 @@ TransactionClients::Poll TransactionClients::readWithLease(int node)
 TransactionClients::Poll TransactionClients::readPlainly(int node)
 {
     core::TransactionRequest request{.reads = core::ReadConcern{}};
-    for (const std::size_t key : kAllKeys)
+    for (const std::size_t key : allKeys())
         request.keys.push_back(keyOf(key));
     request.function = [keys = request.keys](const core::TransactionInput &input) {
         std::vector<serial::Value> values;
@@ -291,7 +294,7 @@ QByteArray TransactionClients::check()
             continue;
         m_cluster.run(1);
         m_cluster.runUntil(kTransactionMs + 500,
-                           [poll = readTogether(node, kAllKeys), isOver = false]() mutable {
+                           [poll = readTogether(node, allKeys()), isOver = false]() mutable {
                                return isOver = isOver || poll();
                            });
         if (m_operations.back().endedMs == serial::kNever)
