@@ -14,6 +14,7 @@ dynakv_library(dynakv_rest
         keys/atomic_batch.h keys/atomic_batch.cpp
         keys/batch.h keys/batch.cpp
         keys/batch_line.h keys/batch_line.cpp
+        keys/batch_route.cpp
         keys/history_handler.cpp
         keys/key_handler.cpp
         keys/key_response.h keys/key_response.cpp
