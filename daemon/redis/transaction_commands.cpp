@@ -45,7 +45,8 @@ const char *SplitTransaction::add(const Args &args, const Program &whole, const 
         const QByteArray &name = part[hasKey ? static_cast<std::size_t>(command.firstKey) : 0];
         if (!command.allKeys(part, [&name](const QByteArray &each) { return each == name; }))
             return kNotKeyByKey;
-        const QByteArray key = hasKey ? prefix + name : whole.key;
+        // A script without keys must not reach a key that was only checked for reading.
+        const QByteArray key = hasKey ? prefix + name : kNoKey;
         if (!m_taskOfKey.contains(key)) {
             if (std::ssize(tasks) == base::limits::kBatchLinesMax)
                 return "ERR a transaction has at most 10000 keys";
@@ -175,8 +176,10 @@ void handlers::exec(Args &, Session &session)
         task.wide->together = {keys.begin(), keys.end()};
     else if (!watches.empty())
         program.watched = task.wide->watched.begin()->second;
-    // A script without keys could name the watched key, which may be read-only for this token.
-    if (keys.size() == 1 && task.isWrite && !session.host.rights()->mayWrite(program.key))
+    // A script without keys could name the watched key. That may be read-only for this token, or in
+    // another database.
+    if (keys.size() == 1 && ((task.isWrite && !session.host.rights()->mayWrite(program.key)) ||
+                             !program.key.startsWith(session.state.prefix)))
         task.wide->together = {program.key};
     const bool maySplit = keys.size() > 1 && watches.empty();
     keys.merge(transaction->furtherKeys);

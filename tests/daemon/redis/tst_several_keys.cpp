@@ -138,7 +138,21 @@ private Q_SLOTS:
         QVERIFY(
             client.send("watch shared\nmulti\neval \"return redis.call('del','shared')\" 0\nexec\n")
                 .contains("-NOPERM"));
+        node.context.allowsMultiKeyTransactions = true;
+        const QByteArray split =
+            client.send("multi\nget shared\nmget" + manyKeys(300).replace(" k", " own") +
+                        "\neval \"return redis.call('del','shared')\" 0\nexec\n");
+        QVERIFY2(split.contains("CROSSSLOT"), split.right(200).constData());
         QCOMPARE(client.send("get shared\n"), "$1\r\n2\r\n");
+    }
+
+    void scriptIgnoresDatabaseOfWatchedKey()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        client.send(
+            "set k 0\nwatch k\nselect 1\nmulti\neval \"redis.call('set','k',1)\" 0\nexec\n");
+        QCOMPARE(client.send("get k\nselect 0\nget k\n"), "$1\r\n1\r\n+OK\r\n$1\r\n0\r\n");
     }
 
     void watchIgnoresLocksButNotExpiries()
