@@ -243,7 +243,10 @@ func (c *Cache) load(ctx context.Context, problem error) error {
 }
 
 func (c *Cache) list(ctx context.Context, at node, acceptsStale bool) (map[string]Entry, error) {
-	listed, pageKeys, err := listAll(c.prefix, acceptsStale, func(r request) (answer, error) { return c.ask(ctx, at, r) })
+	listed, pageKeys, err := listAll(c.prefix, acceptsStale, func(r request) (answer, error) {
+		r.headers = map[string]string{"DynaKV-Snapshot": "true"}
+		return c.ask(ctx, at, r)
+	})
 	if err == nil {
 		c.pageKeys = pageKeys
 	}

@@ -218,11 +218,10 @@ func (c *Client) List(ctx context.Context, prefix string, options Options) (map[
 	return entries, err
 }
 
-// listAll returns the entries, and how many of them fit into one page. A single page shows only whole transactions.
+// listAll returns the entries, and how many of them fit into one page.
 func listAll(prefix string, acceptsStale bool, readPage func(request) (answer, error)) (map[string]Entry, int, error) {
 	entries, pageKeys := map[string]Entry{}, pageKeysMax
-	r := request{method: "GET", key: prefix, headers: map[string]string{"DynaKV-Snapshot": "true"},
-		acceptsStale: acceptsStale}
+	r := request{method: "GET", key: prefix, acceptsStale: acceptsStale}
 	for after := ""; ; {
 		r.target = target("/v1/keys", "prefix", prefix, "values", "true", "limit", fmt.Sprint(pageKeysMax), "after", after)
 		page, err := readPage(r)

@@ -488,14 +488,14 @@ class Route {
   }
 }
 
-// Returns the entries, and how many of them fit into one page. A single page shows only whole transactions.
-async function listAll(prefix, readPage) {
+// Returns the entries, and how many of them fit into one page.
+async function listAll(prefix, readPage, headers = {}) {
   const entries = new Map();
   let pageKeys = PAGE_KEYS_MAX;
   let after;
   do {
     const path = target("/v1/keys", { prefix, values: true, limit: PAGE_KEYS_MAX, after });
-    const page = await readPage(path, { "DynaKV-Snapshot": "true" });
+    const page = await readPage(path, headers);
     for (const row of page.keys) entries.set(keyOf(row), entryOf({ ...row, stale: page.stale }));
     after = page.next;
     if (after) pageKeys = Math.min(pageKeys, entries.size);
@@ -851,7 +851,7 @@ class Cache {
   async #list(node, cluster, acceptStale) {
     const only = cluster && { "DynaKV-Cluster": cluster };
     const readPage = (path, headers) => this.#ask(node, path, { ...headers, ...only }, acceptStale);
-    const { entries, pageKeys } = await listAll(this.#prefix, readPage);
+    const { entries, pageKeys } = await listAll(this.#prefix, readPage, { "DynaKV-Snapshot": "true" });
     this.#pageKeys = pageKeys;
     return entries;
   }

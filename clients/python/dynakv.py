@@ -519,8 +519,8 @@ class Client:
 
         Raises an Error with the code `stale` if keys may be missing, unless you accept that.
         """
-        return _list(prefix, lambda target, headers: self._request(None, prefix, "GET", target, None, headers,
-                                                                   accepts_stale=accept_stale))[0]
+        return _list(prefix, lambda target: self._request(None, prefix, "GET", target, None, {},
+                                                          accepts_stale=accept_stale))[0]
 
     def watch(self, prefix="", on_change=None, *, accept_stale=False):
         """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change.
@@ -643,11 +643,11 @@ class Client:
 
 
 def _list(prefix, read_page):
-    """Returns the entries, and how many of them fit into one page. A single page shows only whole transactions."""
+    """Returns the entries, and how many of them fit into one page."""
     entries, after, page_keys = {}, None, _PAGE_KEYS_MAX
     while True:
         target = _target("/v1/keys", prefix=prefix, values="true", limit=_PAGE_KEYS_MAX, after=after)
-        page = read_page(target, {"DynaKV-Snapshot": "true"})
+        page = read_page(target)
         entries.update((_key_of(row), _entry_of(row, page)) for row in page["keys"])
         if not (after := page.get("next")):
             return entries, page_keys
@@ -857,9 +857,8 @@ class Cache:
         self._cluster, self._is_loaded, self._unconfirmed = cluster, True, {}
 
     def _list(self, node, cluster, accepts_stale=False):
-        only = {"DynaKV-Cluster": cluster} if cluster else {}
-        listed, self._page_keys = _list(
-            self._prefix, lambda target, headers: self._ask(node, target, {**headers, **only}, accepts_stale))
+        headers = {"DynaKV-Snapshot": "true", **({"DynaKV-Cluster": cluster} if cluster else {})}
+        listed, self._page_keys = _list(self._prefix, lambda target: self._ask(node, target, headers, accepts_stale))
         return listed
 
     def _fits_page(self):

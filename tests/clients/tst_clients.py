@@ -627,7 +627,8 @@ class ClientTests:
                  [["a", 1], ["a", None], ["b", [1]], ["c", 2]])
         self.call("changeCopy", "b")
         self.assertEqual([self.call("snapshot"), server.watches], [{"b": [1], "c": 2}, 1])
-        self.assertEqual([self.call("count"), set(server.lists)], [2, {"true"}])
+        self.assertEqual(set(server.lists), {"true"})
+        self.assertEqual([self.call("count"), server.lists.count(None)], [2, 1])  # A plain list is no snapshot.
 
     def test_cache_never_shows_part_of_transaction(self):
         def deployment(number):
