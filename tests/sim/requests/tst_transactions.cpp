@@ -135,6 +135,53 @@ private Q_SLOTS:
         }
     }
 
+    void releaseOutlastsKilledHome()
+    {
+        std::vector<QByteArray> keys = mostKeys();
+        keys.resize(20);
+        for (int killedAtMs = 0; killedAtMs < 80; killedAtMs += 2) {
+            Bench bench;
+            bench.beginSlowly({keys, [](const auto &) { return TransactionResult{}; }}, 100);
+            bench.run(20 + killedAtMs);
+            bench.crash(2);
+            bench.run(1500);
+            QVERIFY2(!bench.records(1).hasLocks(), QByteArray::number(killedAtMs).constData());
+        }
+    }
+
+    void snapshotOfTooManyBusyKeysLeavesWritersAlone()
+    {
+        Bench bench;
+        for (int i = 0; i < 400; ++i)
+            bench.put(0, "p/" + keyOf(i), "0", kAll);
+        bench.run(1000);
+        std::array<std::pair<std::size_t, qint64>, 24> open{};
+        int next = 0;
+        const auto send = [&](int node) {
+            next = (next + 37) % 400;
+            return std::pair(
+                bench.transact(
+                    node, settingAll({"p/" + keyOf(next), "p/" + keyOf((next + 211) % 400)}, "1")),
+                bench.nowMs());
+        };
+        std::ranges::generate(open, [&] { return send(0); });
+        std::size_t listing = 0;
+        for (int ms = 0; ms < 3000; ++ms, bench.run(1)) {
+            if (ms == 500)
+                listing = bench.list(1, {.query = {.prefix = "p/", .limit = 1000},
+                                         .timeoutMs = 2000,
+                                         .locks = ListingRequest::Locks::Snapshot});
+            for (auto &each : open) {
+                QVERIFY(bench.nowMs() - each.second < 500);
+                if (bench.transactionOutcome(each.first))
+                    each = send(ms % 3);
+            }
+        }
+        const ListingOutcome outcome = bench.listingResult(listing).outcome;
+        QVERIFY(!outcome.page && !outcome.isStale);
+        QVERIFY(outcome.detail.contains("busy"));
+    }
+
     void slowTransactionRunsAgainAfterItWasSettled()
     {
         Bench bench;
@@ -322,6 +369,31 @@ private Q_SLOTS:
                          .listing.keys.size(),
                      2U);
         }
+    }
+
+    void compactionForErasureWaitsForSlots()
+    {
+        Bench bench;
+        QCOMPARE(bench.statusOf(0, settingAll(twoKeys(), "secret")), WriteStatus::Done);
+        std::map<int, bool> hadCommit;
+        bench.compactionAt = [&](int node, quint64 erasure) {
+            hadCommit.try_emplace(node, bench.hasCommit(node));
+            return CompactionReply{erasure, true};
+        };
+        const auto operation = bench.beginOperation(
+            1, {.kind = OperatorRequest::Kind::Compact, .erasure = 7, .timeoutMs = 3000});
+        bench.run(2000);
+        QCOMPARE(bench.operationOutcome(operation).value().status, OperatorOutcome::Status::Done);
+        QVERIFY((hadCommit == std::map<int, bool>{{0, false}, {1, false}, {2, false}}));
+    }
+
+    void slotDropsLargeCommitSoon()
+    {
+        Bench bench;
+        QCOMPARE(bench.statusOf(0, settingAll(twoKeys(), QByteArray(20'000, '1'))),
+                 WriteStatus::Done);
+        bench.run(300);
+        QVERIFY(!bench.hasCommit(1));
     }
 
     /// Its next commit would replace the only record of the changes.

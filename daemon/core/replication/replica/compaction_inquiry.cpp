@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/replica/compaction_inquiry.h"
 
+#include <algorithm>
+
 namespace dynakv::core {
 
 void CompactionInquiry::ask(const Requested<OperatorRequest> &client, const Turn &turn)
@@ -15,6 +17,24 @@ void CompactionInquiry::ask(const Requested<OperatorRequest> &client, const Turn
     }
     if (!poll(open, turn))
         m_open.push_back(std::move(open));
+}
+
+std::set<Attempt> CompactionInquiry::commitsInSlots() const
+{
+    std::set<Attempt> commits;
+    for (const auto &[key, attempt] : m_node.records.locks({})) {
+        if (isSlotKey(key))
+            commits.insert(attempt);
+    }
+    return commits;
+}
+
+void CompactionInquiry::asked(LinkId link, quint64 erasure, const Turn &turn)
+{
+    if (std::set<Attempt> commits = commitsInSlots(); commits.empty())
+        turn.out.emplace_back(AnswerCompaction{link, erasure});
+    else
+        m_delayed.try_emplace({link, erasure}, std::move(commits));
 }
 
 void CompactionInquiry::answered(NodeId member, const CompactionReply &reply, const Turn &turn)
@@ -33,14 +53,21 @@ void CompactionInquiry::answered(NodeId member, const CompactionReply &reply, co
 
 void CompactionInquiry::tick(const Turn &turn)
 {
+    std::erase_if(m_delayed, [&](const auto &each) {
+        const auto isAwaited = [&each](const Attempt &held) { return each.second.contains(held); };
+        if (std::ranges::any_of(commitsInSlots(), isAwaited))
+            return false;
+        turn.out.emplace_back(AnswerCompaction{each.first.first, each.first.second});
+        return true;
+    });
     std::erase_if(m_open, [&](Open &open) { return poll(open, turn); });
 }
 
-bool CompactionInquiry::poll(Open &open, const Turn &turn) const
+bool CompactionInquiry::poll(Open &open, const Turn &turn)
 {
     for (const auto &[id, address] : open.awaited) {
         if (id == m_node.state.node)
-            turn.out.emplace_back(AnswerCompaction{kOwnLink, open.erasure});
+            asked(kOwnLink, open.erasure, turn);
         else if (const Link *const link = m_node.links.to(id))
             turn.send(link->id, CompactionRequest{open.erasure});
         else

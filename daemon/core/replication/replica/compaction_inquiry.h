@@ -4,6 +4,7 @@
 #include "daemon/core/state/node_context.h"
 
 #include <map>
+#include <set>
 #include <vector>
 
 namespace dynakv::core {
@@ -19,6 +20,8 @@ public:
 
     /// Begins an OperatorRequest::Kind::Compact.
     void ask(const Requested<OperatorRequest> &client, const Turn &turn);
+    /// Lets this node compact, once the commits that its slots hold now are gone. They have values.
+    void asked(LinkId link, quint64 erasure, const Turn &turn);
     void answered(NodeId member, const CompactionReply &reply, const Turn &turn);
     /// Asks again, and ends the requests whose time is up or that have lost a member.
     void tick(const Turn &turn);
@@ -34,10 +37,14 @@ private:
     };
 
     /// These return whether they have answered the request.
-    bool poll(Open &open, const Turn &turn) const;
+    bool poll(Open &open, const Turn &turn);
     static bool fail(Open &open, NodeId member, const QByteArray &why, const Turn &turn);
 
+    [[nodiscard]] std::set<Attempt> commitsInSlots() const;
+
     std::vector<Open> m_open = {};
+    /// The commits that each link and erasure waits for.
+    std::map<std::pair<LinkId, quint64>, std::set<Attempt>> m_delayed = {};
 };
 
 } // namespace dynakv::core

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/replication/transactions/lock_settler.h"
 #include "daemon/core/replication/transactions/transactions.h"
 
 #include <algorithm>
@@ -13,6 +14,14 @@ qsizetype oldBytesOf(const TransactionInput &input)
     qsizetype bytes = 0;
     for (const auto &[key, record] : input.records)
         bytes += record ? record->value.size() : 0;
+    return bytes;
+}
+
+qsizetype newBytesOf(const std::map<QByteArray, Change> &changes)
+{
+    qsizetype bytes = 0;
+    for (const auto &[key, change] : changes)
+        bytes += change.value.size();
     return bytes;
 }
 
@@ -133,10 +142,7 @@ void Transactions::tryAgain(const Transaction &open, const Turn &turn,
 /// Rule 4. A plain write replaces a lock without asking.
 void Transactions::check(const Transaction &open, const Turn &turn)
 {
-    qsizetype bytes = 0;
-    for (const auto &[key, change] : open->result.changes)
-        bytes += change.value.size();
-    if (bytes > base::limits::kTransactionBytesMax)
+    if (newBytesOf(open->result.changes) > base::limits::kTransactionBytesMax)
         return endBeyond(open, "1 MiB of new values", turn);
     const auto then = [this, open](const ReadGroup::Outcome &outcomes, const Turn &later) {
         if (open->isEnded)
@@ -230,7 +236,7 @@ void Transactions::finish(const Transaction &open, const Turn &turn)
         if (weakest.status != WriteOutcome::Status::Done)
             return m_sender.afterPause([this, open](const Turn &next) { finish(open, next); });
         m_slots.giveBack(*std::exchange(open->attempt, std::nullopt), SlotPool::Use::Finished,
-                         later.now.monoMs);
+                         later.now.monoMs, newBytesOf(open->commit->changes));
         WriteOutcome written = weakest;
         written.version = open->commit->tag;
         end(open, std::move(written), later);
@@ -250,18 +256,28 @@ void Transactions::endAttempt(Open &open, const Turn &turn)
     m_slots.giveBack(*attempt, SlotPool::Use::NoCommit, turn.now.monoMs);
 }
 
-/// If a release fails, LockSettler ends that lock.
+/// Repeats a release that has failed, until LockSettler ends that lock anyway.
 void Transactions::release(const Attempt &attempt, const std::vector<QByteArray> &keys,
-                           const Turn &turn)
+                           const Turn &turn, std::optional<qint64> sinceMs)
 {
+    const qint64 firstMs = sinceMs.value_or(turn.now.monoMs);
+    if (keys.empty() || turn.now.monoMs - firstMs >= LockSettler::kPatienceMs)
+        return;
     std::vector<WriteRequest> steps;
     steps.reserve(keys.size());
     for (const QByteArray &key : keys)
         steps.push_back(releaseStep(key, attempt));
-    if (!steps.empty())
-        m_sender.write(
-            std::move(steps), StepSender::defaultOptions(), [](const auto &, const Turn &) {},
-            turn);
+    const auto then = [=, this](const WriteGroup::Outcome &outcomes, const Turn &) {
+        std::vector<QByteArray> left;
+        for (std::size_t i = 0; i < keys.size(); ++i) {
+            if (outcomes[i].status != WriteOutcome::Status::Done)
+                left.push_back(keys[i]);
+        }
+        if (!left.empty())
+            m_sender.afterPause(
+                [=, this](const Turn &next) { release(attempt, left, next, firstMs); });
+    };
+    m_sender.write(std::move(steps), StepSender::defaultOptions(), then, turn);
 }
 
 } // namespace dynakv::core

@@ -58,24 +58,27 @@ void SlotPool::claim(quint8 partition, int timeoutMs, Taken then, const Turn &tu
     m_sender.write({claimStep(attempt)}, options, claimed, turn);
 }
 
-void SlotPool::giveBack(const Attempt &attempt, Use use, qint64 nowMs)
+void SlotPool::giveBack(const Attempt &attempt, Use use, qint64 nowMs, qsizetype commitBytes)
 {
+    // A busy slot is emptied by its next commit, which saves an update. That is not worth much
+    // memory.
+    constexpr qint64 kIdleMs = 1000;
+    constexpr qsizetype kIdleBytesMax = qsizetype{16} * 1024;
     Partition &own = m_partitions[m_partitionOfSlot.at(attempt.slot)];
     if (use == Use::InDoubt)
         return own.unclaimed.push_back(attempt.slot);
     own.free.push_back(attempt);
     if (use == Use::Finished)
-        m_finished[attempt.slot] = {attempt, nowMs};
+        m_finished[attempt.slot] = {attempt, nowMs + (commitBytes > kIdleBytesMax ? 0 : kIdleMs)};
 }
 
 void SlotPool::tick(const Turn &turn)
 {
-    // A busy slot is emptied by its next commit. If this step fails, LockSettler does it.
-    constexpr qint64 kIdleMs = 1000;
+    // If this step fails, LockSettler does it.
     std::vector<WriteRequest> steps;
     std::erase_if(m_finished, [&](const auto &each) {
-        const auto &[attempt, sinceMs] = each.second;
-        if (turn.now.monoMs - sinceMs < kIdleMs || steps.size() == kGroupWritesMax)
+        const auto &[attempt, dueMs] = each.second;
+        if (turn.now.monoMs < dueMs || steps.size() == kGroupWritesMax)
             return false;
         steps.push_back(emptyStep(attempt));
         return true;

@@ -29,7 +29,8 @@ public:
 
     /// Begins an attempt in a slot of \a partition. \a then may be called before this returns.
     void take(quint8 partition, int timeoutMs, Taken then, const Turn &turn);
-    void giveBack(const Attempt &attempt, Use use, qint64 nowMs);
+    /// \a commitBytes is the size of the values in a finished commit.
+    void giveBack(const Attempt &attempt, Use use, qint64 nowMs, qsizetype commitBytes = 0);
     /// Drops the changes from slots that are not in use, because they may be secret.
     void tick(const Turn &turn);
 
@@ -47,7 +48,7 @@ private:
     StepSender &m_sender;
     std::map<quint8, Partition> m_partitions;
     std::map<quint64, quint8> m_partitionOfSlot;
-    /// The finished commit that each slot still holds, and since when.
+    /// The finished commit that each slot still holds, and when it is dropped.
     std::map<quint64, std::pair<Attempt, qint64>> m_finished;
 };
 

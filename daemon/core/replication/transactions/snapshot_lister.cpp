@@ -102,12 +102,11 @@ void SnapshotLister::tryAgain(Open open, ListingOutcome outcome, const Turn &tur
 {
     const ListedPage &page = *outcome.page;
     std::set<QByteArray> keys{page.locked.begin(), page.locked.end()};
-    const bool hasFailedOften = ++open.failures >= kFailuresBeforeLocks;
-    for (const ListedKey &row : page.listing.keys) {
-        if (hasFailedOften && keys.size() < base::limits::kTransactionKeysMax)
-            keys.insert(row.key);
-    }
-    if (open.failures == kFailuresBeforeLocks && open.held.empty() && !keys.empty())
+    for (const ListedKey &row : page.listing.keys)
+        keys.insert(row.key);
+    // The locks of only some keys would stop their writers for nothing.
+    if (++open.failures == kFailuresBeforeLocks && open.held.empty() && !keys.empty() &&
+        keys.size() <= base::limits::kTransactionKeysMax)
         listUnderLocks(open, keys, turn);
     else if (!open.held.empty() && !page.locked.empty())
         open.answer(std::move(outcome), turn); // It must not wait for a lock while it holds one.
@@ -115,7 +114,8 @@ void SnapshotLister::tryAgain(Open open, ListingOutcome outcome, const Turn &tur
         waitFor(open, outcome, turn);
 }
 
-/// Waits until the locks of the page are gone. The page is stale if one of them cannot be settled.
+/// Waits until the locks of the page are gone. If one of them stays, a snapshot goes on until its
+/// time is up. Another page is then stale.
 void SnapshotLister::waitFor(const Open &open, const ListingOutcome &outcome, const Turn &turn)
 {
     const auto then = [this, open, last = outcome](const ReadGroup::Outcome &read,
@@ -123,10 +123,12 @@ void SnapshotLister::waitFor(const Open &open, const ListingOutcome &outcome, co
         last.isStale |= std::ranges::any_of(read, [](const ReadOutcome &each) {
             return each.status != ReadOutcome::Status::Done || each.isStale;
         });
-        if (last.isStale)
-            open.answer(std::move(last), later);
-        else
+        if (!last.isStale)
             listAgain(open, later);
+        else if (open.what.locks == ListingRequest::Locks::Snapshot)
+            m_sender.afterPause([this, open](const Turn &next) { listAgain(open, next); });
+        else
+            open.answer(std::move(last), later);
     };
     m_sender.read({outcome.page->locked, {}, static_cast<int>(open.deadlineMs - turn.now.monoMs)},
                   then, turn);

@@ -94,7 +94,8 @@ private:
     void sendCommit(const Transaction &open, const Turn &turn);
     void finish(const Transaction &open, const Turn &turn);
     void endAttempt(Open &open, const Turn &turn);
-    void release(const Attempt &attempt, const std::vector<QByteArray> &keys, const Turn &turn);
+    void release(const Attempt &attempt, const std::vector<QByteArray> &keys, const Turn &turn,
+                 std::optional<qint64> sinceMs = {});
     void failed(const Transaction &open, const WriteOutcome &outcome, const Turn &turn);
     void tryAgain(const Transaction &open, const Turn &turn, std::vector<QByteArray> denied = {});
 
