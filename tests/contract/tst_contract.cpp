@@ -441,6 +441,11 @@ void TestContract::batchesPass()
     expectLines("\n{\"op\":\"get\"}\n{\"op\":\"jump\",\"key\":\"k\"}\nno JSON\n"
                 "{\"op\":\"put\",\"key\":\"k\",\"value\":1,\"ttl\":0}\n",
                 "?w=all&durability=sync&timeout=5000");
+    const QByteArray transaction = "{\"op\":\"check\",\"key\":\"t1\",\"if_none_match\":\"*\"}\n"
+                                   "{\"op\":\"put\",\"key\":\"t1\",\"value\":1}\n"
+                                   "{\"op\":\"get\",\"key\":\"t2\"}\n";
+    expectLines(transaction, "?atomic=true");
+    expect(412, "POST", "/v1/batch?atomic=true", kLines, transaction);
     expect(400, "POST", "/v1/batch?w=none", kLines, "{\"op\":\"get\",\"key\":\"b\"}\n");
     expect(413, "POST", "/v1/batch", kLines, QByteArray(10'001, '\n'));
     expect(415, "POST", "/v1/batch", kJson, "{}");
