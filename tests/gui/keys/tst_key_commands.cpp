@@ -69,6 +69,7 @@ private Q_SLOTS:
     void commandsForAllRestKeysLeaveDatabasesAlone();
     void stoppedExportLeavesNoFile();
     void previewIsFilteredSortedAndSwapped();
+    void previewSaysWhenKeysChangeInSteps();
 
 private:
     /// Writes keys whose names have 10000, 10001 and so on in place of `#`.
@@ -358,6 +359,26 @@ void KeyCommandsTest::previewIsFilteredSortedAndSwapped()
          {std::pair("a/new", "2"), {"b/only", "1"}, {"c/both", "1"}, {"d/both", "2"}})
         QVERIFY(m_cluster->waitForValue(key, value));
     QCOMPARE(production.rest(0).value("c/both") + production.rest(0).value("a/new"), "1");
+}
+
+void KeyCommandsTest::previewSaysWhenKeysChangeInSteps()
+{
+    Cluster production(1);
+    QVERIFY(production.start());
+    connections::remember({.address = QString::fromUtf8(production.node(0).address().toString()),
+                           .clusterId = "unknown",
+                           .name = QStringLiteral("Production")});
+    QVERIFY(production.rest(0).putValue("only", "1"));
+    for (int i = 0; i < 256; ++i)
+        write("k" + QByteArray::number(i), "2");
+    connectWindow();
+    command("Key: Compare");
+    confirm("another cluster");
+    QCOMPARE(previewRows().size(), 257);
+    QVERIFY(label("previewHelp").startsWith("Red is the current value"));
+    m_driver->find<QAbstractButton>("previewDeleted").click();
+    QVERIFY(label("previewHelp").startsWith("The keys change in steps"));
+    m_driver->press("previewCancel");
 }
 
 QTEST_MAIN(KeyCommandsTest)
