@@ -146,12 +146,18 @@ void ConnectionPoolTest::newAddressOfANameIsUsedAtOnce()
 #ifdef Q_OS_MACOS
     QSKIP("macOS has only one loopback address");
 #endif
-    FakeNode before(answering(200, "before"));
-    const base::Endpoint name{"name", before.endpoint().port};
-    const FakeNode after(answering(200, "after"), m_second, name.port);
+    // The port that is free on the first address can be in use on the second.
+    std::optional<FakeNode> before;
+    std::optional<FakeNode> after;
+    for (int tries = 0; !after || after->endpoint().port == 0; ++tries) {
+        QVERIFY(tries < 100);
+        before.emplace(answering(200, "before"));
+        after.emplace(answering(200, "after"), m_second, before->endpoint().port);
+    }
+    const base::Endpoint name{"name", before->endpoint().port};
     setAddresses({m_first});
     QCOMPARE(ask(name).body, QByteArray("before"));
-    before.kill();
+    before->kill();
     setAddresses({m_second});
     QCOMPARE(ask(name).body, QByteArray("after"));
 }
