@@ -156,12 +156,12 @@ void TestLocks::onlyCommandMayDumpCore()
         QSKIP("the hard limit forbids core dumps already");
     limit.rlim_cur = 4096;
     QCOMPARE(::setrlimit(RLIMIT_CORE, &limit), 0);
+    // Otherwise the sanitizer lowers the limit before the client's main() runs.
+    qputenv("ASAN_OPTIONS", qgetenv("ASAN_OPTIONS") + ":disable_coredump=0");
     const auto client = start("lock dumps", address(0),
                               "echo $(awk '/core file/ {print $5}' /proc/$PPID/limits "
                               "/proc/$$/limits)");
-    // A sanitizer sets the limit to 0 before the client's main() runs.
-    const QByteArray limits = nextLine(*client);
-    QVERIFY2(limits == "1 4096" || limits == "1 0", limits.constData());
+    QCOMPARE(nextLine(*client), "1 4096");
     QCOMPARE(codeOf(*client), 0);
 #endif
 }
