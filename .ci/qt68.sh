@@ -84,7 +84,7 @@ inside 'cmake/install-dependencies.sh build run test package package-checks' >"$
 inside 'dpkg-query -W -f "\${Package} \${Version}\n" qt6-base-dev qt6-httpserver-dev'
 
 echo "-- build"
-inside 'cmake --preset release >/dev/null && cmake --build --preset release -j "$1"' "$jobs"
+inside 'cmake --preset release >/dev/null && cmake --build --preset release -j "$1" -- -k 0' "$jobs"
 echo "-- test"
 inside 'ctest --preset release "$@"' -j "$((jobs * 5))" "$@" # Many tests mostly wait.
 echo "-- packages"

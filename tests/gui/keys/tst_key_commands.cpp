@@ -32,7 +32,7 @@ public:
         : m_node(std::move(node))
         , m_key(std::move(key))
     {
-        m_timer.callOnTimeout([this] { write(); });
+        m_timer.callOnTimeout(&m_timer, [this] { write(); });
         m_timer.start(20);
         write();
     }

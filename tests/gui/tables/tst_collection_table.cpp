@@ -50,7 +50,7 @@ class RepeatedCommand
 public:
     RepeatedCommand(const base::Endpoint &node, const QByteArray &command)
     {
-        m_timer.callOnTimeout([this, node, command] {
+        m_timer.callOnTimeout(&m_timer, [this, node, command] {
             if (m_response && !m_response->isOver())
                 return;
             finish();
