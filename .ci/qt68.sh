@@ -3,7 +3,7 @@
 #
 # Tests DynaKV with the newest supported Qt (6.8). The script installs Debian 13 into a
 # temporary directory, builds everything there and tests the programs and packages. It needs root, about
-# 2 GiB in /var/tmp, and several minutes. build/qt68-ccache keeps the compiler cache for the next run.
+# 2 GiB in /var/tmp, and half an hour. build/qt68-ccache keeps the compiler cache for the next run.
 #
 #   .ci/qt68.sh                    runs every test
 #   .ci/qt68.sh -L unit            passes its arguments to ctest

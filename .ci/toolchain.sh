@@ -20,6 +20,8 @@ install_gcc() {
     for name in cc gcc c++ g++; do
         printf '#!/bin/sh\nexec "%s" --sysroot=/ "$@"\n' "$prefix/bin/x86_64-conda-linux-gnu-$name" >"$bin/$name"
         chmod +x "$bin/$name"
+        # ccache knows a compiler by its time, so that must change only with the compiler.
+        touch -r "$prefix/bin/x86_64-conda-linux-gnu-$name" "$bin/$name"
     done
 }
 
