@@ -251,6 +251,7 @@ void FindingTest::clickedExpiryOpensPopover()
     COMPARE_SOON(button.text(), u"No expiry");
     QVERIFY(!expires("a"));
     QCOMPARE(rest().get("/key/a?raw").body, "\xff");
+    VERIFY_SOON(m_driver->find<QWidget>("undoButton").isVisible());
     m_driver->press("undoButton");
     VERIFY_SOON(expires("a"));
 }

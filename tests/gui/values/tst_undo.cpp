@@ -65,7 +65,9 @@ void UndoTest::remove()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
     QTRY_VERIFY(!m_cluster->find("a"));
-    QTRY_VERIFY(canUndo());
+    // Until the answer has arrived, the button still offers to undo an earlier change.
+    QTRY_VERIFY(m_driver->find<QToolButton>("undoButton").text().contains(u"deletion of"));
+    QVERIFY(canUndo());
 }
 
 void UndoTest::undoRestoresPreviousValue()
