@@ -22,7 +22,11 @@ inline constexpr FeatureLevel kGapLevel = 2;
 inline constexpr FeatureLevel kCacheLevel = 2;
 /// Records can have the lock of a transaction. The first release would misread their tags.
 inline constexpr FeatureLevel kLockLevel = 2;
+/// Tombstones can be purged before the purge delay is over. Older nodes trust that delay.
+inline constexpr FeatureLevel kEarlyPurgeLevel = 3;
+/// A cache can keep its keys that have no expiry. An older node would evict them.
+inline constexpr FeatureLevel kExpiringCacheLevel = 3;
 /// The highest level that this program knows.
-inline constexpr FeatureLevel kKnownLevel = kFenceLevel;
+inline constexpr FeatureLevel kKnownLevel = 3;
 
 } // namespace dynakv::core

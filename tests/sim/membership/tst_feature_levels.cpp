@@ -145,8 +145,8 @@ private Q_SLOTS:
         cluster.restartWith(cluster.addNode({0}), 1);
         QCOMPARE(cluster.view(0).members.size(), 3U);
         QCOMPARE(cluster.readiness(3), Readiness::Joining);
-        QVERIFY(cluster.hasLogged("the cluster has feature level 2, but node"));
-        cluster.restartWith(3, 2);
+        QVERIFY(cluster.hasLogged("the cluster has feature level 3, but node"));
+        cluster.restartWith(3, kKnownLevel);
         QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isConverged(); }));
     }
 
