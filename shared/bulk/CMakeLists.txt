@@ -12,6 +12,7 @@ dynakv_library(dynakv_bulk
         matches.h matches.cpp
         obstacles.h obstacles.cpp
         planner.h planner.cpp
+        prefix_rule.h prefix_rule.cpp
         retry_pause.h retry_pause.cpp
         revert_plan.h revert_plan.cpp
         selection_job.h selection_job.cpp
