@@ -49,7 +49,7 @@ for file in "$directory"/dynakv-????????T??????Z.backup.gz; do
     if [[ "$file" != "$newest" ]]; then others+=("$file"); fi
 done
 # A node that is no member, or a cluster that was replaced, must not push the real backups out.
-zgrep -q '^{"key' "$newest" || others=()
+grep -qE '^content +[1-9]' <<<"$report" || others=()
 for ((i = 0; i < ${#others[@]} - (keep - 1); i++)); do
     rm "${others[i]}"
 done

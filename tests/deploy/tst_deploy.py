@@ -8,6 +8,7 @@ import gzip
 import json
 import os
 import pathlib
+import plistlib
 import re
 import shutil
 import socket
@@ -42,11 +43,16 @@ def install(name):
 
 
 def run_backup_service(**environment):
-    """Runs the command of the service, with its files in the current directory. Returns the exit code."""
+    """Runs the command of the service, with its files in the current directory. Returns the exit code.
+
+    Like systemd, it gives the command no input, no HOME and no capabilities, and ignores SIGPIPE.
+    """
     unit = re.sub("/(var/lib/prometheus|var/lib)/", "", install("dynakv-backup.service"))
     arguments = re.search("^ExecStart=(.*)", unit, re.M)[1].split()[1:]
-    environment = {**os.environ, "DYNAKV_ACCESS_FILE": "backup.access", **environment}
-    return subprocess.call([BACKUP_SCRIPT, *arguments], env=environment)
+    environment = {"PATH": os.environ["PATH"], "DYNAKV_ACCESS_FILE": "backup.access", **environment}
+    as_service = ["setpriv", "--no-new-privs", "--bounding-set=-all", "env", "--ignore-signal=PIPE"]
+    return subprocess.call([*as_service, BACKUP_SCRIPT, *arguments], env=environment, stdin=subprocess.DEVNULL,
+                           start_new_session=True)
 
 
 def token_in(access_file):
@@ -273,6 +279,16 @@ class Backups(real_nodes.NodeTest):
         self.dynakv("restore", newest, "--overwrite")
         self.assertEqual(self.dynakv("get", "kept").strip(), b"yes")
 
+    def test_large_backup_also_deletes_old_ones(self):
+        _, earlier = self.prepare(1)
+        lines = (json.dumps({"key": f"user/{number}", "value": os.urandom(100).hex()}) for number in range(50_000))
+        pathlib.Path("users.ndjson").write_text("\n".join(lines) + "\n")
+        self.dynakv("import", "users.ndjson", "--overwrite")
+        self.assertEqual(run_backup_service(), 0)
+        *kept, newest = sorted(BACKUPS.iterdir())
+        self.assertEqual(kept, earlier[2:])
+        self.assertEqual(gzip.decompress(newest.read_bytes()).count(b'{"key":"user/'), 50_000)
+
     def test_backup_needs_no_node_exporter(self):
         self.prepare(1)
         shutil.rmtree(BACKUP_METRICS.parent)
@@ -281,6 +297,7 @@ class Backups(real_nodes.NodeTest):
 
     def test_backup_without_keys_deletes_no_other(self):
         _, earlier = self.prepare(1)
+        self.dynakv("history", "--keep", "5", "--prefix", "")  # The versions of deleted keys do not count.
         self.dynakv("delete", "kept")
         self.assertEqual(run_backup_service(), 0)
         self.assertEqual(sorted(BACKUPS.iterdir())[:-1], earlier)
@@ -317,6 +334,45 @@ class Backups(real_nodes.NodeTest):
                                  "./dynakv-backup.timer"], capture_output=True, text=True)
         # A wrong setting is only a warning.
         self.assertEqual([result.returncode, re.findall(".*dynakv-backup.*", result.stderr)], [0, []], result.stderr)
+
+
+class Installation(real_nodes.NodeTest):
+    def test_each_service_manager_restarts_a_node_without_its_address(self):
+        def read(path):
+            return (real_nodes.ROOT / path).read_text()
+
+        code = subprocess.call(["dynakvd", "10.0.0.9:6660", "--cluster-secret-file", "cluster.secret"])
+        self.assertEqual(code, 69)
+        unit = dict(re.findall(r"^(\w+)=(.*)", read("installer/linux/systemd/dynakvd.service"), re.M))
+        self.assertEqual([unit["Restart"], unit["StartLimitIntervalSec"]], ["on-failure", "0"])
+        self.assertNotIn(str(code), unit["RestartPreventExitStatus"].split())
+        launchd = plistlib.loads(read("installer/macos/org.dynakv.dynakvd.plist").encode(), fmt=plistlib.FMT_XML)
+        self.assertEqual(launchd["KeepAlive"], {"SuccessfulExit": False})
+        self.assertIn("keep_alive successful_exit: false", read("installer/macos/dynakv.rb.in"))
+        # Windows repeats the last action of this list.
+        self.assertRegex(read("installer/windows/service.nsh"), r"actions= \S*restart/\d+'")
+        self.assertIn("restart: unless-stopped", read("compose.yaml"))
+
+    def test_toolchain_takes_the_compiler_of_the_processor(self):
+        def write_program(path, command):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(f"#!/bin/sh\n{command}\n")
+            path.chmod(0o755)
+
+        for processor, platform in {"x86_64": "linux-64", "aarch64": "linux-aarch64"}.items():
+            with self.subTest(processor):
+                # .ci/tool.sh finds this package installed, so nothing is downloaded.
+                root = pathlib.Path(processor).resolve()
+                package = root / "build/tools/gcc"
+                for name in "cc", "gcc", "c++", "g++":
+                    write_program(package / f"bin/{processor}-conda-linux-gnu-{name}", f"echo {name} {processor}")
+                write_program(package / "lib/gcc/target/16/specs", "")
+                (package / "requested").write_text(f"gxx_impl_{platform}=16")
+                write_program(root / "bin/uname", f"echo {processor}")
+                write_program(root / "bin/micromamba", "exit 1")
+                shutil.copytree(real_nodes.ROOT / ".ci", root / ".ci")
+                output = shell(f"PATH={root}/bin:$PATH && $({root}/.ci/toolchain.sh gcc)/g++")
+                self.assertEqual(output, f"g++ {processor}\n")
 
 
 real_nodes.main()
