@@ -14,14 +14,17 @@ mkdir -p "$bin"
 
 # Makes the compiler use the headers and libraries of the system, and keep its own directory out of the programs.
 install_gcc() {
-    local prefix name
-    prefix=$(.ci/tool.sh gcc gxx_impl_linux-64=16)
+    local processor prefix name compiler
+    processor=$(uname -m)
+    # conda-forge calls its platforms linux-64 and linux-aarch64.
+    prefix=$(.ci/tool.sh gcc "gxx_impl_linux-${processor#x86_}=16")
     sed -i 's/%{!static:-rpath [^}]*}//' "$prefix"/lib/gcc/*/*/specs
     for name in cc gcc c++ g++; do
-        printf '#!/bin/sh\nexec "%s" --sysroot=/ "$@"\n' "$prefix/bin/x86_64-conda-linux-gnu-$name" >"$bin/$name"
+        compiler=$prefix/bin/$processor-conda-linux-gnu-$name
+        printf '#!/bin/sh\nexec "%s" --sysroot=/ "$@"\n' "$compiler" >"$bin/$name"
         chmod +x "$bin/$name"
         # ccache knows a compiler by its time, so that must change only with the compiler.
-        touch -r "$prefix/bin/x86_64-conda-linux-gnu-$name" "$bin/$name"
+        touch -r "$compiler" "$bin/$name"
     done
 }
 
