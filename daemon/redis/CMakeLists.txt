@@ -33,6 +33,7 @@ dynakv_library(dynakv_redis
         lua_values.h
         new_scripts.h
         notifications.h notifications.cpp
+        notify_setting.h notify_setting.cpp
         numbers.h numbers.cpp
         pipeline.h pipeline.cpp
         program.h program.cpp

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/glob.h"
 #include "daemon/redis/handlers.h"
-#include "daemon/redis/refusals.h"
+#include "daemon/redis/notify_setting.h"
 #include "daemon/redis/session.h"
 
 #include <algorithm>
@@ -70,18 +70,13 @@ void setSetting(const Args &args, Session &session)
         return session.reject(wrongArity("config|set"));
     if (args.size() > 4 || !isWord(args[2], kNotifySetting))
         return session.reject("ERR CONFIG SET changes only notify-keyspace-events in DynaKV");
-    const auto flags =
-        args[3].size() <= kNotifyFlagsMax ? normalNotifyFlags(args[3]) : std::nullopt;
+    const auto flags = checkedNotifyFlags(args[3]);
     if (!flags)
         return session.reject("ERR CONFIG SET failed (possibly related to argument "
-                              "'notify-keyspace-events') - Invalid event class character. Use "
-                              "'Ag$lshzxeKEtmdn'.");
+                              "'notify-keyspace-events') - " +
+                              QByteArray(flags.error()));
     if (!mayWriteDatabase(session))
         return;
-    // The usual setting has all classes, even if its program listens only to expiries.
-    if (std::ranges::any_of(*flags,
-                            [](char each) { return !QByteArrayView("KEgx").contains(each); }))
-        countRefusalsIn("-ERR there are no other notifications", findCommand("config"));
     Pipeline::Task task = session.taskFor(kNotifyKey, *findCommand("set"),
                                           {"set", nameOf(kNotifyKey).toByteArray(), *flags});
     session.run({&task, 1});

@@ -3,31 +3,13 @@
 
 #include "daemon/redis/channel_names.h"
 #include "daemon/redis/key_space.h"
+#include "daemon/redis/notify_setting.h"
 #include "daemon/table/table.h"
 #include "daemon/table/watch_demand.h"
 
 #include <algorithm>
 
 namespace dynakv::redis {
-
-std::optional<QByteArray> normalNotifyFlags(const QByteArray &flags)
-{
-    const QByteArray ofAll = "g$lshzxetd";
-    const QByteArray known = ofAll + "nKEm";
-    const QByteArray given = QByteArray(flags).replace('A', ofAll);
-    if (!std::ranges::all_of(given, [&known](char letter) { return known.contains(letter); }))
-        return std::nullopt;
-    QByteArray normal;
-    std::ranges::copy_if(known, std::back_inserter(normal),
-                         [&given](char letter) { return given.contains(letter); });
-    return normal.replace(ofAll, "A");
-}
-
-/// A client of REST may have changed the key.
-QByteArray notifyFlagsOf(const core::Record *live)
-{
-    return normalNotifyFlags(live ? live->value.left(kNotifyFlagsMax) : "").value_or("");
-}
 
 Notifications::Notifications(const table::Table &table, core::Coordinator &node,
                              std::function<qint64()> wallMs, Subscriptions &subscriptions,

@@ -13,14 +13,6 @@ class Table;
 
 namespace dynakv::redis {
 
-/// The key that holds the setting `notify-keyspace-events`, for the whole cluster.
-inline constexpr char kNotifyKey[] = "redis/config/notify-keyspace-events";
-/// Returns the setting \a flags as Redis shows it. Nothing: it has an unknown letter.
-std::optional<QByteArray> normalNotifyFlags(const QByteArray &flags);
-inline constexpr qsizetype kNotifyFlagsMax = 64;
-/// Returns the setting that the \a live value of kNotifyKey stands for. It may be null.
-QByteArray notifyFlagsOf(const core::Record *live);
-
 /// Turns the changes of the cluster into the keyspace notifications `del` and `expired`, for the
 /// subscribers of this node. It reads them as a watch does, and only while somebody listens. It
 /// reads the setting after the changes, so it never drops a change that has followed CONFIG SET.

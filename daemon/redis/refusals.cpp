@@ -51,7 +51,7 @@ constexpr RefusalKind kRefusalKinds[] = {
       "a channel has at most", "a token have at most", "publishes at most"}},
     {"connections", "there are more clients than --max-connections allows", {"max number of"}},
     {"missed_message", "it has missed a message and was closed", {"subscriber has missed"}},
-    {"notifications", "DynaKV has only the notifications del and expired", {"other notifications"}},
+    {"notifications", "it asks for a class that is never sent", {"sends no notifications"}},
     {"older_member", "a member is not upgraded yet", {"when all members are upgraded"}},
     {kOtherRefusal, "DynaKV differs from Redis there", {"--redis-advertise"}},
 };

@@ -71,6 +71,7 @@ private Q_SLOTS:
     void olderMemberStopsPublishing();
     void notificationsFollowTheSettingAndTheRights();
     void settingNeedsAWholeDatabase();
+    void classThatIsNeverSentIsRefused();
 };
 
 void TestPublishing::subscribersOfAllNodesAreCounted()
@@ -324,6 +325,25 @@ void TestPublishing::settingNeedsAWholeDatabase()
     QCOMPARE(repliesTo(f.publisher, "config set notify-keyspace-events EKA"), "+OK");
     QCOMPARE(repliesTo(f.local, "flushall\nconfig get notify*"),
              "+OK *2 notify-keyspace-events AKE");
+}
+
+void TestPublishing::classThatIsNeverSentIsRefused()
+{
+    PublishingFixture f;
+    const auto settingAfter = [&f](const QByteArray &flags) {
+        return repliesTo(f.publisher,
+                         "config set notify-keyspace-events " + flags + "\nconfig get notify*");
+    };
+    QCOMPARE(settingAfter("EKAtn"), "+OK *2 notify-keyspace-events AnKE");
+    QCOMPARE(settingAfter("Khex"), "+OK *2 notify-keyspace-events hxeK");
+    for (const char *const flags : {"Em", "Ext", "Kd", "AKEm"})
+        QVERIFY2(settingAfter(flags).endsWith("t, d and m *2 notify-keyspace-events hxeK"), flags);
+    QCOMPARE(settingAfter("''"), "+OK *2 notify-keyspace-events");
+
+    // Release 0.2.0 has stored such classes. Spring Session sends back what it reads.
+    f.here.table.apply(core::Record{
+        .key = "redis/config/notify-keyspace-events", .version = {1000, 7}, .value = "xtEm"});
+    QCOMPARE(repliesTo(f.publisher, "config get notify*"), "*2 notify-keyspace-events xE");
 }
 
 QTEST_GUILESS_MAIN(TestPublishing)
