@@ -16,6 +16,7 @@ struct CacheOptions
 {
     QByteArray prefix = {};
     bool isOff = false;
+    bool allowsPartial = false;
     bool isConfirmed = false;
 };
 
@@ -58,6 +59,8 @@ ExitCode runCache(Session &session, const CacheOptions &options)
 {
     if (options.prefix.isEmpty() && options.isOff)
         return fail(ExitCode::Usage, "name the prefix of the cache, such as redis/1/");
+    if (const auto refused = failIfPartial(options.prefix, options.allowsPartial || options.isOff))
+        return *refused;
     const auto run = [&](const base::api::ClusterStatus &status) {
         if (options.prefix.isEmpty())
             return showCaches(status.caches);
@@ -83,6 +86,7 @@ Command cacheCommand()
                          .store = into(options->prefix, console::asBytes),
                          .help = "the keys that begin with it may be lost"},
                         toggle("off", options->isOff, "end the cache, and keep its keys"),
+                        partialPrefixOption(options->allowsPartial),
                         yesOption(options->isConfirmed)},
             .examples = {{"cache", "list the caches"},
                          {"cache redis/1/ --yes", "use database 1 of the Redis port as a cache"},

@@ -17,6 +17,7 @@ struct DeleteOptions
 {
     std::vector<QByteArray> keys = {};
     QByteArray prefix = {};
+    bool allowsPartial = false;
     bool isAll = false;
     WriteOptions write = {};
     bool isDryRun = false;
@@ -121,6 +122,9 @@ ExitCode runDelete(Session &session, const DeleteOptions &options)
         problem = "--if-version is for a single key";
     if (problem)
         return fail(ExitCode::Usage, problem);
+    if (const auto refused =
+            failIfPartial(options.prefix, options.allowsPartial || options.isDryRun))
+        return *refused;
     return isGroup ? deleteGroup(session, options) : deleteKeys(session, options);
 }
 
@@ -144,6 +148,7 @@ Command deleteCommand()
                      .help = "the keys to delete"},
                     option("prefix", "PREFIX", into(options->prefix, console::asBytes),
                            "delete all keys that begin with it"),
+                    partialPrefixOption(options->allowsPartial),
                     toggle("all", options->isAll, "delete all keys of the cluster"),
                     toggle("dry-run", options->isDryRun,
                            "with --prefix or --all: only count the keys"),

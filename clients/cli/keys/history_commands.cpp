@@ -7,6 +7,7 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/plan_output.h"
+#include "shared/bulk/prefix_rule.h"
 #include "shared/bulk/revert_plan.h"
 #include "shared/client/result_reader.h"
 #include "shared/text/field_text.h"
@@ -28,6 +29,7 @@ struct HistoryOptions
     qint64 keep = -1; ///< -1: the setting stays.
     qint64 limit = 0; ///< 0: none.
     bool erases = false;
+    bool allowsPartial = false;
     bool isConfirmed = false;
     bool isJson = false;
 };
@@ -73,16 +75,27 @@ ExitCode showRules(Session &session, bool isJson)
     return print(table(rows));
 }
 
-ExitCode setRule(Session &session, const QByteArray &prefix, qint64 keep)
+ExitCode setRule(Session &session, const QByteArray &prefix, const HistoryOptions &options)
 {
+    const qint64 keep = options.keep;
+    std::vector<QByteArray> erasure{"dynakv", "history", "--erase", "--prefix", prefix};
+    if (bulk::isPartialPrefix(prefix)) {
+        erasure.emplace_back("--partial-prefix");
+        const auto now = client::resultOf(session.ask(client::historyRequest({.name = prefix})),
+                                          client::readHistoryPage);
+        if (!now.ok())
+            return fail(now);
+        // Only a lower number costs versions.
+        if (const auto refused =
+                failIfPartial(prefix, options.allowsPartial || keep >= now.value->keep))
+            return *refused;
+    }
     const Response response = session.ask(client::keepRequest(prefix, keep));
     if (!isDone(response))
         return fail(response);
     if (keep == 0)
         return print("History is off for " + keysOfPrefix(prefix) +
-                     ". To remove their stored versions, run: " +
-                     safe(console::quoted(std::vector<QByteArray>{"dynakv", "history", "--erase",
-                                                                  "--prefix", prefix})) +
+                     ". To remove their stored versions, run: " + safe(console::quoted(erasure)) +
                      '\n');
     return print("From now on, " + keysOfPrefix(prefix) + " keep their last " +
                  countText(keep, "version") + ".\n");
@@ -98,6 +111,8 @@ bool isCompactedByItself(Session &session)
 
 ExitCode eraseHistory(Session &session, client::HistoryQuery query, const HistoryOptions &options)
 {
+    if (const auto refused = failIfPartial(query.name, options.allowsPartial || !query.isPrefix))
+        return *refused;
     const QByteArray keys = query.isPrefix ? keysOfPrefix(query.name) : safe(query.name);
     if (!isConfirmed(Effect::Loss, "Erase all earlier versions of " + keys + " permanently?",
                      options.isConfirmed))
@@ -224,7 +239,7 @@ ExitCode runHistory(Session &session, const HistoryOptions &options)
     }
     const QByteArray name = options.key ? *options.key : *options.prefix;
     if (setsRule)
-        return setRule(session, name, options.keep);
+        return setRule(session, name, options);
     const client::HistoryQuery query{name, options.prefix || name.isEmpty() || name.endsWith('/')};
     return options.erases ? eraseHistory(session, query, options)
                           : showHistory(session, query, options);
@@ -349,6 +364,7 @@ Command historyCommand()
                     toggle("erase", options->erases,
                            "remove all versions except the current value, and expired values, "
                            "from all members, and wait until they have compacted their data files"),
+                    partialPrefixOption(options->allowsPartial),
                     toggle("yes", options->isConfirmed,
                            "erase without a question; scripts need this"),
                     toggle("json", options->isJson, "print one line of JSON for each version")},

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/keys/key_options.h"
 
+#include "clients/cli/output.h"
 #include "shared/base/limits.h"
+#include "shared/bulk/prefix_rule.h"
 #include "shared/text/field_text.h"
 
 #include <algorithm>
@@ -84,6 +86,22 @@ Option folderOption(QByteArray &prefix)
             .store = into(prefix, parse),
             .isRequired = true,
             .help = "a folder of keys, such as config/"};
+}
+
+Option partialPrefixOption(bool &isAllowed)
+{
+    return toggle("partial-prefix", isAllowed,
+                  "allow a prefix that ends in a letter or a digit, although app also matches "
+                  "app-dev/");
+}
+
+std::optional<ExitCode> failIfPartial(const QByteArray &prefix, bool isAllowed)
+{
+    if (isAllowed || !bulk::isPartialPrefix(prefix))
+        return std::nullopt;
+    return fail(ExitCode::Usage, "the prefix " + prefix + " also matches longer names, such as " +
+                                     prefix + "2/; end it with its separator, as in " + prefix +
+                                     "/, or add --partial-prefix");
 }
 
 Option commandOption(const std::shared_ptr<QStringList> &words)

@@ -21,6 +21,10 @@ Option yesOption(bool &isConfirmed);
 Option dryRunOption(bool &isDryRun);
 /// A required PREFIX that is a folder: it ends with a separator such as `/`.
 Option folderOption(QByteArray &prefix);
+/// `--partial-prefix`, see failIfPartial().
+Option partialPrefixOption(bool &isAllowed);
+/// Fails if keys would be lost by a \a prefix that ends inside a name, unless that \a isAllowed.
+std::optional<ExitCode> failIfPartial(const QByteArray &prefix, bool isAllowed);
 /// The words of a command that follow `--`.
 Option commandOption(const std::shared_ptr<QStringList> &words);
 Option progressOption(bool &showsProgress);

@@ -56,7 +56,9 @@ QByteArray chooseInput(TransferOptions &options)
 /// Asks before the first write, although the keys to delete are known only after the last one.
 bool isPruningConfirmed(const TransferOptions &options, bool hasYes)
 {
-    return !options.prunes || options.isDryRun ||
+    if (!options.prunes || options.isDryRun)
+        return true;
+    return !failIfPartial(options.prefix, options.allowsPartial) &&
            isConfirmed(Effect::Loss,
                        "Delete all keys that begin with " + safe(options.prefix) +
                            " and are not in the source?",
@@ -120,6 +122,7 @@ Command restoreCommand()
                     dryRunOption(transfer.isDryRun),
                     toggle("prune", transfer.prunes,
                            "with --prefix: delete its keys that are not in the file"),
+                    partialPrefixOption(transfer.allowsPartial),
                     yesOption(options->isConfirmed),
                     toggle("resume", transfer.resumes, "continue the restore of FILE that stopped"),
                     progressOption(transfer.showsProgress)},
@@ -188,6 +191,7 @@ Command importCommand()
              dryRunOption(transfer.isDryRun),
              toggle("prune", transfer.prunes,
                     "with --prefix: delete its keys that are not in the source"),
+             partialPrefixOption(transfer.allowsPartial),
              yesOption(options->isConfirmed),
              toggle("resume", transfer.resumes, "continue the import of FILE that stopped"),
              toggle("force", transfer.isForced,

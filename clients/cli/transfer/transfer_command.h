@@ -30,6 +30,7 @@ struct TransferOptions
     bool isBackup = false;    ///< The command is `backup` or `restore`.
     bool isDryRun = false;    ///< Import: only prints what it would change.
     bool prunes = false;      ///< Import: deletes the keys of the prefix that are not in the file.
+    bool allowsPartial = false; ///< It prunes also if the prefix ends inside a name.
     bool operator==(const TransferOptions &) const = default;
 };
 

@@ -77,6 +77,25 @@ class ConfigFromGit(CommandTest):
         self.assertIn("delete config/beta", self.expect(0, "apply", "git", "config/", "--prune", "--yes"))
         self.assertEqual(set(self.values("config/")), {".own", "db/host", "shop.json"})
 
+    def test_prefix_that_ends_inside_a_name_destroys_nothing(self):
+        self.start_cluster(size=1)
+        self.dynakv("put", "app/port", "1")
+        self.dynakv("backup", "saved")
+        self.expect(0, "history", "--keep", "5", "app")
+        pruning = "saved", "--overwrite", "--prune", "--yes", "--prefix"
+        for command in [("restore", *pruning), ("import", *pruning), ("history", "--erase", "--yes", "--prefix"),
+                        ("history", "--keep", "0"), ("delete", "--yes", "--prefix"), ("cache", "--yes")]:
+            self.dynakv("put", "app-dev/port", "2")
+            self.assertIn("as in app/, or add --partial-prefix", self.expect(2, *command, "app"))
+            self.assertEqual(self.values("app-dev/"), {"port": 2})
+            self.expect(0, *command, "app", "--partial-prefix")
+        self.assertIn("no longer a cache", self.expect(0, "cache", "app", "--off"))
+        for prefix in "redis/1", "caf\u00e9", "cafe\u0301", "\u8a2d\u5b9a", "\U00020000", "a\u0663":
+            self.assertIn("--partial-prefix", self.expect(2, "delete", "--yes", "--prefix", prefix))
+        for prefix in "app/", "user:", "tmp_", "v1.", "\u8a2d\u5b9a\u3002":
+            self.expect(0, "delete", "--yes", "--prefix", prefix)
+        self.expect(0, "delete", "--dry-run", "--prefix", "app")
+
     def test_bad_folder_changes_nothing(self):
         self.start_cluster(size=1)
         self.dynakv("put", "config/kept", "1")

@@ -398,7 +398,7 @@ void TestEverydayTasks::otherServersAreRejected()
         [](const test::FakeRequest &) { return test::FakeNode::response(200, "{}"); });
     const QString address = QString::fromLatin1(server.endpoint().toString());
     for (const char *command : {"status", "get k", "put k v", "list", "health", "repair",
-                                "backup foreign.db", "delete --prefix a --yes", "watch"}) {
+                                "backup foreign.db", "delete --prefix a/ --yes", "watch"}) {
         const auto process = test::startClient(QProcess::splitCommand(QString::fromLatin1(command))
                                                    << QStringLiteral("--node") << address,
                                                m_cluster.directory());

@@ -73,7 +73,7 @@ void TestOtherNodes::commandNamesClusterOfFirstAnswer_data()
 {
     QTest::addColumn<QByteArray>("command");
     QTest::newRow("lock") << QByteArray("lock name --no-wait --node NODES -- true");
-    QTest::newRow("delete") << QByteArray("delete --prefix p --yes --node NODES");
+    QTest::newRow("delete") << QByteArray("delete --prefix p/ --yes --node NODES");
     QTest::newRow("export") << QByteArray("export --node NODES");
     QTest::newRow("import") << QByteArray("import lines --overwrite --node NODES");
 }

@@ -207,7 +207,7 @@ class WithMajority(PolicyTest):
         pruning = "--overwrite", "--prefix", "c/", "--prune"
         for command in [("apply", "git", "c/", "--prune"), ("revert", "c/", "--to", then),
                         ("import", "one.backup", *pruning), ("restore", "one.backup", *pruning),
-                        ("delete", "--prefix", "c/n")]:
+                        ("delete", "--prefix", "c/n", "--partial-prefix")]:
             self.dynakv("put", "c/new", "1")
             self.assertIn("--yes", self.expect(2, *command))
             self.assertEqual(self.values(), {"c/kept": 1, "c/new": 1})

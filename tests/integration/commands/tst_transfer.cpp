@@ -341,7 +341,7 @@ void TestTransfer::leasedKeyIsLeftOutAndNotPruned()
     QByteArrayList line{"import",      "f",        "--node", address(*m_to),
                         "--overwrite", "--prefix", "a",      "--prune"};
     QCOMPARE(run(line + QByteArrayList{"--dry-run"}).code, 1);
-    const ExitResult ended = run(line + QByteArrayList{"--yes"});
+    const ExitResult ended = run(line + QByteArrayList{"--yes", "--partial-prefix"});
     QVERIFY2(ended.code == 1 && ended.err.contains("ab is left out, because it has a lease") &&
                  ended.err.contains("1 written, 1 deleted") && ended.err.contains("2 left out"),
              ended.err.constData());

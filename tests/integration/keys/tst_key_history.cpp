@@ -230,7 +230,8 @@ void TestKeyHistory::longHistoryComesInPages()
         QVERIFY(rest.putValue("kl" + QByteArray::number(i % 20),
                               '"' + QByteArray(1'000'000, 'v') + '"'));
     QCOMPARE(run(cluster.node(0), "history --prefix k --json").count('\n'), 1840);
-    QVERIFY(run(cluster.node(0), "history --prefix k --erase --yes").contains("1220 versions"));
+    QVERIFY(run(cluster.node(0), "history --prefix k --partial-prefix --erase --yes")
+                .contains("1220 versions"));
     QCOMPARE(run(cluster.node(0), "history --prefix k").count("written"), 620);
 }
 
