@@ -14,7 +14,8 @@ namespace dynakv::base::platform {
 Result<void> syncFile(int handle, const QString &path);
 void forgetCached(int handle);
 /// Gives an open file the owner, group and permissions of the file at \a path, as far as possible.
-void copyAccess(const QString &path, int handle);
+/// Returns false if it could not copy the access list.
+bool copyAccess(const QString &path, int handle);
 /// Returns the directory in which the packages keep the configuration and the secret of the
 /// service.
 QString serviceDirectory();

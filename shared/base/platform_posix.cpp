@@ -13,6 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#ifdef Q_OS_LINUX
+#include <linux/limits.h>
+#include <sys/xattr.h>
+#endif
+
 namespace dynakv::base::platform {
 namespace {
 
@@ -199,15 +204,32 @@ ErrorCode lastErrorCode()
     }
 }
 
-void copyAccess(const QString &path, int handle)
+/// Without its access list, the group of a file would get the rights of the list's mask.
+static bool copyAccessList([[maybe_unused]] const QString &path, [[maybe_unused]] int handle)
+{
+#ifdef Q_OS_LINUX
+    constexpr char kName[] = "system.posix_acl_access";
+    QByteArray list(XATTR_SIZE_MAX, Qt::Uninitialized);
+    const ssize_t size =
+        ::getxattr(QFile::encodeName(path).constData(), kName, list.data(), XATTR_SIZE_MAX);
+    if (size > 0)
+        return ::fsetxattr(handle, kName, list.constData(), static_cast<std::size_t>(size), 0) == 0;
+    ::fremovexattr(handle, kName); // The new file may have inherited one from its folder.
+#endif
+    return true;
+}
+
+bool copyAccess(const QString &path, int handle)
 {
     struct stat old = {};
     if (::stat(QFile::encodeName(path).constData(), &old) != 0)
-        return;
+        return false;
     // Only root can change the owner. With another group, the permissions would let others in.
     (void)!::fchown(handle, old.st_uid, static_cast<gid_t>(-1));
-    if (::fchown(handle, static_cast<uid_t>(-1), old.st_gid) == 0)
-        ::fchmod(handle, old.st_mode & 0777);
+    if (::fchown(handle, static_cast<uid_t>(-1), old.st_gid) != 0 || !copyAccessList(path, handle))
+        return false;
+    ::fchmod(handle, old.st_mode & 0777);
+    return true;
 }
 
 QString serviceDirectory()

@@ -5,11 +5,13 @@
 #include <QAbstractNativeEventFilter>
 #include <QDir>
 #include <QFileInfo>
+#include <QScopeGuard>
 
 #include <cstdint>
 #include <io.h>
 #include <windows.h>
 
+#include <aclapi.h>
 #include <shlobj.h>
 
 namespace dynakv::base::platform {
@@ -165,9 +167,45 @@ ErrorCode lastErrorCode()
     return codeOf(::GetLastError());
 }
 
-void copyAccess(const QString & /*path*/, int /*handle*/)
+bool copyAccess(const QString &path, int handle)
 {
-    // The place of a file decides who can read it, see inheritsAccess().
+    constexpr SECURITY_INFORMATION kOwners =
+        OWNER_SECURITY_INFORMATION | GROUP_SECURITY_INFORMATION;
+    PSID owner = nullptr;
+    PSID group = nullptr;
+    PACL list = nullptr;
+    PSECURITY_DESCRIPTOR old = nullptr;
+    const DWORD read = ::GetNamedSecurityInfoW(nativeName(path).c_str(), SE_FILE_OBJECT,
+                                               kOwners | DACL_SECURITY_INFORMATION, &owner, &group,
+                                               &list, nullptr, &old);
+    if (read != ERROR_SUCCESS)
+        return read == ERROR_NOT_SUPPORTED;
+    const auto release = qScopeGuard([old] { ::LocalFree(old); });
+    // The handle of a QFile lacks the rights for this.
+    const auto reopen = [handle](DWORD right) {
+        return ::ReOpenFile(reinterpret_cast<HANDLE>(::_get_osfhandle(handle)),
+                            READ_CONTROL | right,
+                            FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE, 0);
+    };
+    const HANDLE file = reopen(WRITE_DAC);
+    if (file == INVALID_HANDLE_VALUE)
+        return list == nullptr;
+    const auto close = qScopeGuard([file] { ::CloseHandle(file); });
+    // Most users cannot give a file away. The list still names the same accounts then.
+    if (const HANDLE owned = reopen(WRITE_OWNER); owned != INVALID_HANDLE_VALUE) {
+        ::SetSecurityInfo(owned, SE_FILE_OBJECT, kOwners, owner, group, nullptr, nullptr);
+        ::CloseHandle(owned);
+    }
+    SECURITY_DESCRIPTOR_CONTROL control = 0;
+    DWORD revision = 0;
+    ::GetSecurityDescriptorControl(old, &control, &revision);
+    const SECURITY_INFORMATION inheritance = (control & SE_DACL_PROTECTED) != 0
+                                                 ? PROTECTED_DACL_SECURITY_INFORMATION
+                                                 : UNPROTECTED_DACL_SECURITY_INFORMATION;
+    // A file system without access lists, such as FAT, has none to lose.
+    return ::SetSecurityInfo(file, SE_FILE_OBJECT, DACL_SECURITY_INFORMATION | inheritance, nullptr,
+                             nullptr, list, nullptr) == ERROR_SUCCESS ||
+           list == nullptr;
 }
 
 QString serviceDirectory()

@@ -79,10 +79,12 @@ QByteArray writeDraft(const NewFile &file, std::optional<QFileDevice::Permission
         draft.write(file.bytes) != file.bytes.size())
         return draft.errorString().toUtf8();
     if (model.exists()) {
-        base::platform::copyAccess(file.model, draft.handle());
+        const bool isCopied = base::platform::copyAccess(file.model, draft.handle());
         if (const QFileInfo made(draft);
             made.ownerId() != model.ownerId() || made.groupId() != model.groupId())
             return "it would lose its owner or its group; run this command as its owner or as root";
+        if (!isCopied)
+            return "it would lose its access list";
     } else if (mode) {
         draft.setPermissions(*mode);
     }
