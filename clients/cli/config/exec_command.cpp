@@ -32,7 +32,7 @@ bool choosesCode(const QByteArray &variable)
     static const QRegularExpression names(QRegularExpression::anchoredPattern(QStringLiteral(
         "PATH|PATHEXT|CDPATH|COMSPEC|SYSTEMROOT|PSMODULEPATH|HOME|USERPROFILE|APPDATA|"
         "XDG_(CONFIG|DATA)_(HOME|DIRS)|SHELL|SHELLOPTS|BASHOPTS|BASH_ENV|ZDOTDIR|IFS|PS4|"
-        "PROMPT_COMMAND|EDITOR|VISUAL|PAGER|LESSOPEN|SSH_ASKPASS|SUDO_ASKPASS|"
+        "_*BASH_FUNC_.*|PROMPT_COMMAND|EDITOR|VISUAL|PAGER|LESSOPEN|SSH_ASKPASS|SUDO_ASKPASS|"
         "LD_(PRELOAD|LIBRARY_PATH|AUDIT|ORIGIN_PATH|PROFILE.*|DEBUG.*)|DYLD_.*|GCONV_PATH|"
         "GLIBC_TUNABLES|LOCPATH|NLSPATH|OPENSSL_(CONF.*|MODULES|ENGINES)|"
         "QT_(QPA_PLATFORM_)?PLUGIN_PATH|GTK_(MODULES|PATH)|GIO_(EXTRA_MODULES|MODULE_DIR)|"
@@ -51,6 +51,7 @@ struct ExecOptions
     QByteArrayList prefixes = {};
     std::shared_ptr<QStringList> words = std::make_shared<QStringList>();
     QByteArray namePrefix = {};
+    bool keepsNames = false;
     std::vector<QByteArray> allowed = {};
 };
 
@@ -65,8 +66,11 @@ std::optional<ExitCode> setVariables(const ExecOptions &options, const QByteArra
     for (const auto &[name, value] : values) {
         if (isFolderMark(prefix + name, value))
             continue;
-        const QByteArray variable = variableOf(options.namePrefix + name);
-        if (choosesCode(variable) && std::ranges::count(options.allowed, variable) == 0) {
+        const QByteArray given = options.namePrefix + name;
+        const QByteArray variable = options.keepsNames ? given : variableOf(given);
+        // Windows and npm ignore the case of a name, so each spelling counts.
+        const QByteArray listed = variableOf(QString::fromUtf8(variable).toCaseFolded().toUtf8());
+        if (choosesCode(listed) && std::ranges::count(options.allowed, listed) == 0) {
             printNote("skipped " + prefix + name + ", because " + variable +
                       " chooses which code runs; add --name-prefix APP_, or --allow " + variable);
             continue;
@@ -80,11 +84,17 @@ std::optional<ExitCode> setVariables(const ExecOptions &options, const QByteArra
         if (!isNew)
             return fail(ExitCode::Conflict, prefix + known->second + " and " + prefix + name +
                                                 " would both be " + variable +
-                                                "; nothing was started");
-        if (name.isEmpty() || text.contains('\0'))
-            return fail(ExitCode::BadData, prefix + name + " cannot be a variable, because " +
-                                               (name.isEmpty() ? "it has no name after the prefix"
-                                                               : "its value has a zero byte"));
+                                                " without --keep-names; nothing was started");
+        const char *fault = nullptr;
+        if (name.isEmpty())
+            fault = "it has no name after the prefix";
+        else if (variable.contains('=') || variable.contains('\0'))
+            fault = "its name has a = or a zero byte";
+        else if (text.contains('\0'))
+            fault = "its value has a zero byte";
+        if (fault)
+            return fail(ExitCode::BadData,
+                        prefix + name + " cannot be a variable, because " + fault);
         variables[variable] = text;
     }
     return std::nullopt;
@@ -142,6 +152,8 @@ Command execCommand()
         .options = {prefixes,
                     option("name-prefix", "TEXT", into(options->namePrefix, console::asBytes),
                            "begin the name of each variable with TEXT, such as SHOP_"),
+                    toggle("keep-names", options->keepsNames,
+                           "name each variable exactly like its key, such as TF_VAR_region"),
                     {.name = "allow",
                      .form = Option::List,
                      .store = into(options->allowed, asVariable),
