@@ -20,6 +20,7 @@ dynakv_library(dynakv_client
         request.h request.cpp
         response_reader.h response_reader.cpp
         rest_client.h rest_client.cpp rest_client_keys.cpp
+        restore_state.h restore_state.cpp
         round_trip.h round_trip.cpp
         safety_policy.h safety_policy.cpp
         selection_reader.h selection_reader.cpp

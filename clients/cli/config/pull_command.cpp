@@ -7,6 +7,7 @@
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
 #include "shared/bulk/file_value.h"
+#include "shared/client/restore_state.h"
 #include "shared/client/result_reader.h"
 #include "shared/client/watch.h"
 
@@ -56,6 +57,13 @@ PulledFolder::Options fileOptionsOf(const Session &session, const PullOptions &o
     return files;
 }
 
+/// Whether a restore that covers \a prefix has ended. False if the node cannot tell.
+bool isRestored(Session &session, const QByteArray &prefix)
+{
+    const Response response = session.ask(client::restoreStateRequest(prefix));
+    return client::resultOf(response, client::readIsRestored).value.value_or(false);
+}
+
 /// Runs `dynakv pull`.
 class Puller
 {
@@ -77,14 +85,17 @@ private:
     ExitCode runOnce();
     ExitCode keepCurrent();
     std::optional<Values> readSome(const Paths &paths);
+    Response identifyCluster();
     ExitCode pull();
     ExitCode write(const Values &values, const std::optional<Paths> &only);
+    void noteKept(const Paths &kept);
     void note(const client::Event &event);
     ExitCode runCheck();
     ExitCode runCommand();
     void waitForGroup();
     /// Prints \a text unless the last attempt has failed too, and returns \a code.
     ExitCode warnOnce(ExitCode code, const QByteArray &text);
+    ExitCode failToPull(const Response &response);
 
     Session &m_session;
     const PullOptions &m_options;
@@ -93,6 +104,9 @@ private:
     bool m_hasPulled = false;
     /// The version of each key at the last pull. Nothing: they did not fit into one page.
     std::optional<std::map<QByteArray, QByteArray>> m_versions = {};
+    QByteArray m_cluster = {}; ///< The id of the cluster that answers.
+    bool m_mayDelete = false;  ///< A missing key was deleted, and does not wait for a restore.
+    Paths m_kept = {};         ///< The files whose keys may still be restored.
     bool m_hasMetOtherCluster = false;
     bool m_isOutdated = true;            ///< Keys may have changed since the last pull began.
     std::optional<Paths> m_changed = {}; ///< Those keys, without the prefix. Nothing: any of them.
@@ -111,6 +125,13 @@ ExitCode Puller::warnOnce(ExitCode code, const QByteArray &text)
     if (!std::exchange(m_hasFailed, true))
         printNote(text.chopped(text.endsWith('.') ? 1 : 0) + "; the files stay as they are");
     return code;
+}
+
+ExitCode Puller::failToPull(const Response &response)
+{
+    return m_options.watches || response.isStale
+               ? warnOnce(ExitCode::Refused, response.failure.message)
+               : fail(response);
 }
 
 /// Returns the values of those \a paths that exist, or nothing if one cannot be read.
@@ -137,17 +158,37 @@ std::optional<Puller::Values> Puller::readSome(const Paths &paths)
     return values;
 }
 
+/// A cluster that has replaced the one of the files lacks keys until its restore has ended. Call it
+/// before the keys are read, because only a later listing is complete.
+Response Puller::identifyCluster()
+{
+    Response response = m_session.askCluster(true);
+    const auto status = client::resultOf(response, client::readCluster);
+    response.failure = status.failure;
+    if (!isDone(response))
+        return response;
+    m_cluster = status.value->state == "joining" ? QByteArray() : status.value->clusterId;
+    const QByteArray known = m_folder.cluster();
+    m_mayDelete = known.isEmpty() || known == m_cluster || isRestored(m_session, m_options.prefix);
+    return response;
+}
+
 /// Reads the keys first, so that an outage in between changes no file. It writes only the changed
 /// keys and those with faults if that is enough. It still reads all that fit into one page, because
 /// only that is a snapshot.
 ExitCode Puller::pull()
 {
+    if (!m_mayDelete || m_cluster.isEmpty()) {
+        if (const Response status = identifyCluster(); !isDone(status))
+            return failToPull(status);
+    }
     auto changed = std::exchange(m_changed, Paths());
     if (m_hasFailed || !m_folder.isKnown())
         changed.reset();
     if (changed) {
         for (const auto &[path, why] : m_faults)
             changed->insert(path);
+        changed->insert(m_kept.begin(), m_kept.end());
         if (const auto values = m_versions ? std::nullopt : readSome(*changed))
             return write(*values, changed);
     }
@@ -155,9 +196,7 @@ ExitCode Puller::pull()
     int pages = 0;
     const Response response = m_session.askValues(m_options.prefix, values, &pages);
     if (!isDone(response))
-        return m_options.watches || response.isStale
-                   ? warnOnce(ExitCode::Refused, response.failure.message)
-                   : fail(response);
+        return failToPull(response);
     // A wrong prefix or a new cluster must not delete the files of an earlier run.
     if (values.empty() && !m_hasPulled)
         return warnOnce(ExitCode::NotFound, "no key begins with " + m_options.prefix);
@@ -196,7 +235,7 @@ ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
         else if (m_skipped.insert(path).second)
             printNote("skipped " + path + ": it is " + kindOf(value));
     }
-    const auto outcome = m_folder.update(files, only);
+    const auto outcome = m_folder.update(files, only, m_mayDelete);
     if (!outcome) {
         (void)m_folder.takeBack(); // Files may be deleted already.
         return warnOnce(console::fileExitCode(outcome.error().code), outcome.error().message);
@@ -213,6 +252,7 @@ ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
         return checked;
     }
     m_folder.confirm();
+    noteKept(outcome->kept);
     if (hasChanged || !m_hasPulled || m_hasFailed)
         printNote(m_options.folder.toUtf8() + ": " + QByteArray::number(outcome->written) +
                   " written, " + QByteArray::number(outcome->deleted) + " deleted, for " +
@@ -220,7 +260,23 @@ ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
     m_hasChanged |= hasChanged;
     m_hasPulled = true;
     m_hasFailed = false;
-    return m_faults.empty() ? ExitCode::Done : ExitCode::SomeRefused;
+    return m_faults.empty() && m_kept.empty() ? ExitCode::Done : ExitCode::SomeRefused;
+}
+
+/// The files belong to this cluster as soon as none of them waits for its key.
+void Puller::noteKept(const Paths &kept)
+{
+    if (!kept.empty() && m_kept.empty())
+        printNote("kept " + countText(std::ssize(kept), "file") + " without a key, such as " +
+                  *kept.begin() + ", because this is a new cluster, and no restore of " +
+                  m_options.prefix +
+                  " has ended there. If none will come, delete such files yourself");
+    m_kept = kept;
+    if (!kept.empty() || m_cluster.isEmpty())
+        return;
+    m_mayDelete = true;
+    if (const auto noted = m_folder.setCluster(m_cluster); !noted)
+        printNote(noted.error().message);
 }
 
 /// Runs the command of --check, and takes the changes back if it fails.
@@ -325,7 +381,7 @@ ExitCode Puller::keepCurrent()
             if (!isDone(status))
                 warnOnce(ExitCode::Refused, status.failure.message);
             sinceCheck.start();
-            m_isOutdated |= m_hasFailed || (!m_faults.empty() && !m_isRejected);
+            m_isOutdated |= m_hasFailed || (!(m_faults.empty() && m_kept.empty()) && !m_isRejected);
         }
         if (!m_isOutdated) {
             m_loop.exec();
@@ -354,7 +410,9 @@ Command pullCommand()
             "has written or found\nequal, deletes only those that it has written, and lists them "
             "in "
             "a hidden file. During an outage\nthe files stay as they are. A key that would be a "
-            "hidden file or leave DIR is skipped.",
+            "hidden file or leave DIR is skipped.\nAfter a move to a new cluster, no file is "
+            "deleted "
+            "until the restore has ended.",
         .options = {folderOption(options->prefix),
                     {.name = "dir",
                      .form = Option::Word,

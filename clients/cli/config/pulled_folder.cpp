@@ -7,6 +7,7 @@
 #include <QCryptographicHash>
 #include <QRegularExpression>
 
+#include <utility>
 #include <vector>
 
 namespace dynakv::cli {
@@ -85,6 +86,19 @@ void PulledFolder::setPending(bool isPending) const
         (void)replaceAllFiles({{m_list + QLatin1String(".pending")}}, m_options.mode);
     else
         QFile::remove(m_list + QLatin1String(".pending"));
+}
+
+QByteArray PulledFolder::cluster() const
+{
+    QFile file(m_list + QLatin1String(".cluster"));
+    return file.open(QIODevice::ReadOnly) ? file.readLine(64).trimmed() : QByteArray();
+}
+
+base::Result<void> PulledFolder::setCluster(const QByteArray &id) const
+{
+    if (id == cluster())
+        return {};
+    return replaceAllFiles({{m_list + QLatin1String(".cluster"), id + '\n'}}, m_options.mode);
 }
 
 QString PulledFolder::fileAt(const QByteArray &path) const
@@ -249,8 +263,8 @@ base::Result<void> PulledFolder::writeDiffering(const Files &files, Work &work)
     return {};
 }
 
-base::Result<PulledFolder::Outcome> PulledFolder::update(const Files &files,
-                                                         const std::optional<Paths> &only)
+base::Result<PulledFolder::Outcome>
+PulledFolder::update(const Files &files, const std::optional<Paths> &only, bool mayDelete)
 {
     m_listTime = {};
     if (!m_folder.mkpath(QStringLiteral(".")))
@@ -259,6 +273,8 @@ base::Result<PulledFolder::Outcome> PulledFolder::update(const Files &files,
         return read.error();
     Work work{.isListOutdated = !only};
     findUnwanted(files, only, work);
+    if (!mayDelete)
+        work.outcome.kept = std::exchange(work.unwanted, {});
     findDiffering(files, work);
     if (const auto saved = saveLastGood(work); !saved)
         return saved.error();

@@ -34,6 +34,7 @@ public:
         qint64 written = 0;
         qint64 deleted = 0;
         Faults faults = {};
+        Paths kept = {}; ///< The files that are no longer wanted, but were not to be deleted.
     };
 
     PulledFolder(const QString &path, const QByteArray &prefix, Options options);
@@ -42,7 +43,8 @@ public:
     /// has written, and that are no longer wanted. Their folders stay, because an operator may have
     /// set their rights. Fails if the folder or its list cannot be used.
     /// With \a only, which needs isKnown(), it deletes none but these.
-    base::Result<Outcome> update(const Files &files, const std::optional<Paths> &only = {});
+    base::Result<Outcome> update(const Files &files, const std::optional<Paths> &only,
+                                 bool mayDelete);
     void confirm() const { m_lastGood.discard(); }
     /// Takes an update back that was not confirmed, also that of another process.
     base::Result<void> takeBack();
@@ -52,6 +54,9 @@ public:
     /// the process.
     [[nodiscard]] bool isPending() const;
     void setPending(bool isPending) const;
+    /// Returns the id of the cluster that the files have come from. Empty if that is not known.
+    [[nodiscard]] QByteArray cluster() const;
+    [[nodiscard]] base::Result<void> setCluster(const QByteArray &id) const;
 
 private:
     /// How a file has got into the list.
