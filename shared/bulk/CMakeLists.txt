@@ -13,6 +13,8 @@ dynakv_library(dynakv_bulk
         obstacles.h obstacles.cpp
         planner.h planner.cpp
         prefix_rule.h prefix_rule.cpp
+        premise.h
+        premise_check.h premise_check.cpp
         retry_pause.h retry_pause.cpp
         revert_plan.h revert_plan.cpp
         selection_job.h selection_job.cpp

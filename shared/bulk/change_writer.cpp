@@ -3,6 +3,7 @@
 
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/limits.h"
+#include "shared/bulk/premise_check.h"
 #include "shared/client/result_reader.h"
 
 #include <utility>
@@ -99,10 +100,8 @@ void ChangeWriter::addAll(std::vector<Change> changes)
     QTimer::singleShot(0, this, &ChangeWriter::progressed);
 }
 
-void ChangeWriter::addTogether(std::vector<Change> changes)
+void ChangeWriter::addTogether(std::vector<Change> changes, Premise premise)
 {
-    if (changes.size() < 2 || m_client.policy().isWaived || !fitsIntoTransaction(changes))
-        return addAll(std::move(changes));
     const auto hasExpired = [nowMs = m_wallMs()](const Change &each) {
         return each.hasExpired(nowMs);
     };
@@ -110,18 +109,40 @@ void ChangeWriter::addTogether(std::vector<Change> changes)
         m_slots.emplace_back();
         close(m_done + 1, &WriteCounts::expired);
     }
+    if (changes.empty())
+        return addAll({});
     m_together = std::move(changes);
-    sendTogether();
+    m_premise = std::move(premise);
+    checkTogether();
+}
+
+void ChangeWriter::checkTogether()
+{
+    ++m_inFlight;
+    checkPremise(m_client, m_together, m_premise, this, [this](const TransactionEnd &end) {
+        --m_inFlight;
+        if (end.kind != TransactionEnd::Kind::Done)
+            onTransactionEnd(end);
+        else if (m_stopReason.isEmpty())
+            sendTogether();
+        Q_EMIT progressed();
+    });
 }
 
 void ChangeWriter::sendTogether()
 {
-    ++m_inFlight;
-    writeTogether(m_client, m_together, this, [this](const TransactionEnd &end) {
+    const Premise none;
+    const Premise &checked = fitsIntoTransaction(m_together, m_premise) ? m_premise : none;
+    if (m_together.size() + checked.unchanged.size() < 2 || m_client.policy().isWaived ||
+        !fitsIntoTransaction(m_together))
+        return addAll(std::exchange(m_together, {}));
+    const auto ended = [this](const TransactionEnd &end) {
         --m_inFlight;
         onTransactionEnd(end);
         Q_EMIT progressed();
-    });
+    };
+    ++m_inFlight;
+    writeTogether(m_client, m_together, this, ended, checked);
 }
 
 void ChangeWriter::onTransactionEnd(const TransactionEnd &end)
@@ -332,7 +353,7 @@ void ChangeWriter::sendAgain()
 {
     m_client.useNextNode();
     if (isTogether())
-        return sendTogether();
+        return checkTogether();
     for (const qint64 number : std::exchange(m_again, {}))
         collect(number);
     Q_EMIT progressed();

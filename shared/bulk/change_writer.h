@@ -64,9 +64,11 @@ public:
     /// Adds all \a changes as space becomes free, the deletes last. The writer is idle again when
     /// they are done.
     void addAll(std::vector<Change> changes);
-    /// Writes all \a changes as planned, in one transaction. If that is not possible, it is like
-    /// addAll(). Call it only once, and nothing else that adds records.
-    void addTogether(std::vector<Change> changes);
+    /// Writes nothing unless all \a changes and their \a premise are still as planned. Then it
+    /// writes them in one transaction, which checks the unchanged keys again if they fit. If no
+    /// transaction is possible, it goes on like addAll(). Call it only once, and nothing else that
+    /// adds records.
+    void addTogether(std::vector<Change> changes, Premise premise = {});
     /// Counts the next record as done, without writing it.
     void skip();
     /// Stops sending. Open requests still finish, see isIdle(). Only the first reason counts.
@@ -106,6 +108,7 @@ private:
     // Records are identified by their number in the file, which begins at 1.
     Slot &slot(qint64 number);
     void addQueued();
+    void checkTogether();
     void sendTogether();
     void onTransactionEnd(const TransactionEnd &end);
     void pause(const QByteArray &why);
@@ -126,7 +129,8 @@ private:
     client::RestClient &m_client;
     std::deque<Change> m_queued;    ///< See addAll().
     std::vector<Change> m_together; ///< See addTogether().
-    std::deque<Slot> m_slots;       ///< The records after the first m_done.
+    Premise m_premise;
+    std::deque<Slot> m_slots; ///< The records after the first m_done.
     qint64 m_done = 0;
     WriteCounts m_counts = {};
     bool m_hasRefusedPut;

@@ -68,6 +68,7 @@ struct Planner::Collection
     qint64 keys = 0;
     qint64 same = 0;
     std::vector<std::pair<QByteArray, QByteArray>> leftAlone = {};
+    std::map<QByteArray, Premise::Seen> unchanged = {};
 };
 
 void Page::add(Change change)
@@ -279,6 +280,8 @@ void Planner::collect(const std::shared_ptr<Collection> &collection)
                     {.failure = {client::FailureKind::Refused,
                                  "cannot read " + change.key.left(128) + ": " + change.fault}});
             ++collection->keys;
+            if (change.kind == Change::Kind::Same && !change.isStale)
+                collection->unchanged[change.key] = seenBefore(change);
             if (change.kind == Change::Kind::Same)
                 ++collection->same;
             else if (!change.hasExpired(collection->nowMs))
@@ -288,11 +291,27 @@ void Planner::collect(const std::shared_ptr<Collection> &collection)
         collection->progressed(collection->keys);
         if (!page.value->isLast)
             return collect(collection);
-        Plan plan{.same = collection->same, .leftAlone = std::move(collection->leftAlone)};
-        for (auto &[key, change] : collection->changes)
-            plan.changes.push_back(std::move(change));
-        collection->done({std::move(plan)});
+        collection->done({planOf(*collection)});
     });
+}
+
+Plan Planner::planOf(Collection &collection) const
+{
+    Plan plan{.same = collection.same,
+              .leftAlone = std::move(collection.leftAlone),
+              .premise = {m_options.prefix, std::move(collection.unchanged)}};
+    QSet<std::size_t> known = m_spared;
+    for (auto &[key, change] : collection.changes) {
+        if (!change.after)
+            known.insert(hashOf(key));
+        plan.premise.unchanged.erase(key);
+        plan.changes.push_back(std::move(change));
+    }
+    if (!m_spared.isEmpty() && !m_isStale)
+        plan.premise.isUnforeseen = [known](const Change &stored) {
+            return !known.contains(hashOf(stored.key));
+        };
+    return plan;
 }
 
 } // namespace dynakv::bulk

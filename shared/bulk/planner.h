@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/bulk/change.h"
+#include "shared/bulk/premise.h"
 #include "shared/client/rest_client.h"
 
 #include <QObject>
@@ -42,6 +42,7 @@ struct Plan
     qint64 same = 0; ///< The keys that need no change.
     /// The keys that cannot be changed, each with the reason as a clause.
     std::vector<std::pair<QByteArray, QByteArray>> leftAlone = {};
+    Premise premise = {};
 
     [[nodiscard]] qint64 count(Change::Kind kind) const;
 };
@@ -88,6 +89,7 @@ private:
     void finish(Comparison &comparison);
     void listOthers(const client::Callback<Page> &done);
     void collect(const std::shared_ptr<Collection> &collection);
+    Plan planOf(Collection &collection) const;
 
     client::RestClient &m_client;
     const Options m_options;

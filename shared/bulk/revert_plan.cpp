@@ -122,7 +122,7 @@ void Revert::endKey(Page &page)
 
 Plan Revert::corrected(const Plan &plan) const
 {
-    Plan result{.same = plan.same - m_gaps};
+    Plan result{.same = plan.same - m_gaps, .premise = plan.premise};
     std::map<QByteArray, QByteArray> unknown = m_unknown;
     for (const Change &change : plan.changes) {
         // The planner has counted a key with a gap as the same only if it has no value now.
@@ -131,6 +131,8 @@ Plan Revert::corrected(const Plan &plan) const
         if (change.before && change.before->updatedAtMs <= m_unixMs) {
             ++result.same;
             unknown.erase(change.key);
+            if (!change.isStale)
+                result.premise.unchanged[change.key] = seenBefore(change);
         } else if (m_unknown.contains(change.key)) {
             continue;
         } else if ((!change.after && !m_absent.contains(change.key)) ||

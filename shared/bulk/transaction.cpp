@@ -2,18 +2,32 @@
 #include "shared/bulk/transaction.h"
 
 #include "shared/base/api/hidden_keys.h"
+#include "shared/base/api/json_writer.h"
 #include "shared/base/limits.h"
 
 #include <algorithm>
 
 namespace dynakv::bulk {
 
-bool fitsIntoTransaction(const std::vector<Change> &changes)
+static QByteArray checkLine(const QByteArray &key, const QByteArray &version)
 {
-    if (changes.size() > base::limits::kTransactionKeysMax)
+    base::api::JsonWriter json;
+    json.beginObject().text("op", "check").bytes("key", key);
+    if (version.isEmpty())
+        json.text("if_none_match", "*");
+    else
+        json.text("if_match", version);
+    return json.endObject().endLine().take();
+}
+
+bool fitsIntoTransaction(const std::vector<Change> &changes, const Premise &premise)
+{
+    if (changes.size() + premise.unchanged.size() > base::limits::kTransactionKeysMax)
         return false;
     qsizetype oldBytes = 0;
     qsizetype newBytes = 0;
+    for (const auto &[key, seen] : premise.unchanged)
+        oldBytes += seen.bytes;
     for (const Change &change : changes) {
         if (change.isStale || base::api::isHidden(change.key))
             return false;
@@ -41,7 +55,7 @@ QByteArray whyInSteps(const std::vector<Change> &changes, const base::api::Clust
 }
 
 void writeTogether(client::RestClient &client, const std::vector<Change> &changes, QObject *context,
-                   const std::function<void(const TransactionEnd &)> &done)
+                   const std::function<void(const TransactionEnd &)> &done, const Premise &premise)
 {
     QByteArray lines;
     QByteArrayList keys;
@@ -50,6 +64,10 @@ void writeTogether(client::RestClient &client, const std::vector<Change> &change
         lines += change.after ? client::putLine(change.key, *change.after, !change.before, version)
                               : client::deleteLine(change.key, version);
         keys += change.key;
+    }
+    for (const auto &[key, seen] : premise.unchanged) {
+        lines += checkLine(key, seen.version);
+        keys += key;
     }
     const auto ended = [keys, done](const client::Result<std::vector<client::LineResult>> &answer) {
         using Kind = TransactionEnd::Kind;

@@ -2,14 +2,15 @@
 #pragma once
 
 #include "shared/base/api/cluster_status.h"
-#include "shared/bulk/change.h"
+#include "shared/bulk/premise.h"
 #include "shared/client/rest_client.h"
 
 /// Writes the changes of a plan together, so that no reader sees only some of them.
 namespace dynakv::bulk {
 
-/// Returns whether a node takes \a changes as one transaction, if all members are upgraded.
-bool fitsIntoTransaction(const std::vector<Change> &changes);
+/// Returns whether a node takes \a changes as one transaction, if all members are upgraded. It
+/// also has to hold the unchanged keys of \a premise.
+bool fitsIntoTransaction(const std::vector<Change> &changes, const Premise &premise = {});
 /// Returns why several \a changes would not be one transaction, as a clause. Empty if they would.
 QByteArray whyInSteps(const std::vector<Change> &changes, const base::api::ClusterStatus &status,
                       const client::SafetyPolicy &policy);
@@ -30,9 +31,10 @@ struct TransactionEnd
     QByteArray key = {};
 };
 
-/// Writes \a changes if each key is still as Change::before says. \a done is not called after the
-/// end of \a context.
+/// Writes \a changes if each key is still as Change::before says, and the unchanged keys of
+/// \a premise have their versions. \a done is not called after the end of \a context.
 void writeTogether(client::RestClient &client, const std::vector<Change> &changes, QObject *context,
-                   const std::function<void(const TransactionEnd &)> &done);
+                   const std::function<void(const TransactionEnd &)> &done,
+                   const Premise &premise = {});
 
 } // namespace dynakv::bulk

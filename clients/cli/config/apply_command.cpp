@@ -46,11 +46,19 @@ ExitCode deploy(Session &session, const ApplyOptions &options, bulk::Source sour
         });
     };
     const auto isLeftAlone = [&](const bulk::Change &change) {
-        if (change.before && isCollection(*change.before)) {
-            printNote("skipped " + change.key + ": it is " + kindOf(*change.before));
-            return true;
+        return (change.before && isCollection(*change.before)) ||
+               (!change.after && isSpared(change.key.mid(options.prefix.size())));
+    };
+    const auto leaveAlone = [&](bulk::Plan &plan) {
+        for (const bulk::Change &change : plan.changes) {
+            if (change.before && isCollection(*change.before))
+                printNote("skipped " + change.key + ": it is " + kindOf(*change.before));
         }
-        return !change.after && isSpared(change.key.mid(options.prefix.size()));
+        std::erase_if(plan.changes, isLeftAlone);
+        if (const auto isNew = plan.premise.isUnforeseen)
+            plan.premise.isUnforeseen = [isNew, &isLeftAlone](const bulk::Change &stored) {
+                return isNew(stored) && !isLeftAlone(stored);
+            };
     };
     PlanOptions planOptions = options.plan;
     planOptions.written = [&](const std::vector<bulk::Change> &changes) {
@@ -61,9 +69,9 @@ ExitCode deploy(Session &session, const ApplyOptions &options, bulk::Source sour
     const ExitCode code = carryOut(session, planOptions, [&](QObject *context, const auto &done) {
         auto *const planner =
             new bulk::Planner(session.client(), {options.prefix, options.prunes}, read, context);
-        planner->planAll(0, [&isLeftAlone, done](client::Result<bulk::Plan> plan) {
+        planner->planAll(0, [&leaveAlone, done](client::Result<bulk::Plan> plan) {
             if (plan.ok())
-                std::erase_if(plan.value->changes, isLeftAlone);
+                leaveAlone(*plan.value);
             done(plan);
         });
     });
@@ -131,8 +139,9 @@ Command applyCommand()
             "of JSON, YAML, .env or .properties, each\nsetting becomes a key.\n"
             "Nothing is written if a file is invalid, or if a node would refuse a key.\n"
             "It prints the differences, and asks in a terminal. To delete keys, a script "
-            "needs --yes.\nA key that another client "
-            "changes meanwhile is left alone, and the exit code is 3.",
+            "needs --yes.\nIf another client "
+            "changes one of the compared keys meanwhile, nothing is written, and the exit\ncode is "
+            "3.",
         .options = {{.name = "dir",
                      .form = Option::Word,
                      .store = into(options->source, console::asPath),
@@ -141,6 +150,7 @@ Command applyCommand()
                          "the folder with the files, or one file of settings; - is standard input"},
                     folderOption(options->prefix),
                     dryRunOption(options->plan.isDryRun),
+                    showValuesOption(options->plan.wantsValues),
                     toggle("prune", options->prunes, "also delete the keys that the source lacks"),
                     yesOption(options->plan.isConfirmed),
                     {.name = "as-text",

@@ -313,7 +313,9 @@ ExitCode runRevert(Session &session, const RevertOptions &options)
     if (current && isSameValue(value, *current))
         return print(safe(key) + " has this value already; nothing was changed\n");
 
-    print(differenceText(current, value));
+    print(showsValues(options.plan.wantsValues)
+              ? differenceText(current, value)
+              : QByteArray((current ? "change " : "create ") + safe(key) + '\n'));
     if (options.plan.isDryRun)
         return ExitCode::Differs;
     if (!isConfirmed(Effect::Change, "Store this in " + key + '?', options.plan.isConfirmed))
@@ -399,6 +401,7 @@ Command revertCommand()
                              "(default: the value before the current one)"},
                     ifVersionOption(options->write),
                     dryRunOption(options->plan.isDryRun),
+                    showValuesOption(options->plan.wantsValues),
                     yesOption(options->plan.isConfirmed)},
         .examples = {{"revert flags/beta", "take the last change back"},
                      {"revert config/shop --to 2h", "go back to the value of two hours ago"},

@@ -73,6 +73,12 @@ Option dryRunOption(bool &isDryRun)
                   "only show the differences; the exit code is 10 if there are any");
 }
 
+Option showValuesOption(bool &wantsValues)
+{
+    return toggle("show-values", wantsValues,
+                  "show the values that differ even if standard output is not a terminal");
+}
+
 Option folderOption(QByteArray &prefix)
 {
     // `config` would also name the keys of `config-old/`.

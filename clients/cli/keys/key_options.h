@@ -19,6 +19,7 @@ Option keyOption(QByteArray &key);
 Option prefixOption(QByteArray &prefix);
 Option yesOption(bool &isConfirmed);
 Option dryRunOption(bool &isDryRun);
+Option showValuesOption(bool &wantsValues);
 /// A required PREFIX that is a folder: it ends with a separator such as `/`.
 Option folderOption(QByteArray &prefix);
 /// `--partial-prefix`, see failIfPartial().

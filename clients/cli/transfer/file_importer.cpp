@@ -270,7 +270,7 @@ bool FileImporter::mustWait() const
 
 void FileImporter::show(const bulk::Change &change)
 {
-    cli::print(changeText(change));
+    cli::print(changeText(change, options().wantsValues));
 }
 
 void FileImporter::noteRefusal(qint64 line, const QByteArray &key, const QByteArray &why)

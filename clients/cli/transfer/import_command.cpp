@@ -120,6 +120,7 @@ Command restoreCommand()
                     toggle("overwrite", options->isOverwrite,
                            "replace the values of existing keys"),
                     dryRunOption(transfer.isDryRun),
+                    showValuesOption(transfer.wantsValues),
                     toggle("prune", transfer.prunes,
                            "with --prefix: delete its keys that are not in the file"),
                     partialPrefixOption(transfer.allowsPartial),
@@ -189,6 +190,7 @@ Command importCommand()
                     "`object` for a JSON object of keys and values, `consul` for an export "
                     "of Consul without flags"),
              dryRunOption(transfer.isDryRun),
+             showValuesOption(transfer.wantsValues),
              toggle("prune", transfer.prunes,
                     "with --prefix: delete its keys that are not in the source"),
              partialPrefixOption(transfer.allowsPartial),

@@ -11,6 +11,7 @@
 #include <QEventLoop>
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::cli {
 namespace {
@@ -35,9 +36,9 @@ QByteArray otherDifferences(const client::Value &before, const client::Value &af
     return lines;
 }
 
-ExitCode writeChanges(Session &session, std::vector<bulk::Change> changes)
+ExitCode writeChanges(Session &session, const bulk::Plan &plan)
 {
-    const qint64 total = std::ssize(changes);
+    const qint64 total = std::ssize(plan.changes);
     bulk::ChangeWriter writer(session.client(), bulk::WriteMode::AsPlanned, [] { return 0; });
     QEventLoop loop;
     QObject::connect(&writer, &bulk::ChangeWriter::conflicted, &loop,
@@ -54,7 +55,7 @@ ExitCode writeChanges(Session &session, std::vector<bulk::Change> changes)
         if (writer.isIdle())
             loop.quit();
     });
-    writer.addTogether(std::move(changes));
+    writer.addTogether(plan.changes, plan.premise);
     loop.exec();
     const bulk::WriteCounts &counts = writer.counts();
     const qint64 done = counts.written + counts.deleted;
@@ -88,7 +89,7 @@ bool hasHistory(Session &session, const QByteArray &prefix)
 /// Prints each of the \a changes, or why a node would refuse it. Returns whether all can be
 /// written.
 bool showChanges(Session &session, const base::api::ClusterStatus &status,
-                 const std::vector<bulk::Change> &changes)
+                 const std::vector<bulk::Change> &changes, bool wantsValues)
 {
     bulk::Obstacles obstacles(status, *session.rights());
     QByteArrayList refusals;
@@ -98,7 +99,7 @@ bool showChanges(Session &session, const base::api::ClusterStatus &status,
     for (const bulk::Change &change : changes) {
         QByteArray why = obstacles.add(change, keepsVersions);
         if (why.isEmpty() || !session.rights()->mayWrite(change.key))
-            print(changeText(change));
+            print(changeText(change, wantsValues));
         if (change.after && change.key.size() > base::limits::kHistoryKeyBytesMax &&
             hasHistory(session, change.key))
             why = "a key with a history has at most 950 bytes";
@@ -131,15 +132,27 @@ QByteArray PlanCounts::text() const
            " to delete, " + number(same) + " unchanged.\n";
 }
 
-QByteArray changeText(const bulk::Change &change)
+bool showsValues(bool isRequested)
+{
+    static bool isNoted = false;
+    const bool shows = isRequested || console::isTerminal(stdout);
+    if (!shows && !std::exchange(isNoted, true))
+        print("Values are hidden without a terminal. --show-values prints them.\n");
+    return shows;
+}
+
+QByteArray changeText(const bulk::Change &change, bool wantsValues)
 {
     const char *const verb = change.kind == Kind::Create   ? "create "
                              : change.kind == Kind::Delete ? "delete "
                                                            : "change ";
-    return verb + safe(change.key) + '\n' + differenceText(change.before, change.after) +
-           (change.before && change.after ? otherDifferences(*change.before, *change.after)
-                                          : QByteArray()) +
-           '\n';
+    const QByteArray heading = verb + safe(change.key) + '\n';
+    const QByteArray others = change.before && change.after
+                                  ? otherDifferences(*change.before, *change.after)
+                                  : QByteArray();
+    if (!showsValues(wantsValues))
+        return heading + others;
+    return heading + differenceText(change.before, change.after) + others + '\n';
 }
 
 QByteArray conflictText(const QByteArray &key)
@@ -186,7 +199,7 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
     PlanCounts counts{.same = plan.same};
     for (const bulk::Change &change : plan.changes)
         counts.add(change.kind);
-    const bool isPossible = showChanges(session, *status, plan.changes);
+    const bool isPossible = showChanges(session, *status, plan.changes, options.wantsValues);
     for (const auto &[key, why] : plan.leftAlone)
         printNote(key + " is left alone, because " + why);
     print(counts.text());
@@ -204,7 +217,7 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
         (deletes ? ", and delete " + countText(counts.deleted, "key") : QByteArray()) + '?';
     if (!isConfirmed(deletes ? Effect::Loss : Effect::Change, question, options.isConfirmed))
         return ExitCode::Usage;
-    const ExitCode written = writeChanges(session, plan.changes);
+    const ExitCode written = writeChanges(session, plan);
     if (written == ExitCode::Done && options.written)
         options.written(plan.changes);
     return written == ExitCode::Done ? complete : written;

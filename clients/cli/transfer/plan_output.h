@@ -23,8 +23,11 @@ struct PlanCounts
     [[nodiscard]] QByteArray text() const;
 };
 
-/// Returns a heading for \a change, and its difference.
-QByteArray changeText(const bulk::Change &change);
+/// Returns whether a preview shows values: in a terminal, or if that \a isRequested. Otherwise the
+/// passwords of a deployment would get into its log. Says once that they are hidden.
+bool showsValues(bool isRequested);
+/// Returns a heading for \a change, and its difference. See showsValues() for \a wantsValues.
+QByteArray changeText(const bulk::Change &change, bool wantsValues);
 /// Says that another client has changed \a key since it was compared.
 QByteArray conflictText(const QByteArray &key);
 /// Says that the changes which \a obstacles has seen do not fit into the memory.
@@ -35,13 +38,14 @@ struct PlanOptions
 {
     bool isDryRun = false;
     bool isConfirmed = false;
+    bool wantsValues = false; ///< See showsValues().
     /// Gets the changes after all of them were written.
     std::function<void(const std::vector<bulk::Change> &)> written = {};
 };
 
 /// Waits for the plan that \a makePlan passes to its callback, and prints it. Fails if a
-/// node would refuse a part of it. Then asks for a confirmation, and writes the keys if they
-/// are still as planned: in one transaction if that is possible.
+/// node would refuse a part of it. Then asks for a confirmation, and writes the keys if all
+/// that the plan has read is still the same: in one transaction if that is possible.
 ExitCode carryOut(Session &session, const PlanOptions &options,
                   const std::function<void(QObject *, client::Callback<bulk::Plan>)> &makePlan);
 

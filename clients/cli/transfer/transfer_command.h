@@ -29,6 +29,7 @@ struct TransferOptions
     bool isModeNamed = false; ///< Restore: the user has chosen `mode`.
     bool isBackup = false;    ///< The command is `backup` or `restore`.
     bool isDryRun = false;    ///< Import: only prints what it would change.
+    bool wantsValues = false; ///< A dry run prints values also without a terminal.
     bool prunes = false;      ///< Import: deletes the keys of the prefix that are not in the file.
     bool allowsPartial = false; ///< It prunes also if the prefix ends inside a name.
     bool operator==(const TransferOptions &) const = default;

@@ -10,6 +10,7 @@ import pty
 import re
 import shutil
 import signal
+import struct
 import subprocess
 import sys
 
@@ -18,7 +19,6 @@ sys.path.append(str(HERE.parent.parent / "support"))
 import real_nodes
 from real_nodes import wait_for
 
-RACED = {key: 3 for key in ("changed", "created", "lines.json", "pruned")}
 ACCESS = ["--node", ",".join(real_nodes.ADDRESSES), "--access-file", "cluster.secret"]
 DIFFERS = 10
 
@@ -72,7 +72,7 @@ class ConfigFromGit(CommandTest):
         write({"shop.json": '{\n  "tax": 20\n}\n'}, "git")
         os.remove("git/beta")
         self.dynakv("put", "config/.own", "1")
-        self.assertIn('+   "tax": 20', self.expect(0, "apply", "git", "config/"))
+        self.assertIn('+   "tax": 20', self.expect(0, "apply", "git", "config/", "--show-values"))
         self.assertIn("beta", self.values("config/"))
         self.assertIn("delete config/beta", self.expect(0, "apply", "git", "config/", "--prune", "--yes"))
         self.assertEqual(set(self.values("config/")), {".own", "db/host", "shop.json"})
@@ -110,36 +110,159 @@ class ConfigFromGit(CommandTest):
         self.assertIn("nothing was changed", self.expect(4, "apply", "large", "config/", "--prune", "--yes"))
         self.assertEqual(self.values("config/"), {"kept": 1})
 
+    def test_previews_show_values_only_in_a_terminal_or_on_request(self):
+        self.start_cluster(size=1)
+        self.dynakv("history", "--keep", "5", "c/")
+        self.dynakv("put", "c/a", "secret-1")
+        then = self.time_of("c/a")
+        self.dynakv("backup", "saved")
+        for key in "c/a", "c/b":
+            self.dynakv("put", key, "secret-2")
+        write({"git/a": "secret-3"})
+        pruning = "saved", "--prefix", "c/", "--prune"
+        for command in [("apply", "git", "c/", "--prune"), ("revert", "c/", "--to", then), ("revert", "c/a"),
+                        ("import", *pruning), ("restore", *pruning)]:
+            output = self.expect(DIFFERS, *command, "--dry-run")
+            self.assertIn("change c/a\n", output)
+            self.assertNotIn("secret-", output)
+            self.assertEqual(output.count("--show-values"), 1)
+            self.assertIn("secret-2", self.expect(DIFFERS, *command, "--dry-run", "--show-values"))
+            screen, terminal = pty.openpty()
+            subprocess.run(["dynakv", *command, "--dry-run", *ACCESS], stdout=terminal, check=False)
+            os.write(terminal, b"END")
+            shown = b""
+            while not shown.endswith(b"END"):
+                shown += os.read(screen, 4096)
+            self.assertIn(b"secret-2", shown)
+        self.assertNotIn("secret-", self.expect(0, "apply", "git", "c/", "--prune", "--yes"))
+
+    def confirm_after(self, interference, *command):
+        """Runs another command between the preview and its confirmation. Returns the exit code and all output."""
+        keyboard, terminal = pty.openpty()
+        process = self.start("dynakv", *command, *ACCESS, stdin=terminal, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT)
+        next(line for line in process.stdout if " to create, " in line)
+        self.dynakv(*interference)
+        os.write(keyboard, b"y\n")
+        output = process.stdout.read()
+        return process.wait(), output
+
+    def check_that_each_read_key_counts(self, more):
+        """Deploys a folder with more files while another client writes one key, for each kind of key."""
+        write({"changed": "2", "created": "2", "lines.json": "[\n2]", "same": "1"} | more, "git")
+        for verb, key, *value in [("put", "changed", "3"), ("put", "created", "3"), ("put", "pruned", "3"),
+                                  ("put", "same", "3"), ("delete", "same"), ("put", "unforeseen", "3")]:
+            self.dynakv("delete", "c/created", "c/unforeseen")
+            for stored in "changed", "lines.json", "pruned", "same":
+                self.dynakv("put", f"c/{stored}", "1")
+            expected = self.values("c/") | {key: 3}
+            if not value:
+                del expected[key]
+            code, output = self.confirm_after((verb, f"c/{key}", *value), "apply", "git", "c/", "--prune")
+            self.assertEqual((code, output.count(f"c/{key} was changed by another client")), (3, 1), output)
+            self.assertIn("no key was changed", output)
+            self.assertEqual(self.values("c/"), expected)
+        code, output = self.confirm_after(("put", "c/.spared", "3"), "apply", "git", "c/", "--prune")
+        self.assertEqual(code, 0, output)
+        self.assertEqual(set(self.values("c/")), {".spared", *read("git")})
+        return output
+
     def test_key_that_changes_after_the_preview_stops_the_deployment(self):
         self.start_cluster(size=1)
-        errors = self.apply_while_others_write({})
-        self.assertEqual((errors.count("by another client"), errors.count("no key was changed")), (1, 1))
-        self.assertEqual(self.values("config/"), RACED)
+        self.check_that_each_read_key_counts({})
+        write({"changed": "4"}, "git")
+        self.assertEqual(self.confirm_after(("put", "c/unread", "3"), "apply", "git", "c/")[0], 0)
 
-    def test_deployment_in_steps_leaves_changed_keys_alone(self):
+    def test_deployment_in_steps_is_checked_too(self):
         self.start_cluster(size=1)
-        many = {f"k{i}": i for i in range(252)}
-        self.assertEqual(self.apply_while_others_write(many).count("by another client"), 4)
-        self.assertEqual(self.values("config/"), RACED | many | {"other": 2})
+        self.assertIn("in steps", self.check_that_each_read_key_counts({f"k{i}": "1" for i in range(300)}))
 
-    def apply_while_others_write(self, more):
-        """Returns the errors of a deployment, of which four keys change after the preview."""
-        for key in ("changed", "lines.json", "pruned"):
-            self.dynakv("put", f"config/{key}", "1")
-        write({"changed": "2", "created": "2", "lines.json": "[\n2]", "other": "2"}, "git")
-        write({key: str(value) for key, value in more.items()}, "git")
-        keyboard, terminal = pty.openpty()
-        process = self.start("dynakv", "apply", "git", "config/", "--prune", *ACCESS, stdin=terminal,
-                             stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        next(line for line in process.stdout if f"{2 + len(more)} to create, 2 to change, 1 to delete" in line)
-        if more:
-            self.assertIn("The keys change in steps", process.stdout.readline())
-        for key in RACED:
-            self.dynakv("put", f"config/{key}", "3")
-        os.write(keyboard, b"y\n")
-        errors = process.communicate()[1]
-        self.assertEqual(process.returncode, 3)
-        return errors
+    def test_small_change_of_a_large_folder_stays_one_transaction(self):
+        self.start_cluster(size=1)
+        for more in {f"large{i}": "x" * 600_000 for i in range(2)}, {f"k{i}": "1" for i in range(1200)}:
+            write(more, "git")
+            self.expect(0, "apply", "git", "c/")
+            self.assertNotIn("in steps", self.check_that_each_read_key_counts(more))
+            versions = {json.loads(self.dynakv("get", key, "--json"))["version"] for key in ("c/changed", "c/created")}
+            self.assertEqual(len(versions), 1)
+
+    def test_revert_checks_the_keys_that_it_does_not_change(self):
+        self.start_cluster(size=1)
+        self.dynakv("history", "--keep", "10", "c/")
+        for key in "c/changed", "c/absent", "c/same":
+            self.dynakv("put", key, "1")
+        self.dynakv("delete", "c/absent")
+        self.dynakv("put", "clock", "1")
+        then = self.time_of("clock")
+        self.dynakv("put", "c/changed", "2")
+        for key in "c/same", "c/absent", "c/unforeseen":
+            code, output = self.confirm_after(("put", key, "3"), "revert", "c/", "--to", then)
+            self.assertEqual((code, self.values("c/")["changed"]), (3, 2), output)
+
+    def test_pull_deletes_nothing_until_a_new_cluster_is_restored(self):
+        (old,) = self.start_cluster(size=1)
+        for key in "c/a", "c/b", "c/gone":
+            self.dynakv("put", key, "1")
+        self.expect(0, "pull", "c/", "out")
+        shutil.copytree("out", "watched")
+        shutil.copytree("out", "unrestored")
+        self.dynakv("delete", "c/gone")
+        self.dynakv("backup", "saved")
+        old.kill()
+        old.wait()
+        shutil.rmtree(real_nodes.ADDRESSES[0])
+        self.start_cluster(size=1)
+        self.dynakv("restore", "saved", "--prefix", "c/a")
+        self.dynakv("put", "c/a", "2")
+        puller = self.start("dynakv", "pull", "c/", "watched", "--watch", *ACCESS, stderr=subprocess.PIPE)
+        self.assertIn("kept 2 files", puller.stderr.readline())
+        for _ in range(2):
+            self.assertIn("kept 2 files", self.expect(1, "pull", "c/", "out"))
+            self.assertEqual(read("out"), {"a": b"2\n", "b": b"1\n", "gone": b"1\n"})
+
+        # Without a restore, the folder follows the new cluster as soon as no file waits for its key.
+        for name in "b", "gone":
+            os.remove(f"unrestored/{name}")
+        self.dynakv("put", "c/brief", "1")
+        self.expect(0, "pull", "c/", "unrestored")
+        self.dynakv("delete", "c/brief")
+        self.assertIn("1 deleted", self.expect(0, "pull", "c/", "unrestored"))
+
+        self.dynakv("restore", "saved", "--only-missing")
+        self.expect(0, "pull", "c/", "out")
+        self.assertEqual(read("out"), {"a": b"2\n", "b": b"1\n"})
+        wait_for(lambda: sorted(path.name for path in pathlib.Path("watched").glob("[!.]*")), ["a", "b"])
+
+    def test_replaced_file_keeps_its_access_list(self):
+        self.start_cluster(size=1)
+        for key in "c/listed", "c/plain":
+            self.dynakv("put", key, "1")
+        self.expect(0, "pull", "c/", "out")
+        # Each entry has a kind and rights: the owner, a named user, the group, the mask, and all others.
+        entries = (1, 6), (2, 4), (4, 0), (16, 4), (32, 0)
+        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHI", *entry, os.getuid()) for entry in entries)
+        name = "system.posix_acl_access"
+        os.setxattr("out/listed", name, acl)
+        os.setxattr("out", "system.posix_acl_default", acl)
+        before = os.getxattr("out/listed", name)
+        for key in "c/listed", "c/plain":
+            self.dynakv("put", key, "2")
+        self.assertIn("2 written", self.expect(0, "pull", "c/", "out"))
+        self.assertEqual(os.getxattr("out/listed", name), before)
+        self.assertNotIn(name, os.listxattr("out/plain"))
+
+    def test_exec_can_keep_names(self):
+        self.start_cluster(size=1)
+        kept = {"TF_VAR_region=1", "no_proxy=1", "NO_PROXY=1", "db.host=1"}
+        refused = "LD_PRELOAD", "npm_config_script_shell", "Path", "BASH_FUNC_ls%%", "COM\u017fPEC"
+        for name in *(line.removesuffix("=1") for line in kept), *refused:
+            self.dynakv("put", f"c/{name}", "1")
+        lines = set(self.expect(0, "exec", "c/", "--keep-names", "--", "env").splitlines())
+        self.assertLessEqual(kept, lines)
+        self.assertEqual([name for name in refused if f"{name}=1" in lines], [])
+        self.assertIn("\nPath=1\n", "\n" + self.expect(0, "exec", "c/", "--keep-names", "--allow", "Path", "--", "env"))
+        self.dynakv("put", "c/PATH=/tmp:", "1")
+        self.assertIn("its name has a =", self.expect(65, "exec", "c/", "--keep-names", "--", "true"))
 
     def test_pull_touches_only_its_own_files(self):
         self.start_cluster(size=1)
@@ -190,7 +313,7 @@ class ConfigFromGit(CommandTest):
         next(line for line in puller.stderr if "for 4 keys" in line and read("out") == files)
 
         # Without its list of files, it compares all keys again.
-        next(pathlib.Path("out").glob(".dynakv-pull-*")).unlink()
+        next(pathlib.Path("out").glob(".dynakv-pull-" + "?" * 16)).unlink()
         self.dynakv("put", "c/a", "5")
         next(line for line in puller.stderr if "2 written" in line)
         self.assertEqual(read("out"), files | {"a": b"5\n", "untouched": b"1\n"})

@@ -91,6 +91,7 @@ private Q_SLOTS:
     void errorForAllRecordsStopsTheImport();
     void doneWaitsForEarlierRecords();
     void lastOfEqualKeysWins();
+    void transactionChecksUnchangedKeys();
 
 private:
     std::unique_ptr<ChangeWriter> makeWriter(const base::Endpoint &node,
@@ -422,6 +423,37 @@ void TestChangeWriter::lastOfEqualKeysWins()
     QCOMPARE(writer->counts(), (WriteCounts{count, 0, 0, 0}));
     QCOMPARE(written, (QByteArrayList{"\"value\":0}", "\"value\":1}", "\"value\":2}",
                                       "\"value\":3}", "\"value\":4}"}));
+}
+
+/// The key `same` changes after the writer has read it again, so only the transaction can notice.
+void TestChangeWriter::transactionChecksUnchangedKeys()
+{
+    QByteArray transaction;
+    const FakeNode node([&transaction](const FakeRequest &request) {
+        if (request.method != "POST")
+            return FakeNode::response(200, R"({"total_estimate":1,"keys":[],"next":"n"})");
+        if (request.target.contains("atomic=true")) {
+            transaction = request.body;
+            return FakeNode::response(412, R"({"status":412,"detail":"changed","line":3})",
+                                      "X-Request-Id: 1\r\n", "application/problem+json");
+        }
+        QByteArray lines;
+        for (const QByteArray &key : keysOf(request))
+            lines += key == "same" ? R"({"status":200,"value":1,"version":"v1",)"
+                                     R"("updated_at":"2026-01-01T00:00:00.000Z"})"
+                                     "\n"
+                                   : "{\"status\":404}\n";
+        return FakeNode::response(200, lines);
+    });
+    const auto writer = makeWriter(node.endpoint(), WriteMode::AsPlanned);
+    const QSignalSpy conflicts(writer.get(), &ChangeWriter::conflicted);
+    writer->addTogether({{.key = "new", .after = client::Value{.bytes = "2"}}},
+                        {.unchanged = {{"absent", {}}, {"same", {"v1", 1}}}});
+    QVERIFY(idles(*writer));
+    QVERIFY(transaction.contains(R"({"op":"check","key":"absent","if_none_match":"*"})"));
+    QVERIFY(transaction.contains(R"({"op":"check","key":"same","if_match":"v1"})"));
+    QCOMPARE(conflicts.size(), 1);
+    QCOMPARE(conflicts.first().first().toByteArray(), "same");
 }
 
 QTEST_GUILESS_MAIN(TestChangeWriter)
