@@ -249,11 +249,11 @@ base::Result<void> normalizeCollection(QByteArray &value, QByteArray &contentTyp
     const auto kind = text::collectionKindOf(bareType(contentType));
     if (!kind)
         return {};
-    const auto collection = text::Collection::fromJson(*kind, value);
+    const auto collection = text::Collection::normalizedJson(*kind, value);
     if (!collection)
         return {base::ErrorCode::Invalid,
                 "The value does not fit its type: " + collection.error().message + '.'};
-    value = collection->toJson();
+    value = *collection;
     contentType = text::contentTypeOf(*kind);
     return {};
 }

@@ -3,6 +3,7 @@
 
 #include "shared/base/api/json_writer.h"
 #include "shared/base/api/key_text.h"
+#include "shared/text/collection_text.h"
 #include "shared/text/score_text.h"
 
 #include <rapidjson/memorystream.h>
@@ -11,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <functional>
 #include <limits>
 
 namespace dynakv::text {
@@ -55,8 +57,10 @@ QByteArray scoreJson(double score)
 class EntryReader : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, EntryReader>
 {
 public:
-    explicit EntryReader(Collection &collection)
+    /// Calls \a beforeEntry when all entries of \a collection are complete, and another one begins.
+    EntryReader(Collection &collection, std::function<void()> beforeEntry)
         : m_entries(collection.entries)
+        , m_beforeEntry(std::move(beforeEntry))
         , m_kind(collection.kind)
         , m_isObject(m_kind == Kind::Hash || m_kind == Kind::SortedSet)
     {
@@ -69,7 +73,7 @@ public:
     bool EndArray(rapidjson::SizeType) { return true; }
     bool Key(const char *text, rapidjson::SizeType size, bool)
     {
-        return take({text, size}, m_entries.emplace_back().name);
+        return take({text, size}, addEntry().name);
     }
     bool String(const char *text, rapidjson::SizeType size, bool)
     {
@@ -77,8 +81,7 @@ public:
         if (!m_isOpen)
             return false;
         if (m_kind != Kind::SortedSet)
-            return take(string,
-                        m_isObject ? m_entries.back().value : m_entries.emplace_back().name);
+            return take(string, m_isObject ? m_entries.back().value : addEntry().name);
         m_entries.back().score = std::numeric_limits<double>::infinity() * (size == 3 ? 1 : -1);
         return string == "inf" || string == "-inf";
     }
@@ -91,6 +94,11 @@ public:
     }
 
 private:
+    Collection::Entry &addEntry()
+    {
+        m_beforeEntry();
+        return m_entries.emplace_back();
+    }
     static bool take(QByteArrayView string, QByteArray &field)
     {
         auto bytes = bytesOfString(string);
@@ -100,10 +108,43 @@ private:
     }
 
     std::vector<Collection::Entry> &m_entries;
+    const std::function<void()> m_beforeEntry;
     const Kind m_kind;
     const bool m_isObject;
     bool m_isOpen = false;
 };
+
+base::Error collectionFault(Kind kind, const QByteArray &what)
+{
+    return {base::ErrorCode::Invalid, "a " + toText(kind).toByteArray() + ' ' + what};
+}
+
+/// Appends the entries of \a json to \a collection, at least one. See EntryReader.
+base::Result<void> readEntries(QByteArrayView json, Collection &collection,
+                               std::function<void()> beforeEntry)
+{
+    const Kind kind = collection.kind;
+    EntryReader handler(collection, std::move(beforeEntry));
+    rapidjson::MemoryStream stream(json.data(), static_cast<std::size_t>(json.size()));
+    if (!rapidjson::Reader().Parse<rapidjson::kParseNumbersAsStringsFlag>(stream, handler) ||
+        stream.Tell() != static_cast<std::size_t>(json.size()))
+        return collectionFault(
+            kind, "is JSON with " + QByteArray(namesOf(kind).shape) +
+                      ", in which a string that begins with base64: goes on in Base64");
+    if (collection.entries.empty())
+        return collectionFault(kind, "has at least one entry; delete the key instead");
+    return {};
+}
+
+/// Fails if a name comes twice in \a names, which are in the order of a collection of \a kind.
+base::Result<void> checkNames(Kind kind, std::vector<QByteArrayView> names)
+{
+    if (kind == Kind::SortedSet)
+        std::sort(names.begin(), names.end());
+    if (std::adjacent_find(names.begin(), names.end()) != names.end())
+        return collectionFault(kind, "has each name only once");
+    return {};
+}
 
 } // namespace
 
@@ -149,21 +190,10 @@ QByteArray Collection::toJson() const
 
 base::Result<Collection> Collection::fromJson(Kind kind, QByteArrayView json)
 {
-    const auto fault = [kind](const char *what) {
-        return base::Error{base::ErrorCode::Invalid,
-                           "a " + toText(kind).toByteArray() + ' ' + what};
-    };
     Collection collection{kind};
     collection.entries.reserve(static_cast<std::size_t>(json.size() / 32));
-    EntryReader handler(collection);
-    rapidjson::MemoryStream stream(json.data(), static_cast<std::size_t>(json.size()));
-    if (!rapidjson::Reader().Parse<rapidjson::kParseNumbersAsStringsFlag>(stream, handler) ||
-        stream.Tell() != static_cast<std::size_t>(json.size()))
-        return fault(("is JSON with " + QByteArray(namesOf(kind).shape) +
-                      ", in which a string that begins with base64: goes on in Base64")
-                         .constData());
-    if (collection.entries.empty())
-        return fault("has at least one entry; delete the key instead");
+    if (const auto read = readEntries(json, collection, [] {}); !read)
+        return read.error();
     collection.sort();
     if (kind == Kind::List)
         return collection;
@@ -171,11 +201,36 @@ base::Result<Collection> Collection::fromJson(Kind kind, QByteArrayView json)
     names.reserve(collection.entries.size());
     for (const Entry &entry : collection.entries)
         names.emplace_back(entry.name);
-    if (kind == Kind::SortedSet)
-        std::sort(names.begin(), names.end());
-    if (std::adjacent_find(names.begin(), names.end()) != names.end())
-        return fault("has each name only once");
+    if (const auto checked = checkNames(kind, std::move(names)); !checked)
+        return checked.error();
     return collection;
+}
+
+base::Result<QByteArray> Collection::normalizedJson(Kind kind, QByteArrayView json)
+{
+    constexpr std::size_t kPartEntries = 32'768;
+    Collection part{kind};
+    QByteArray normal;
+    const auto addPart = [&] {
+        const CollectionText earlier(kind, normal);
+        normal = earlier.edited({{}, std::exchange(part.entries, {}), earlier.end()});
+    };
+    const auto read = readEntries(json, part, [&] {
+        if (part.entries.size() == kPartEntries)
+            addPart();
+    });
+    if (!read)
+        return read.error();
+    addPart();
+    if (kind == Kind::List)
+        return normal;
+    const CollectionText all(kind, normal);
+    std::vector<QByteArrayView> names;
+    names.reserve(static_cast<std::size_t>(all.count(all.all())));
+    all.forEach(all.all(), [&names](const auto &item) { names.push_back(item.nameJson); });
+    if (const auto checked = checkNames(kind, std::move(names)); !checked)
+        return checked.error();
+    return normal;
 }
 
 QByteArray contentTypeOf(Kind kind)

@@ -35,6 +35,8 @@ struct Collection
     [[nodiscard]] QByteArray toJson() const;
     /// Fails with Invalid unless \a json fits \a kind and has an entry. The error is a clause.
     static base::Result<Collection> fromJson(Kind kind, QByteArrayView json);
+    /// Returns toJson() of fromJson(), but unpacks only a limited number of entries at a time.
+    static base::Result<QByteArray> normalizedJson(Kind kind, QByteArrayView json);
     bool operator==(const Collection &) const = default;
 };
 

@@ -36,12 +36,13 @@ class Handler
 {
 public:
     Handler(QByteArrayView source, const rapidjson::MemoryStream &stream, int levels,
-            bool keepsElements)
+            bool keepsElements, int membersMax)
         : m_source(source)
         , m_stream(stream)
         , m_levels(static_cast<std::size_t>(levels))
         , m_keptLevels(m_levels)
         , m_keepsElements(keepsElements)
+        , m_membersMax(membersMax)
         , m_hasEscapes(source.contains('\\'))
     {
         m_values.reserve(levels > 0 ? 12 : 1);
@@ -99,6 +100,7 @@ private:
     std::size_t m_levels;
     std::size_t m_keptLevels;
     bool m_keepsElements;
+    int m_membersMax;
     bool m_hasEscapes;
     NameScopes m_names;     ///< The names in each open object. Arrays have none.
     QByteArray m_name = {}; ///< The name of the next value.
@@ -159,7 +161,7 @@ bool Handler::scalar()
 /// Begins to keep a value. Only white space, a colon and a comma can come before it.
 bool Handler::begin()
 {
-    if (++m_kept > kMembersMax)
+    if (++m_kept > m_membersMax)
         return refuse("it has too many members", 0);
     while (m_source[m_last] <= ' ' || m_source[m_last] == ':' || m_source[m_last] == ',')
         ++m_last;
@@ -234,10 +236,11 @@ std::optional<Fault> read(QByteArrayView text, rapidjson::MemoryStream &stream, 
 }
 
 /// Parses one value and keeps what is in its outer \a levels.
-Parsed parse(QByteArrayView text, int levels, bool keepsElements = true)
+Parsed parse(QByteArrayView text, int levels, bool keepsElements = true,
+             int membersMax = kMembersMax)
 {
     rapidjson::MemoryStream stream(text.data(), static_cast<size_t>(text.size()));
-    Handler handler(text, stream, levels, keepsElements);
+    Handler handler(text, stream, levels, keepsElements, membersMax);
     auto fault = read<0>(text, stream, handler);
     if (fault)
         return {{}, handler.fault() ? handler.fault() : std::move(fault)};
@@ -311,6 +314,15 @@ base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text, int l
     return std::move(object->parts);
 }
 
+base::Result<std::vector<JsonMember>> parseJsonEnvelope(QByteArrayView text)
+{
+    constexpr int kEnvelopeMembersMax = 1000;
+    auto object = objectOf(parse(text, 1, true, kEnvelopeMembersMax));
+    if (!object)
+        return object.error();
+    return std::move(object->parts);
+}
+
 base::Result<JsonMember> parseJsonMembers(QByteArrayView text, int levels)
 {
     return objectOf(parse(text, levels, false));
@@ -324,7 +336,7 @@ const JsonMember *findMember(const std::vector<JsonMember> &members, QByteArrayV
 
 base::Result<PutEnvelope> parsePutBody(const QByteArray &body)
 {
-    const auto members = parseJsonObject(body);
+    const auto members = parseJsonEnvelope(body);
     if (!members)
         return invalidBody(members.error().message);
     PutEnvelope envelope;

@@ -53,6 +53,8 @@ std::optional<JsonFault> findJsonSyntaxFault(QByteArrayView text);
 /// also the parts of the members and so on. The values in the last level may have kJsonDepthMax
 /// levels themselves.
 base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text, int levels = 1);
+/// Like parseJsonObject(), for an object with a few known members. Refuses more than 1000 of them.
+base::Result<std::vector<JsonMember>> parseJsonEnvelope(QByteArrayView text);
 /// Like parseJsonObject(), but returns the object itself, and keeps no elements of arrays.
 base::Result<JsonMember> parseJsonMembers(QByteArrayView text, int levels);
 /// Returns the member \a name, or null.

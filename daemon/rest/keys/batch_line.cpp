@@ -88,7 +88,7 @@ private:
 
 bool LineReader::takeMembers(QByteArrayView text)
 {
-    const auto members = text::parseJsonObject(text);
+    const auto members = text::parseJsonEnvelope(text);
     if (!members)
         return refuse(400, "bad_json",
                       "The line is not a valid JSON object: " + members.error().message + '.');
@@ -235,6 +235,8 @@ bool LineReader::takeValue()
             return false;
         if (!text::isMediaType(*type))
             return refuse(400, "bad_type", "'content_type' is no media type.");
+        if (bytes->size() > m_valueBytesMax)
+            return refuse(413, "too_large", valueTooLargeText(m_valueBytesMax));
         if (const auto checked = normalizeCollection(*bytes, *type); !checked)
             return refuse(400, "bad_json", checked.error().message);
         m_line.value = *std::move(bytes);

@@ -102,6 +102,29 @@ private Q_SLOTS:
         m_json = textOf(m_parsed);
     }
 
+    void normalizingInPartsGivesTheSameText()
+    {
+        if (m_parsed.entries.empty()) {
+            QVERIFY(!Collection::normalizedJson(m_parsed.kind, m_parsed.toJson()));
+            return;
+        }
+        // The largest collection grows to several parts.
+        Collection all = m_parsed;
+        for (int number = 0; m_parsed.entries.size() > 1000 && number < 70'000; ++number) {
+            all.entries.push_back(m_maker->entry());
+            all.entries.back().name += '#' + QByteArray::number(number);
+        }
+        std::ranges::reverse(all.entries);
+        const QByteArray unordered = " " + all.toJson();
+        all.sort();
+        QVERIFY(*Collection::normalizedJson(all.kind, unordered) == all.toJson());
+
+        all.entries.push_back(m_maker->entry());
+        all.entries.back().name = all.entries.front().name;
+        QCOMPARE(static_cast<bool>(Collection::normalizedJson(all.kind, all.toJson())),
+                 all.kind == Kind::List);
+    }
+
     void entriesAreReadInBothDirections()
     {
         const CollectionText text(m_parsed.kind, m_json);
