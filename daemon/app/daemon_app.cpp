@@ -162,6 +162,10 @@ std::optional<StartFailure> DaemonApp::openStorage()
     chooseMemoryLimit();
     m_bufferBytesMax =
         bufferBytesMax(machineMemoryBytes(), m_memoryBytesMax, m_options.valueBytesMax);
+    // One token gets half of the budget, and the largest batch must fit into that with its answer.
+    m_budget = std::make_shared<base::MemoryBudget>(
+        std::clamp(3 * m_bufferBytesMax, qsizetype{96} << 20, base::MemoryBudget::kBytesMax),
+        [] { return spareMemoryBytes().value_or(base::MemoryBudget::kBytesMax); });
     m_table->startChanges(cluster::randomId(), QDateTime::currentMSecsSinceEpoch(),
                           static_cast<std::size_t>(m_bufferBytesMax));
     m_report = *report;
@@ -265,7 +269,7 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.mayRetire = !m_options.neverRetires;
     config.node.functions = updates::functions();
     // Also without the Redis port: this node is the home of keys that clients of other nodes write.
-    config.node.functions[redis::kUpdateFunction] = redis::runAsUpdate;
+    config.node.functions[redis::kUpdateFunction] = redis::updateFunction(m_budget);
     config.node.programVersion = DYNAKV_VERSION;
     m_node = std::make_unique<cluster::NodeService>(std::move(config), *m_table, *m_storage);
     if (const auto started = m_node->start(); !started) {
@@ -325,10 +329,7 @@ std::optional<StartFailure> DaemonApp::startApi()
     rest::RestServerConfig config;
     config.listen = m_listen;
     config.server.firstWaitMs = m_mayBeLostMember ? int{core::Dialer::kFirstWaitMs} : 0;
-    // One token gets half of the budget, and the largest batch must fit into that with its answer.
-    config.server.memory = std::make_shared<base::MemoryBudget>(
-        std::clamp(3 * m_bufferBytesMax, qsizetype{96} << 20, base::MemoryBudget::kBytesMax),
-        [] { return spareMemoryBytes().value_or(base::MemoryBudget::kBytesMax); });
+    config.server.memory = m_budget;
     config.server.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
     config.server.hosts.names = m_options.allowedHosts;
     config.server.hosts.origins = m_options.allowedOrigins;

@@ -89,6 +89,7 @@ private:
     core::PersistedState m_state;
     qint64 m_memoryBytesMax = 0; ///< 0: no limit.
     qsizetype m_bufferBytesMax = 0;
+    std::shared_ptr<base::MemoryBudget> m_budget;
     std::unique_ptr<storage::StorageWorker> m_storage;
     std::unique_ptr<redis::Context> m_redis; ///< Outlives the requests that the node still answers.
     std::unique_ptr<cluster::NodeService> m_node;

@@ -120,7 +120,8 @@ void Client::accountUnsent()
     const qsizetype unsent = hasSocket() ? m_client.bytesToWrite() : 0;
     if (unsent != m_accountedUnsent)
         m_worker.metrics().unsentBytes.add(unsent - std::exchange(m_accountedUnsent, unsent));
-    const bool fits = m_outputMemory.count(hasSocket() ? unsent + m_heldBytes : 0);
+    const qsizetype stepBytes = m_isStream && unsent > 0 ? base::Reservation::kStepBytes : 0;
+    const bool fits = m_outputMemory.count(hasSocket() ? unsent + m_heldBytes + stepBytes : 0);
     m_isShortOfSpace = unsent > 0 && (m_isShortOfSpace || !fits);
 }
 

@@ -83,6 +83,8 @@ protected:
     std::shared_ptr<const security::Rights> m_rights = {}; ///< See identify().
     quint64 m_token = 0;      ///< Id of the client's token. 0: it has none that can be revoked.
     bool m_isSurplus = false; ///< Half of all connections had that token already.
+    /// One change goes to all streams, so their unsent bytes have no free step of the budget.
+    bool m_isStream = false;
     bool m_isShortOfSpace = false; ///< The unsent responses exceed the memory budget.
 
 private:

@@ -85,6 +85,18 @@ bool ClientSocket::sendMore()
     return isOpen() && (before == 0 || bytesToWrite() < before);
 }
 
+qsizetype ClientSocket::sendUnbuffered(QByteArrayView bytes)
+{
+    if (!isOpen())
+        return 0;
+    const net::Transfer transfer = m_tls ? m_tls->send(bytes) : net::send(m_descriptor, bytes);
+    if (transfer.outcome == net::Outcome::Failed)
+        fail();
+    else
+        await({m_awaited.reading, transfer.bytes < bytes.size()});
+    return transfer.bytes;
+}
+
 void ClientSocket::sendSome()
 {
     const QByteArrayView unsent = QByteArrayView(m_unsent).sliced(m_sentBytes);

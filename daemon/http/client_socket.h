@@ -61,6 +61,10 @@ public:
         m_unsent.append(bytes);
         flush();
     }
+    /// Sends \a bytes without copying them, and returns how many the system has taken. If some are
+    /// left, it emits written() when there is space, and the next call must begin with them. The
+    /// send buffer must be empty.
+    [[nodiscard]] qsizetype sendUnbuffered(QByteArrayView bytes);
     [[nodiscard]] qsizetype bytesToWrite() const { return m_unsent.size() - m_sentBytes; }
     /// Closes the sending side of the connection once everything has been sent.
     void closeWriting();

@@ -18,6 +18,7 @@ void Connection::beginStream()
 {
     constexpr int kStreamSystemBytes = 128 * 1024;
     m_phase = Phase::Streaming;
+    m_isStream = true;
     m_deadlineMs = m_tokenEndsMs;
     // The connection closes after the stream, so pipelined requests are not answered. The client
     // can tell from the closed connection.

@@ -20,16 +20,32 @@ Args wordsOfNote(const QByteArray &note)
 /// encoded together, so a subscriber gets a whole pipeline in one step.
 Args publishHere(std::span<const QByteArray> words, Subscriptions &subscriptions)
 {
+    // Each message repeats the pattern, and the limit is checked only after the encoding.
+    constexpr std::size_t kNeighboursMax = 256;
     Args counts;
     while (words.size() >= 2) {
         const QByteArray channel = words[0];
         Args messages;
-        for (; words.size() >= 2 && words[0] == channel; words = words.subspan(2))
+        for (; words.size() >= 2 && words[0] == channel && messages.size() < kNeighboursMax;
+             words = words.subspan(2))
             messages.push_back(words[1]);
         const qint64 receivers = subscriptions.publish(channel, messages, keyOfChannel(channel));
         counts.insert(counts.end(), messages.size(), QByteArray::number(receivers));
     }
     return counts;
+}
+
+/// Returns nothing if a member has too many names.
+std::optional<std::set<QByteArray>> namesIn(const std::vector<QByteArray> &answers)
+{
+    std::set<QByteArray> names;
+    for (const QByteArray &each : answers) {
+        if (each.isEmpty())
+            return std::nullopt;
+        const Args words = wordsOfNote(each);
+        names.insert(words.begin(), words.end());
+    }
+    return names;
 }
 
 } // namespace
@@ -130,17 +146,25 @@ void Channels::count(const Args &request, std::vector<QByteArray> topics, std::s
     });
 }
 
+/// Each member can answer with megabytes, so only one such question is under way.
 void Channels::list(const Args &request, Names then)
 {
-    askAll(request, {}, [then = std::move(then)](const auto &answers) {
-        std::set<QByteArray> names;
-        for (const QByteArray &each : answers) {
-            if (each.isEmpty())
-                return then(std::nullopt);
-            const Args words = wordsOfNote(each);
-            names.insert(words.begin(), words.end());
-        }
-        then(std::move(names));
+    run([this, request, then = std::move(then)] {
+        m_questions.emplace_back(request, then);
+        if (m_questions.size() == 1)
+            askFirstQuestion();
+    });
+}
+
+void Channels::askFirstQuestion()
+{
+    askAll(m_questions.front().first, {}, [this](const std::vector<QByteArray> &answers) {
+        run([this, answers] {
+            m_questions.front().second(namesIn(answers));
+            m_questions.pop_front();
+            if (!m_questions.empty())
+                askFirstQuestion();
+        });
     });
 }
 

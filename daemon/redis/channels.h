@@ -7,6 +7,8 @@
 #include "daemon/redis/resp.h"
 #include "shared/base/task_thread.h"
 
+#include <deque>
+
 namespace dynakv::redis {
 
 /// Publish/subscribe for the whole cluster. Each request is a note, which every node answers for
@@ -48,11 +50,13 @@ private:
                 core::Broadcaster::TakeAnswers then);
     void count(const Args &request, std::vector<QByteArray> topics, std::size_t size, Counts then);
     void list(const Args &request, Names then);
+    void askFirstQuestion();
     [[nodiscard]] QByteArray answer(const QByteArray &body);
     void run(const std::function<void()> &task);
 
     core::Coordinator &m_node;
     Notifications m_notifications;
+    std::deque<std::pair<Args, Names>> m_questions; ///< See list(). Only m_thread uses it.
     base::TaskThread m_thread = {}; ///< The last member, because its tasks use the others.
 };
 

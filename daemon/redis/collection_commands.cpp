@@ -88,28 +88,30 @@ void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext
             return reply.error(kNotAnInteger);
     }
     const QByteArray start = takeLiteralStart(pattern);
-    std::vector<Item> found;
+    QByteArray found;
+    Reply entries(found, false);
+    qint64 count = 0;
     qint64 steps = 0;
     collection->forEach(collection->all(), [&](const Item &item) {
         const QByteArray name = item.name();
         if (!name.startsWith(start))
             return;
         steps += pattern.size() > 1 ? qint64{pattern.size()} * (name.size() + 1) : 0;
-        if (steps <= kMatchStepsMax &&
-            matchesGlob(pattern, QByteArrayView(name).sliced(start.size())))
-            found.push_back(item);
+        if (steps > kMatchStepsMax ||
+            !matchesGlob(pattern, QByteArrayView(name).sliced(start.size())))
+            return;
+        ++count;
+        entries.bulk(name);
+        if (kind != Collection::Kind::Set)
+            entries.bulk(kind == Collection::Kind::Hash ? item.value() : scoreText(item.score()));
     });
     keyContext.addWork(std::min(steps, kMatchStepsMax) / 16);
     if (steps > kMatchStepsMax)
         return reply.error("ERR the pattern is too long for a collection of this size");
     reply.array(2);
     reply.bulk("0");
-    reply.array(std::ssize(found) * (kind == Collection::Kind::Set ? 1 : 2));
-    for (const Item &item : found) {
-        reply.bulk(item.name());
-        if (kind != Collection::Kind::Set)
-            reply.bulk(kind == Collection::Kind::Hash ? item.value() : scoreText(item.score()));
-    }
+    reply.array(count * (kind == Collection::Kind::Set ? 1 : 2));
+    reply.encoded(found);
 }
 
 } // namespace dynakv::redis

@@ -34,6 +34,13 @@ private:
     std::vector<Named> m_all;
 };
 
+/// Returns the memory of a result of Item::name(). It is 0 unless the name had to be decoded.
+inline qsizetype copiedBytesOf(const QByteArray &name)
+{
+    constexpr qsizetype kHeapOverheadBytes = 40;
+    return name.capacity() > 0 ? name.capacity() + kHeapOverheadBytes : 0;
+}
+
 /// Removes the entries of \a span.
 void removeSpan(const CollectionText &collection, Span span, KeyContext &keyContext, Reply &reply);
 /// Returns the first or last \a count entries, or all if there are fewer.

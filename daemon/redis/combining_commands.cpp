@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 
 /// The unions, intersections and differences of sets and sorted sets.
 namespace dynakv::redis {
@@ -14,7 +15,8 @@ enum class Aggregate : quint8 { Sum, Min, Max };
 
 struct Operand
 {
-    Entries entries = {}; ///< In the order of their names.
+    CollectionText members;
+    qint64 size = 0;
     double weight = 1;
 };
 
@@ -25,6 +27,7 @@ struct Combining
     Collection::Kind kind;
     const Command &command;
     std::vector<Operand> operands = {};
+    qint64 allMembers = 0; ///< The sum of the sizes of the different operands.
     Aggregate aggregate = Aggregate::Sum;
     bool hasScores = false;
     qint64 limit = 0; ///< For the count. 0: none.
@@ -34,8 +37,8 @@ struct Combining
     [[nodiscard]] QByteArray keyCountFault(const Args &args) const;
     bool readOperands(std::span<const QByteArray> names, KeyContext &keyContext, Reply &reply);
     const char *readOptions(std::span<const QByteArray> words);
-    void add(const Operand &operand, Entries &result) const;
-    Entries result();
+    bool add(const Operand &operand, bool isFirst, Entries &result, KeyContext &keyContext) const;
+    std::optional<Entries> result(KeyContext &keyContext);
 };
 
 double zeroIfNan(double number)
@@ -56,10 +59,10 @@ QByteArray Combining::keyCountFault(const Args &args) const
                             "' command";
 }
 
-/// Where a sorted set is wanted, the members of a set have the score 1.
 bool Combining::readOperands(std::span<const QByteArray> names, KeyContext &keyContext,
                              Reply &reply)
 {
+    std::map<QByteArray, qint64> sizes;
     for (const QByteArray &name : names) {
         keyContext.select(name);
         const bool isSet = keyContext.kind() == Collection::Kind::Set;
@@ -73,12 +76,12 @@ bool Combining::readOperands(std::span<const QByteArray> names, KeyContext &keyC
                 "ERR the transaction handles more than 64 MiB; nothing was changed");
             return false;
         }
-        Entries &entries = operands.emplace_back().entries;
-        members->forEach(members->all(), [&](const Item &item) {
-            entries.push_back({item.name(), {}, isSet ? 1 : item.score()});
-        });
-        if (!isSet)
-            std::ranges::sort(entries, {}, &Entry::name);
+        const auto [size, isNew] = sizes.try_emplace(name);
+        if (isNew) {
+            size->second = members->count(members->all());
+            allMembers += size->second;
+        }
+        operands.push_back({*members, size->second});
     }
     return true;
 }
@@ -115,49 +118,79 @@ const char *Combining::readOptions(std::span<const QByteArray> words)
     return nullptr;
 }
 
-/// Merges \a operand into \a result. Both are in the order of their names.
-void Combining::add(const Operand &operand, Entries &result) const
+/// Merges \a operand into \a result, which is in the order of its names. Only the result is
+/// unpacked. Returns false if there is no memory.
+bool Combining::add(const Operand &operand, bool isFirst, Entries &result,
+                    KeyContext &keyContext) const
 {
-    const bool isUnion = combination == Combination::Union;
-    Entries merged;
-    auto next = operand.entries.begin();
-    const auto takeUpTo = [&](const QByteArray *name) {
-        for (; next != operand.entries.end() && (name == nullptr || next->name < *name); ++next) {
-            if (isUnion)
-                merged.push_back({next->name, {}, zeroIfNan(next->score * operand.weight)});
+    const bool addsNew = isFirst || combination == Combination::Union;
+    // Where a sorted set is wanted, the members of a set have the score 1.
+    const bool isSet = operand.members.kind() == Collection::Kind::Set;
+    const std::size_t oldSize = result.size();
+    std::vector<bool> isInBoth(oldSize);
+    std::size_t index = 0;
+    for (CollectionText::At at = operand.members.begin(); at < operand.members.end();) {
+        const Item item = operand.members.itemAt(at);
+        at = item.next;
+        const QByteArray name = item.name();
+        const auto old = std::span(result).first(oldSize);
+        if (!isSet) {
+            index = static_cast<std::size_t>(std::ranges::lower_bound(old, name, {}, &Entry::name) -
+                                             old.begin());
         }
-    };
-    for (Entry &entry : result) {
-        takeUpTo(&entry.name);
-        const bool isInBoth = next != operand.entries.end() && next->name == entry.name;
-        if (isInBoth) {
-            // As in Redis, only a union takes infinity times 0 for 0 here.
-            const double product = next++->score * operand.weight;
-            const double score = isUnion ? zeroIfNan(product) : product;
-            entry.score = aggregate == Aggregate::Sum   ? zeroIfNan(entry.score + score)
-                          : aggregate == Aggregate::Min ? std::min(entry.score, score)
-                                                        : std::max(entry.score, score);
+        // A set has its members in the order of their names too.
+        while (index < oldSize && old[index].name < name)
+            ++index;
+        // As in Redis, an intersection takes infinity times 0 for 0 only in its first operand.
+        const double product = (isSet ? 1 : item.score()) * operand.weight;
+        const double score = addsNew ? zeroIfNan(product) : product;
+        if (index < oldSize && old[index].name == name) {
+            isInBoth[index] = true;
+            double &held = old[index].score;
+            held = aggregate == Aggregate::Sum   ? zeroIfNan(held + score)
+                   : aggregate == Aggregate::Min ? std::min(held, score)
+                                                 : std::max(held, score);
+        } else if (addsNew) {
+            if (!keyContext.reserve(copiedBytesOf(name)))
+                return false;
+            result.push_back({name, {}, score});
         }
-        if (isUnion || isInBoth == (combination == Combination::Intersection))
-            merged.push_back(std::move(entry));
     }
-    takeUpTo(nullptr);
-    result = std::move(merged);
+    if (addsNew) {
+        const auto added = result.begin() + static_cast<std::ptrdiff_t>(oldSize);
+        if (!isSet)
+            std::ranges::sort(added, result.end(), {}, &Entry::name);
+        std::ranges::inplace_merge(result, added, {}, &Entry::name);
+        return true;
+    }
+    std::size_t kept = 0;
+    for (std::size_t i = 0; i < oldSize; ++i) {
+        if (isInBoth[i] == (combination == Combination::Intersection))
+            std::swap(result[kept++], result[i]);
+    }
+    result.resize(kept);
+    return true;
 }
 
-Entries Combining::result()
+/// Returns nothing if there is no memory.
+std::optional<Entries> Combining::result(KeyContext &keyContext)
 {
+    // An Entry, and the buffer for merging it or for writing it as JSON.
+    constexpr qsizetype kMemberBytes = 96;
     // Redis begins with the smallest one, and the order of a sum can change its last digit.
     if (combination != Combination::Difference)
-        std::ranges::stable_sort(operands, {},
-                                 [](const Operand &each) { return each.entries.size(); });
-    Entries entries = std::move(operands.front().entries);
-    for (Entry &entry : entries)
-        entry.score = zeroIfNan(entry.score * operands.front().weight);
-    for (const Operand &operand : std::span(operands).subspan(1))
-        add(operand, entries);
+        std::ranges::stable_sort(operands, {}, &Operand::size);
+    const qint64 sizeMax = combination == Combination::Union ? allMembers : operands.front().size;
+    if (!keyContext.reserve(sizeMax * kMemberBytes))
+        return std::nullopt;
+    Entries entries;
+    entries.reserve(static_cast<std::size_t>(sizeMax));
+    for (const Operand &operand : operands) {
+        if (!add(operand, &operand == &operands.front(), entries, keyContext))
+            return std::nullopt;
+    }
     if (isSorted())
-        std::ranges::stable_sort(entries, {}, &Entry::score);
+        std::ranges::sort(entries, Collection::isBefore);
     for (Entry &entry : isSorted() ? std::span<Entry>() : entries)
         entry.score = 0; // Otherwise the set would be stored in the order of these.
     return entries;
@@ -197,14 +230,16 @@ void combine(Combination combination, Collection::Kind kind, const Args &args,
         return;
     if (fault = combining.isSorted() ? combining.readOptions(options) : fault; fault != nullptr)
         return reply.error(fault);
-    Entries entries = combining.result();
-    const qint64 count = std::ssize(entries);
+    auto entries = combining.result(keyContext);
+    if (!entries)
+        return;
+    const qint64 count = std::ssize(*entries);
     if (combining.onlyCounts())
         return reply.integer(combining.limit > 0 ? std::min(count, combining.limit) : count);
     if (!command.has(Command::Stores))
-        return tellCombined(combining, entries, reply);
+        return tellCombined(combining, *entries, reply);
     keyContext.select(args[1]);
-    if (keyContext.replace(kind, std::move(entries), reply))
+    if (keyContext.replace(kind, *std::move(entries), reply))
         reply.integer(count);
 }
 

@@ -84,7 +84,8 @@ void Connection::pump()
     const bool hadUnsent = hasUnsentReplies();
     sendOutput(m_session->replyBytes());
     // If the system takes all replies immediately, onWritten() is not called.
-    if (hadUnsent && !hasUnsentReplies() && m_session->waitsForSpace())
+    if (std::exchange(m_hasSentPart, false) ||
+        (hadUnsent && !hasUnsentReplies() && m_session->waitsForSpace()))
         pumpLater();
     if (m_session->isIdle() && (m_session->hasEnded() || hasTakenLastCommand()))
         return finish();
@@ -219,6 +220,31 @@ void Connection::progressed()
     pumpLater();
 }
 
+qsizetype Connection::sendMessages(QByteArrayView messages)
+{
+    const qsizetype sent = m_client.sendUnbuffered(messages);
+    if (sent > 0)
+        m_activeMs = m_worker.nowMs();
+    if (sent == messages.size()) {
+        m_messagesDeadlineMs = 0;
+        m_hasSentPart = true;
+    } else if (sent > 0 || m_messagesDeadlineMs == 0) {
+        m_messagesDeadlineMs = m_worker.nowMs() + m_worker.config().writeStallMs;
+    }
+    return sent;
+}
+
+/// The poller reports space only after the client has read a lot, so this tries once more.
+bool Connection::hasStalledMessages(qint64 nowMs)
+{
+    const auto isLate = [&] { return m_messagesDeadlineMs != 0 && nowMs >= m_messagesDeadlineMs; };
+    if (isLate()) {
+        m_session->proceed();
+        pumpLater();
+    }
+    return isLate();
+}
+
 void Connection::pumpLater()
 {
     if (std::exchange(m_isPumpPosted, true))
@@ -275,6 +301,11 @@ void Connection::sweep(qint64 nowMs)
 {
     if (sweepWrites(nowMs))
         return;
+    if (hasStalledMessages(nowMs)) {
+        m_worker.metrics().addCut(http::Cut::WriteTimeout);
+        m_client.cut();
+        return close();
+    }
     if (hasLostToken())
         return close();
     m_session->sweep(nowMs, m_worker.config().bodyPauseMsMax);

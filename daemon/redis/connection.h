@@ -34,6 +34,7 @@ private:
     [[nodiscard]] const security::Rights *rights() const override { return m_rights.get(); }
     QByteArray logIn(const QByteArray &token) override;
     void logOut() override;
+    [[nodiscard]] qsizetype sendMessages(QByteArrayView messages) override;
     void logRefusal(const QByteArray &code) override;
     void logOperation(const QByteArray &command, const QByteArray &result) override;
     [[nodiscard]] bool reserveReplies(qsizetype bytes) override { return reserveOutput(bytes); }
@@ -48,6 +49,7 @@ private:
     [[nodiscard]] bool hasTakenLastCommand() const;
     [[nodiscard]] bool isBackedUp() const;
     [[nodiscard]] qsizetype aheadBytesMax() const;
+    [[nodiscard]] bool hasStalledMessages(qint64 nowMs);
     [[nodiscard]] bool hasLostToken() const;
     [[nodiscard]] bool hasLostMajority();
     [[nodiscard]] bool authenticate();
@@ -67,10 +69,13 @@ private:
     bool m_mayBeAbandoned = false; ///< The next write may have waited unread, see isAbandoned().
     bool m_awaitsNode = false;     ///< See takeCommands().
     bool m_hasInputSpace = true;   ///< See http::Client::holdInput().
+    bool m_hasSentPart = false;    ///< The system has taken all of the last sendMessages().
     bool m_isPumpPosted = false;
     /// All replies are written. Input is dropped until the client closes.
     bool m_isLingering = false;
     const qint64 m_openedMs;
+    /// When the client must have read more of its messages. 0: none waits for space.
+    qint64 m_messagesDeadlineMs = 0;
     qint64 m_activeMs = 0; ///< When the client last sent or read something.
 };
 

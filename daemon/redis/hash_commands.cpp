@@ -94,6 +94,8 @@ void handlers::hmget(const Args &args, KeyContext &keyContext, Reply &reply)
     // A large field can be named many times.
     if (bytes > std::max(keyContext.valueBytesMax(), keyContext.value().size()))
         return reply.error(kReplyTooLarge);
+    if (!keyContext.reserve(bytes))
+        return;
     reply.array(std::ssize(found));
     for (const std::optional<Item> &item : found) {
         if (item)

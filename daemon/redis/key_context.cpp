@@ -129,6 +129,33 @@ std::optional<CollectionText> KeyContext::collection(Collection::Kind kind, Repl
     return CollectionText(kind, m_selected->value, &m_steps);
 }
 
+void KeyContext::reserveIn(const std::shared_ptr<base::MemoryBudget> &memory)
+{
+    // Only one long run is under way at a time. It has a share of its own, because the requests
+    // that fill the share of its client may be waiting for it.
+    constexpr quint64 kLongRunToken = std::numeric_limits<quint64>::max();
+    if (!isLongRun || !memory)
+        return;
+    m_memory.emplace(memory, kLongRunToken);
+    budget.reserve = [this](qsizetype bytes) { return reserve(bytes); };
+}
+
+bool KeyContext::reserve(qsizetype bytes)
+{
+    // Each thread has so much without a reservation. A command that needs more is a long run.
+    constexpr qsizetype kFreeBytes = qsizetype{2} << 20;
+    // A script makes many small allocations, and the budget may ask the system each time.
+    constexpr qsizetype kStepBytes = qsizetype{1} << 20;
+    m_reservedBytes += bytes;
+    if (m_reservedBytes <= kFreeBytes)
+        return true;
+    const qsizetype steps = (m_reservedBytes - kFreeBytes + kStepBytes - 1) / kStepBytes;
+    if (isLongRun && (!m_memory || m_memory->reserve(steps * kStepBytes)))
+        return true;
+    reachLimit("TRYAGAIN too little memory is free for this command; nothing was changed");
+    return false;
+}
+
 void KeyContext::run(const Command &command, const Args &args, Reply &reply)
 {
     // A quarter of a millisecond. Other connections must not wait for more.
@@ -137,7 +164,12 @@ void KeyContext::run(const Command &command, const Args &args, Reply &reply)
     const qsizetype before = first.value.size();
     const bool isLimited = !isLongRun && before > core::kShortBytesMax;
     m_steps.max = isLimited ? m_steps.taken + kShortStepsMax : CollectionText::Steps().max;
-    command.onKey(args, *this, reply);
+    // A word becomes a name that is looked up, and in a write also a new entry.
+    const bool addsEntries = command.has(Command::Writes) && !command.has(Command::Script);
+    const qsizetype outerBytes = m_reservedBytes;
+    if (reserve(std::ssize(args) * kWordOverheadBytes * (addsEntries ? 4 : 2)))
+        command.onKey(args, *this, reply);
+    m_reservedBytes = outerBytes;
     m_grownBytes += std::max<qsizetype>(first.value.size() - before, 0);
     if (m_steps.areUsedUp())
         reachLimit("ERR the collection is too large for this thread");

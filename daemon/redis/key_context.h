@@ -7,6 +7,7 @@
 #include "daemon/redis/resp.h"
 #include "daemon/redis/script_budget.h"
 #include "shared/base/limits.h"
+#include "shared/base/memory_budget.h"
 #include "shared/text/collection_text.h"
 
 namespace dynakv::redis {
@@ -83,6 +84,12 @@ public:
                (isLongRun ? 4 * base::limits::kBatchBytesMax : 2 * core::kShortBytesMax);
     }
 
+    /// Makes a long run take what it reserves from \a memory. Null: there is no limit.
+    void reserveIn(const std::shared_ptr<base::MemoryBudget> &memory);
+    /// Reserves \a bytes until the current command ends. Call it before you unpack a collection, or
+    /// repeat its entries. If it returns false, it has set the fault, and the command must end.
+    [[nodiscard]] bool reserve(qsizetype bytes);
+
     /// Creates the key if needed, and returns its string for a change. The expiry stays.
     QByteArray &edit();
     /// Applies \a edit to \a collection, the result of collection(). Without entries, the key is
@@ -155,6 +162,8 @@ private:
     qsizetype m_collectionWork = 0;
     qsizetype m_grownBytes = 0;
     CollectionText::Steps m_steps = {};
+    qsizetype m_reservedBytes = 0;
+    std::optional<base::Reservation> m_memory = {};
 };
 
 } // namespace dynakv::redis

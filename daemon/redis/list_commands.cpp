@@ -95,25 +95,31 @@ struct PositionOptions
     }
 };
 
-/// Returns at least the last \a count elements in \a span that are \a name, the last one first. The
-/// text can only be searched forwards, so this searches growing parts of it.
-std::vector<Item> lastElements(const CollectionText &list, const QByteArray &name, Span span,
-                               qint64 count)
+/// Calls \a visit for the first or last \a count elements in \a span that are \a name. The text can
+/// only be searched forwards, so this searches growing parts of it.
+void visitMatches(const CollectionText &list, const QByteArray &name, Span span, bool isReverse,
+                  qint64 count, const auto &visit)
 {
-    std::vector<Item> found;
-    for (qint64 size = 32; span.begin < span.end && std::ssize(found) < count && list.takeSteps(1);
-         size = std::min<qint64>(16 * size, list.end())) {
-        const Span part{list.moved(span.end, -size, span), span.end};
-        const std::vector<Item> more = list.findElements(name, part, size);
-        found.insert(found.end(), more.rbegin(), more.rend());
-        span.end = part.begin;
+    constexpr qint64 kPartElementsMax = 16'384;
+    for (qint64 size = 32; span.begin < span.end && count > 0 && list.takeSteps(1);
+         size = std::min(16 * size, kPartElementsMax)) {
+        const Span part = isReverse ? Span{list.moved(span.end, -size, span), span.end} : span;
+        const qint64 wanted = isReverse ? size : std::min(size, count);
+        std::vector<Item> found = list.findElements(name, part, wanted);
+        if (isReverse) {
+            std::ranges::reverse(found);
+            span.end = part.begin;
+        } else {
+            span.begin = std::ssize(found) < wanted ? span.end : found.back().next;
+        }
+        for (auto item = found.begin(); item != found.end() && count > 0; ++item, --count)
+            visit(*item);
     }
-    return found;
 }
 
-/// Returns the indexes of the elements that LPOS asks for.
-std::vector<qint64> positionsOf(const CollectionText &list, const QByteArray &name,
-                                const PositionOptions &options)
+/// Writes the indexes of the elements that LPOS asks for, and returns their number.
+qint64 tellPositions(const CollectionText &list, const QByteArray &name,
+                     const PositionOptions &options, Reply &reply)
 {
     // No list has as many elements as its text has bytes, and so the sum cannot overflow.
     const qint64 all = list.end() + 1;
@@ -123,18 +129,18 @@ std::vector<qint64> positionsOf(const CollectionText &list, const QByteArray &na
         skipped + (options.count == 0 ? all : std::min(options.count.value_or(1), all));
     const Span span =
         options.compared == 0 ? list.all() : spanAtEnd(list, isReverse, options.compared);
-    const std::vector<Item> found =
-        isReverse ? lastElements(list, name, span, wanted) : list.findElements(name, span, wanted);
-    std::vector<qint64> indexes;
+    qint64 matches = 0;
     qint64 index = 0;
     CollectionText::At reached = list.begin();
-    for (qint64 i = skipped; i < std::min<qint64>(wanted, std::ssize(found)); ++i) {
-        const CollectionText::At at = found[static_cast<std::size_t>(i)].at;
+    visitMatches(list, name, span, isReverse, wanted, [&](const Item &item) {
+        if (++matches <= skipped)
+            return;
+        const CollectionText::At at = item.at;
         index += at < reached ? -list.count({at, reached}) : list.count({reached, at});
         reached = at;
-        indexes.push_back(index);
-    }
-    return indexes;
+        reply.integer(index);
+    });
+    return std::max<qint64>(matches - skipped, 0);
 }
 
 } // namespace
@@ -222,6 +228,9 @@ void handlers::lrem(const Args &args, KeyContext &keyContext, Reply &reply)
         rest = *count < 0 ? Span{rest.begin, item.at} : Span{item.next, rest.end};
         if (item.name() != args[3])
             continue;
+        // A vector that grows has up to twice the space that it needs.
+        if (!keyContext.reserve(2 * qsizetype{sizeof(Span)}))
+            return;
         edit.removed.push_back(item.span());
         if (std::ssize(edit.removed) == *count || -std::ssize(edit.removed) == *count)
             break;
@@ -281,13 +290,14 @@ void handlers::lpos(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;
-    const std::vector<qint64> indexes = positionsOf(*list, args[2], options);
+    QByteArray indexes;
+    Reply writer(indexes, false);
+    const qint64 count = tellPositions(*list, args[2], options, writer);
     if (options.count)
-        reply.array(std::ssize(indexes));
-    else if (indexes.empty())
+        reply.array(count);
+    else if (count == 0)
         reply.null();
-    for (const qint64 index : indexes)
-        reply.integer(index);
+    reply.encoded(indexes);
 }
 
 } // namespace dynakv::redis

@@ -203,7 +203,8 @@ void *LuaSandbox::allocate(std::size_t bytes)
 {
     step();
     const bool fits =
-        std::cmp_less_equal(bytes, std::min(m_budget.blockBytesMax, m_budget.bytesLeft));
+        std::cmp_less_equal(bytes, std::min(m_budget.blockBytesMax, m_budget.bytesLeft)) &&
+        (!m_budget.reserve || m_budget.reserve(static_cast<qsizetype>(bytes)));
     void *const block = fits ? m_interpreter->memory.allocate(bytes) : nullptr;
     if (block == nullptr)
         stop(kTooMuchMemory);

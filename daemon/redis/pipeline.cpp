@@ -225,12 +225,10 @@ Pipeline::Run Pipeline::nextRun(const Lane &lane) const
     const bool mayReturnValue = first.isHeavy() || !first.isWrite;
     qsizetype eachBytes = (first.isHeavy() ? kHeavyReplyBytes : kReplyBytes) +
                           (mayReturnValue ? m_store.valueBytesHere(first.program.key) : 0);
-    // A second run of a transaction costs much more than one of an update.
-    if (first.wide && first.isWrite && mayReturnValue && !first.wide->together.empty()) {
-        qsizetype valueBytes = 0;
-        for (const QByteArray &key : first.wide->together)
-            valueBytes += m_store.valueBytesHere(key);
-        eachBytes += std::min(first.program.commands.size() + valueBytes,
+    // A transaction holds its values, and its second run costs much more than that of an update.
+    if (first.wide && first.isWrite && !first.wide->together.empty()) {
+        const qsizetype commandBytes = mayReturnValue ? first.program.commands.size() : 0;
+        eachBytes += std::min(commandBytes + m_store.valueBytesHere(first.wide->together),
                               base::limits::kTransactionBytesMax);
     }
     Run run{first.program.key, 1, eachBytes};

@@ -190,7 +190,7 @@ core::WriteRequest toUpdate(const Program &program)
 }
 
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
-                         quint64 tagClock)
+                         quint64 tagClock, const std::shared_ptr<base::MemoryBudget> &memory)
 {
     if (write.arguments.size() != 4 && write.arguments.size() != 5)
         return {.reply = onlyError("ERR the update has the wrong number of arguments")};
@@ -207,8 +207,17 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                           std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax),
                           write.value.left(grantBytes)};
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
+    keyContext.reserveIn(memory);
     QByteArray replies = runOnKey(program, keyContext, live, tagClock);
     return changeOf(program, keyContext, std::move(replies));
+}
+
+core::UpdateFunction updateFunction(std::shared_ptr<base::MemoryBudget> memory)
+{
+    return [memory = std::move(memory)](const core::WriteRequest &write, const core::Record *live,
+                                        qint64 wallMs, quint64 tagClock) {
+        return runAsUpdate(write, live, wallMs, tagClock, memory);
+    };
 }
 
 core::Change runPlainWrite(const Program &program, const Args &args, qint64 wallMs)

@@ -55,7 +55,10 @@ core::WriteRequest toUpdate(const Program &program);
 core::Change runPlainWrite(const Program &program, const Args &args, qint64 wallMs);
 /// Runs what toUpdate() has made. See core::UpdateFunction.
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
-                         quint64 tagClock = 0);
+                         quint64 tagClock = 0,
+                         const std::shared_ptr<base::MemoryBudget> &memory = {});
+/// Returns runAsUpdate() for a node with \a memory. See KeyContext::reserveIn().
+core::UpdateFunction updateFunction(std::shared_ptr<base::MemoryBudget> memory);
 /// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.
 /// Returns nothing if the program is too long for the thread of a connection.
 std::optional<Replies> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,

@@ -12,11 +12,14 @@ namespace {
 
 /// The steps that it takes to choose one entry.
 constexpr qint64 kStepsPerChoice = 8;
+/// The memory of a chosen entry: its Item, and its index in a std::set.
+constexpr qsizetype kChoiceBytes = 96;
 
 /// Returns the entries with the \a indexes, which must be in ascending order.
 std::vector<Item> entriesAt(const CollectionText &collection, const auto &indexes)
 {
     std::vector<Item> entries;
+    entries.reserve(indexes.size());
     CollectionText::At at = collection.begin();
     for (qint64 reached = 0; const qint64 index : indexes) {
         const bool isRepeated = index == reached && !entries.empty();
@@ -27,15 +30,17 @@ std::vector<Item> entriesAt(const CollectionText &collection, const auto &indexe
 }
 
 /// Returns \a count entries in a random order. An entry can come several times. Returns nothing if
-/// the reply would have more than \a bytesMax.
+/// the reply would be larger than a value.
 std::optional<std::vector<Item>> repeatedEntries(const CollectionText &collection, qint64 count,
-                                                 bool hasValues, qsizetype bytesMax)
+                                                 bool hasValues, KeyContext &keyContext)
 {
     constexpr qsizetype kFrameBytes = 14;
+    const qsizetype bytesMax = keyContext.valueBytesMax();
     const qint64 size = collection.count(collection.all());
     if (size > 0 && count > bytesMax / kFrameBytes)
         return std::nullopt;
-    if (size == 0 || !collection.takeSteps(kStepsPerChoice * count))
+    if (size == 0 || !collection.takeSteps(kStepsPerChoice * count) ||
+        !keyContext.reserve(count * qsizetype{sizeof(qint64) + sizeof(Item)}))
         return std::vector<Item>();
     QRandomGenerator &random = *QRandomGenerator::global();
     std::vector<qint64> indexes(static_cast<std::size_t>(count));
@@ -46,7 +51,11 @@ std::optional<std::vector<Item>> repeatedEntries(const CollectionText &collectio
     qint64 bytes = 0;
     for (const Item &item : entries)
         bytes += item.nameJson.size() + (hasValues ? item.valueJson.size() : 0) + kFrameBytes;
-    return bytes <= bytesMax ? std::optional(std::move(entries)) : std::nullopt;
+    if (bytes > bytesMax)
+        return std::nullopt;
+    if (!keyContext.reserve(bytes))
+        entries.clear();
+    return entries;
 }
 
 /// Returns the error for the words behind the key, or null.
@@ -70,11 +79,13 @@ const char *faultOfCount(Collection::Kind kind, const Args &args, std::optional<
 
 } // namespace
 
-std::vector<Item> randomEntries(const CollectionText &collection, qint64 count)
+std::vector<Item> randomEntries(const CollectionText &collection, qint64 count,
+                                KeyContext &keyContext)
 {
     // The algorithm of Floyd needs one random number for each entry that it chooses.
     const qint64 size = collection.count(collection.all());
-    if (!collection.takeSteps(kStepsPerChoice * std::min(count, size)))
+    if (!collection.takeSteps(kStepsPerChoice * std::min(count, size)) ||
+        !keyContext.reserve(kChoiceBytes * std::min(count, size)))
         return {};
     std::set<qint64> indexes;
     for (qint64 last = size - std::min(count, size); last < size; ++last) {
@@ -95,9 +106,8 @@ void tellRandomEntries(Collection::Kind kind, const Args &args, KeyContext &keyC
     const auto collection = keyContext.collection(kind, reply);
     if (!collection)
         return;
-    const auto chosen =
-        *count < 0 ? repeatedEntries(*collection, -*count, hasValues, keyContext.valueBytesMax())
-                   : randomEntries(*collection, *count);
+    const auto chosen = *count < 0 ? repeatedEntries(*collection, -*count, hasValues, keyContext)
+                                   : randomEntries(*collection, *count, keyContext);
     if (!chosen)
         return reply.error(kReplyTooLarge);
     const bool hasPairs = hasValues && reply.isResp3();

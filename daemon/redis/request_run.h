@@ -40,6 +40,7 @@ private:
     [[nodiscard]] const security::Rights *rights() const override { return m_request.rights.get(); }
     QByteArray logIn(const QByteArray &) override { return "ERR a request has its own token"; }
     void logOut() override {}
+    [[nodiscard]] qsizetype sendMessages(QByteArrayView) override { return 0; } // It has none.
     void logRefusal(const QByteArray &) override {} // The HTTP server logs the status 403.
     void logOperation(const QByteArray &command, const QByteArray &result) override;
     [[nodiscard]] bool reserveReplies(qsizetype bytes) override { return m_memory->reserve(bytes); }

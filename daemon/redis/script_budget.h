@@ -3,6 +3,8 @@
 
 #include <QtGlobal>
 
+#include <functional>
+
 namespace dynakv::redis {
 
 /// What scripts may still use. A script first runs with the short budget, which is enough for a
@@ -21,6 +23,8 @@ struct ScriptBudget
     qint64 timeUsLeft = 0;       ///< Processor time, so that a busy machine stops no script.
     qsizetype blockBytesMax = 0; ///< The limit for one string, table or reply.
     qsizetype bytesLeft = 0; ///< The limit for all allocations together, so it also limits copying.
+    /// Gets the size of each allocation, and returns whether the node has the memory. Can be empty.
+    std::function<bool(qsizetype bytes)> reserve = {};
 };
 
 } // namespace dynakv::redis

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/key_context.h"
 #include "daemon/redis/script_run.h"
 
 #include <cmath>
@@ -52,6 +53,9 @@ public:
         const bool hasSpace = depth < kReplyDepthMax && lua_checkstack(m_lua, 5) != 0;
         const int top = lua_gettop(m_lua);
         const int type = lua_type(m_lua, top);
+        // One string can be in a value many times.
+        if (type == LUA_TSTRING && !m_run.keyContext->reserve(stringAt(m_lua, top).size()))
+            sandbox.stop(LuaSandbox::kTooMuchMemory);
         if (type == LUA_TSTRING)
             m_reply.bulk(stringAt(m_lua, top));
         else if (type == LUA_TNUMBER)

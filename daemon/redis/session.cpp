@@ -21,7 +21,6 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     , host(connection)
     , store(shared, std::move(post))
     , id(++shared.lastClientId)
-    , m_output(output)
     , m_log(log)
     , m_pipeline(store, output, connection, m_log)
     , m_memory(store.commandMemory())
@@ -86,12 +85,14 @@ bool Session::mayWriteMessages() const
     return !m_isPaused && m_held.empty() && m_pipeline.isIdle();
 }
 
-/// A slow client must not hold memory of the budget, so its messages stay with the subscriber.
+/// All subscribers share one copy of a message, so no part of it may wait in a send buffer.
 void Session::writeMessages()
 {
     constexpr qsizetype kPartBytes = 64 * 1024;
-    if (hasDueMessages() && mayWriteMessages() && !host.hasUnsentReplies())
-        state.subscriber->write(m_output, kPartBytes);
+    if (!hasDueMessages() || !mayWriteMessages() || host.hasUnsentReplies())
+        return;
+    if (const QByteArray part = state.subscriber->nextPart(kPartBytes); !part.isEmpty())
+        state.subscriber->markSent(host.sendMessages(part));
 }
 
 QByteArray Session::channelGrant() const

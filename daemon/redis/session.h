@@ -21,6 +21,9 @@ public:
     /// Gives the client the rights of \a token. Returns an error of Redis, or nothing.
     virtual QByteArray logIn(const QByteArray &token) = 0;
     virtual void logOut() = 0;
+    /// Sends the start of \a messages, keeps no copy of the rest, and returns how many bytes have
+    /// left. The host calls Session::proceed() when more can leave. No reply may be unsent.
+    [[nodiscard]] virtual qsizetype sendMessages(QByteArrayView messages) = 0;
     /// Write to the audit log.
     virtual void logRefusal(const QByteArray &code) = 0;
     virtual void logOperation(const QByteArray &command, const QByteArray &result) = 0;
@@ -185,7 +188,6 @@ private:
     void takeMessages();
     void writeMessages();
 
-    QByteArray &m_output;
     CommandLog m_log;
     CommandTrace m_trace = {}; ///< The trace of the last command.
     Pipeline m_pipeline;

@@ -68,7 +68,7 @@ void handlers::spop(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto members = count ? keyContext.collection(kSet, reply) : std::nullopt;
     if (!members)
         return;
-    const std::vector<Item> chosen = randomEntries(*members, *count);
+    const std::vector<Item> chosen = randomEntries(*members, *count, keyContext);
     if (hasCount)
         reply.set(std::ssize(chosen));
     else if (chosen.empty())

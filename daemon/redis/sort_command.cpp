@@ -56,24 +56,43 @@ struct SortOptions
     }
 };
 
+/// An element, with the number that it is sorted by.
+struct SortedElement
+{
+    QByteArray name = {};
+    double score = 0;
+};
+
 /// Returns the elements in the order of \a options. Nothing: one of them should be a number.
-std::optional<Entries> sortedElements(const CollectionText &collection, const SortOptions &options)
+std::optional<std::vector<SortedElement>>
+sortedElements(const CollectionText &collection, const SortOptions &options, KeyContext &keyContext)
 {
     constexpr qint64 kStepsPerElement = 16;
     const bool isNumeric = !options.isAlpha && !options.keepsOrder;
-    Entries elements;
-    if (!collection.takeSteps(kStepsPerElement * collection.count(collection.all())))
+    const qint64 count = collection.count(collection.all());
+    std::vector<SortedElement> elements;
+    if (!collection.takeSteps(kStepsPerElement * count) ||
+        !keyContext.reserve(count * qsizetype{sizeof(SortedElement)}))
         return elements;
-    collection.forEach(collection.all(),
-                       [&elements](const Item &item) { elements.push_back({item.name()}); });
-    for (Entry &element : elements) {
+    elements.reserve(static_cast<std::size_t>(count));
+    for (CollectionText::At at = collection.begin(); at < collection.end();) {
+        const Item item = collection.itemAt(at);
+        if (!keyContext.reserve(
+                copiedBytesOf(elements.emplace_back(SortedElement{item.name()}).name)))
+            return std::vector<SortedElement>();
+        at = item.next;
+    }
+    for (SortedElement &element : elements) {
         const auto number = isNumeric ? toSortKey(element.name) : 0.0;
         if (!number)
             return std::nullopt;
         element.score = *number;
     }
-    if (!options.keepsOrder)
-        std::ranges::sort(elements, Collection::isBefore);
+    if (!options.keepsOrder) {
+        std::ranges::sort(elements, [](const SortedElement &one, const SortedElement &other) {
+            return one.score != other.score ? one.score < other.score : one.name < other.name;
+        });
+    }
     if (options.isDescending)
         std::ranges::reverse(elements);
     return elements;
@@ -92,7 +111,7 @@ void handlers::sort(const Args &args, KeyContext &keyContext, Reply &reply)
         kind && kind != Collection::Kind::Hash ? *kind : Collection::Kind::List, reply);
     if (!collection)
         return;
-    const auto elements = sortedElements(*collection, options);
+    const auto elements = sortedElements(*collection, options, keyContext);
     if (!elements)
         return reply.error("ERR One or more scores can't be converted into double");
     const qint64 first = std::clamp<qint64>(options.offset, 0, std::ssize(*elements));
@@ -101,13 +120,15 @@ void handlers::sort(const Args &args, KeyContext &keyContext, Reply &reply)
         static_cast<std::size_t>(first),
         static_cast<std::size_t>(options.limit < 0 ? rest : std::min(options.limit, rest)));
     qint64 bytes = 0;
-    for (const Entry &element : chosen)
+    for (const SortedElement &element : chosen)
         bytes += element.name.size() + kFrameBytes;
     // GET can repeat each element many times.
     if (bytes * (std::ssize(options.gets) - 1) > keyContext.valueBytesMax())
         return reply.error(kReplyTooLarge);
+    if (!keyContext.reserve(bytes * std::ssize(options.gets)))
+        return;
     reply.array(std::ssize(chosen) * std::ssize(options.gets));
-    for (const Entry &element : chosen) {
+    for (const SortedElement &element : chosen) {
         for (const bool isElement : options.gets) {
             if (isElement)
                 reply.bulk(element.name);

@@ -177,17 +177,22 @@ void handlers::moveKey(Args &args, Session &session)
     if (args[1] == args[2])
         return session.runOnKey(*findCommand(args[0]), args);
     Pipeline::Task task = session.wideTaskFor(*findCommand(args[0]), args);
+    const auto memory = session.store.newReservation();
+    if (!memory->take(std::min(session.store.valueBytesHere(task.wide->together),
+                               base::limits::kTransactionBytesMax)))
+        return session.reject(kNoSpace);
     session.pause();
-    session.store.transact({task.program, session.state.prefix}, task.wide->together, true,
-                           [args, &session](const Store::Transacted &got, const QByteArray &error) {
-                               if (got.isBeyondLimit)
-                                   return renameInSteps(args, session);
-                               if (error.isEmpty())
-                                   session.reply().encoded(splitReplies(got.replies).at(0));
-                               else
-                                   session.reply().error(error);
-                               session.resume();
-                           });
+    session.store.transact(
+        {task.program, session.state.prefix}, task.wide->together, true,
+        [args, memory, &session](const Store::Transacted &got, const QByteArray &error) {
+            if (got.isBeyondLimit)
+                return renameInSteps(args, session);
+            if (error.isEmpty())
+                session.reply().encoded(splitReplies(got.replies).at(0));
+            else
+                session.reply().error(error);
+            session.resume();
+        });
 }
 
 } // namespace dynakv::redis

@@ -152,6 +152,14 @@ qsizetype Store::valueBytesHere(const QByteArray &key) const
     return m_line->context.table.valueBytesOf(key);
 }
 
+qsizetype Store::valueBytesHere(const std::vector<QByteArray> &keys) const
+{
+    qsizetype bytes = 0;
+    for (const QByteArray &key : keys)
+        bytes += valueBytesHere(key);
+    return bytes;
+}
+
 void Store::read(const QByteArray &key, Then<Found> then)
 {
     if (!m_view->readsAlone(key, m_monoMs))
@@ -220,6 +228,7 @@ void Store::transact(TransactionProgram program, std::vector<QByteArray> keys, b
         return later([then, error = kCrossSlot + ("; upgrade " + older->address)] {
             then({{}, true}, error);
         });
+    program.memory = m_line->context.memory;
     program.faultOf = [granted = rights(), history = m_view->history](const QByteArray &key,
                                                                       bool isChanged) {
         return keyFaultOf(key, isChanged, granted, history);

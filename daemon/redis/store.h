@@ -71,13 +71,14 @@ public:
     [[nodiscard]] std::optional<qint64> countAlone(const QByteArray &prefix) const;
     /// Returns the size of the value of \a key in this node's table.
     [[nodiscard]] qsizetype valueBytesHere(const QByteArray &key) const;
+    [[nodiscard]] qsizetype valueBytesHere(const std::vector<QByteArray> &keys) const;
     void read(const QByteArray &key, Then<Found> then);
     /// Reads what a majority has agreed on, also if this node has a lease.
     void readQuorum(const QByteArray &key, Then<Found> then);
     /// Runs \a program at the home of its key.
     void update(const Program &program, Then<Replies> then);
     /// Runs \a program as a transaction, which begins with the \a keys that the client may read.
-    /// It sets TransactionProgram::faultOf.
+    /// It sets TransactionProgram::faultOf and TransactionProgram::memory.
     void transact(TransactionProgram program, std::vector<QByteArray> keys, bool isWrite,
                   Then<Transacted> then);
     /// With \a waitsForLocks, it lists after the transactions below the prefix that are under way.

@@ -119,13 +119,31 @@ Channels::Names answerNames(Session &session, std::function<void(std::set<QByteA
 {
     session.pause();
     using Names = std::optional<std::set<QByteArray>>;
-    return session.store.backHere<Names>([&session, write = std::move(write)](Names names) {
-        if (names)
-            write(*std::move(names));
-        else
-            session.reply().error(kReplyTooLarge);
+    const auto memory = session.store.newReservation();
+    const auto answer =
+        session.store.backHere<Names>([&session, memory, write = std::move(write)](Names names) {
+            if (names)
+                write(*std::move(names));
+            else
+                session.reply().error(kReplyTooLarge);
+            session.resume();
+        });
+    const auto refuse = session.store.backHere<QByteArray>([&session](const QByteArray &error) {
+        session.reply().error(error);
         session.resume();
     });
+    // The names are counted before they wait for the connection's thread.
+    return [memory, answer, refuse](Names names) {
+        qsizetype bytes = 0;
+        if (names) {
+            for (const QByteArray &name : *names)
+                bytes += name.size() + Subscriber::kNameOverheadBytes;
+        }
+        if (memory->take(bytes))
+            answer(std::move(names));
+        else
+            refuse(kNoSpace);
+    };
 }
 
 void listChannels(const QByteArray &pattern, Session &session)

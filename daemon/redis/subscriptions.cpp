@@ -267,7 +267,7 @@ bool Subscriber::takeTurn()
     const std::scoped_lock lock(m_all.m_mutex);
     if (m_due == 0) {
         m_due = m_waiting.size();
-        m_isWoken = m_due > 0; // write() wakes for the next turn.
+        m_isWoken = m_due > 0; // markSent() wakes for the next turn.
     }
     return !m_hasMissed;
 }
@@ -282,19 +282,28 @@ bool Subscriber::putBehindMessages(const QByteArray &reply)
     return true;
 }
 
-void Subscriber::write(QByteArray &output, qsizetype bytesMax)
+QByteArray Subscriber::nextPart(qsizetype bytesMax) const
+{
+    const std::scoped_lock lock(m_all.m_mutex);
+    QByteArray part;
+    for (std::size_t i = 0; !m_hasMissed && i < m_due && part.size() < bytesMax; ++i) {
+        const QByteArrayView rest = QByteArrayView(*m_waiting[i]).sliced(i == 0 ? m_written : 0);
+        part += rest.first(std::min(rest.size(), bytesMax - part.size()));
+    }
+    return part;
+}
+
+void Subscriber::markSent(qsizetype bytes)
 {
     const std::scoped_lock lock(m_all.m_mutex);
     // After a miss the messages stay due, so that no reply follows a part of one.
     if (m_hasMissed)
         return;
-    while (m_due > 0 && bytesMax > 0) {
-        const QByteArrayView rest = QByteArrayView(*m_waiting.front()).sliced(m_written);
-        const qsizetype bytes = std::min(rest.size(), bytesMax);
-        output += rest.first(bytes);
-        bytesMax -= bytes;
-        m_written += bytes;
-        if (bytes < rest.size())
+    while (m_due > 0 && bytes > 0) {
+        const qsizetype sent = std::min(m_waiting.front()->size() - m_written, bytes);
+        bytes -= sent;
+        m_written += sent;
+        if (m_written < m_waiting.front()->size())
             return;
         m_waitingBytes -= std::exchange(m_written, 0) + kEntryBytes;
         m_all.m_bytes -= kEntryBytes;

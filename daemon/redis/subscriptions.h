@@ -105,8 +105,10 @@ public:
     /// Makes the waiting messages due, and then \a reply. Returns false instead if none is waiting.
     [[nodiscard]] bool putBehindMessages(const QByteArray &reply);
     [[nodiscard]] bool hasDue() const { return m_due > 0; }
-    /// Appends up to \a bytesMax of what is due. That may end inside a message.
-    void write(QByteArray &output, qsizetype bytesMax);
+    /// Returns up to \a bytesMax of what is due. That may end inside a message.
+    [[nodiscard]] QByteArray nextPart(qsizetype bytesMax) const;
+    /// Removes the first \a bytes of nextPart().
+    void markSent(qsizetype bytes);
 
 private:
     friend class Subscriptions;

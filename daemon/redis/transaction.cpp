@@ -15,6 +15,7 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
                                 record ? tagOf(*record).clock : 0);
     });
     KeyContext keyContext(input, prefix, faultOf, program.valueBytesMax);
+    keyContext.reserveIn(memory);
     for (const auto &[key, state] : watched)
         keyContext.selectStored(key); // The next run needs them too.
     QByteArray replies = runProgram(program, keyContext, isWatchedSame);

@@ -22,6 +22,7 @@ struct TransactionProgram
     QByteArray prefix = {};                        ///< That of the client's database.
     std::map<QByteArray, QByteArray> watched = {}; ///< The state that each of these keys must have.
     KeyFault faultOf = {};
+    std::shared_ptr<base::MemoryBudget> memory = {}; ///< See KeyContext::reserveIn().
 
     core::TransactionResult operator()(const core::TransactionInput &input) const;
 };

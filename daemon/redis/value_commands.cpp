@@ -194,6 +194,8 @@ void handlers::mget(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.array(std::ssize(args) - 1);
     for (const QByteArray &name : std::span(args).subspan(1)) {
         keyContext.select(name);
+        if (!keyContext.reserve(keyContext.kind() ? 0 : keyContext.value().size()))
+            return;
         tellValue(keyContext, reply);
         if (reply.bytes() > bytesMax) // It can name a key many times.
             return keyContext.reachLimit(kReplyTooLarge);

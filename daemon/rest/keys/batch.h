@@ -41,8 +41,7 @@ public:
     /// Returns the writes in the order of their lines, with \a options. Call it once.
     std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options,
                                                qsizetype valueBytesMax, bool isAtomic = false);
-    /// Counts the lines in \a budget, for a batch that has to wait. Returns false if they do not
-    /// fit.
+    /// Counts the lines in \a budget. Returns false if they do not fit.
     [[nodiscard]] bool reserveIn(const std::shared_ptr<base::MemoryBudget> &budget);
     /// Counts the values of the gets too. Null before reserveIn().
     [[nodiscard]] const std::shared_ptr<base::Reservation> &memory() const { return m_memory; }

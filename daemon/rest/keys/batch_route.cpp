@@ -140,7 +140,7 @@ HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
         std::ranges::any_of(reads.keys, asksOthers) ||
         (context.table.hasLocks() && std::ranges::any_of(reads.keys, isLockedHere)) ||
         std::ranges::any_of(reads.atLeast, isTooOldHere);
-    if ((readsElsewhere || batch->hasWrites()) && !batch->reserveIn(context.memory))
+    if (!batch->reserveIn(context.memory))
         return unavailableResponse("overload", kBatchesUnderWay);
     if (readsElsewhere) {
         const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
@@ -155,10 +155,9 @@ HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
         return Pending<core::ReadGroup>{std::move(reads), then};
     }
     const auto readHere = [&](const QByteArray &key) {
-        auto record = context.table.find(key);
-        if (record && batch->memory() && !batch->memory()->take(record->value.size()))
+        if (!batch->memory()->take(context.table.valueBytesOf(key)))
             return core::refusalOf(core::ReadRequest(), base::Reservation::kRefusal);
-        return core::ReadOutcome{.record = std::move(record)};
+        return core::ReadOutcome{.record = context.table.find(key)};
     };
     batch->readAll(readHere, context.wallMs());
     return writesOf(batch, options, false, context);
@@ -211,8 +210,14 @@ HandlerResult runTransaction(const std::shared_ptr<Batch> &batch, const core::Re
         batch->takeTransaction(options, context.settings.valueBytesMax);
     if (request.keys.empty())
         return linesResponse({}, false);
+    // Reads without locks count their values themselves.
+    qsizetype oldBytes = 0;
+    for (const QByteArray &key : request.keys)
+        oldBytes += context.table.valueBytesOf(key);
     if (!batch->hasChanges())
         request.reads = concern;
+    else if (!batch->memory()->take(std::min(oldBytes, base::limits::kTransactionBytesMax)))
+        return unavailableResponse("overload", kBatchesUnderWay);
     return Pending<core::TransactionRequest>{
         std::move(request), [batch, &coordinator = context.coordinator](const auto &outcome) {
             return transactionResponse(*batch, outcome, coordinator.clusterView()->readiness);
@@ -242,8 +247,13 @@ HandlerResult postBatch(const HttpRequest &request, const Query &query, const Ap
     if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
         return *std::move(refused);
 
+    // The lines are a copy of the body.
+    base::Reservation parsing(context.memory, request.rights->id);
+    if (!parsing.take(body.size()))
+        return unavailableResponse("overload", kBatchesUnderWay);
     const auto batch = std::make_shared<Batch>(request.rights->id, *hasMeta);
     const bool hasForbiddenLines = addLines(*batch, body, *isAtomic, *request.rights, context);
+    parsing.count(0);
     if (*hasMeta && batch->hasChanges())
         return problemResponse(400, "bad_parameter",
                                "With 'meta', a batch has only gets; nothing was changed.");

@@ -89,7 +89,8 @@ void SteppedNode::begin(AnyCall call)
 
 core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
 {
-    static const core::UpdateFunctions functions{{redis::kUpdateFunction, redis::runAsUpdate}};
+    const core::UpdateFunctions functions{
+        {redis::kUpdateFunction, redis::updateFunction(context.memory)}};
     last = write;
     core::UpdateRound round(table.find(write.key), {++m_clock, 7}, 1, wallMs);
     core::UpdateRound::Step step = round.run(write, functions);

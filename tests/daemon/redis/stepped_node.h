@@ -74,6 +74,11 @@ public:
     [[nodiscard]] const security::Rights *rights() const override { return &granted; }
     QByteArray logIn(const QByteArray &) override { return {}; }
     void logOut() override {}
+    [[nodiscard]] qsizetype sendMessages(QByteArrayView messages) override
+    {
+        output += messages;
+        return messages.size();
+    }
     void logRefusal(const QByteArray &code) override { log += code; }
     void logOperation(const QByteArray &command, const QByteArray &result) override
     {

@@ -65,6 +65,68 @@ private Q_SLOTS:
         QVERIFY(client.send("hmget h f f\n").startsWith("-ERR the reply would be too large"));
     }
 
+    void commandWithoutMemoryChangesNothing_data()
+    {
+        QTest::addColumn<QByteArray>("input");
+        QTest::newRow("union") << QByteArray("sunionstore s s s\n");
+        QTest::newRow("union into another key") << QByteArray("zunionstore other 1 s\n");
+        QTest::newRow("sort") << QByteArray("sort s limit 0 1\n");
+        QTest::newRow("pop") << QByteArray("spop s 99999\n");
+        QTest::newRow("repeated members") << QByteArray("srandmember s -50000\n");
+        redis::Args add(30'000, "x");
+        add[0] = "sadd";
+        add[1] = "s";
+        QTest::newRow("many words") << command(add);
+        QTest::newRow("script") << command(
+            {"eval",
+             "redis.call('del', KEYS[1]) for i = 1, 4 do redis.call('set', KEYS[1], 'x') "
+             "redis.call('setrange', KEYS[1], 999999, i) redis.call('get', KEYS[1]) end",
+             "1", "s"});
+    }
+
+    void commandWithoutMemoryChangesNothing()
+    {
+        QFETCH(QByteArray, input);
+        SteppedNode node;
+        SteppedClient client(node);
+        redis::Args add{"sadd", "s"};
+        for (int member = 0; member < 100'000; ++member)
+            add.push_back(QByteArray::number(member));
+        QCOMPARE(client.send(command(add)), ":100000\r\n");
+        const auto before = node.table.find("redis/0/s");
+        {
+            // A node with little memory, in which only the request itself has space.
+            const auto plenty =
+                std::exchange(node.context.memory, std::make_shared<base::MemoryBudget>(1'000'000));
+            QCOMPARE(client.send(input), "-TRYAGAIN too little memory is free for this command; "
+                                         "nothing was changed\r\n");
+            QCOMPARE(node.table.find("redis/0/s")->value, before->value);
+            QCOMPARE(node.context.memory->usedBytes(), 0);
+            node.context.memory = plenty;
+        }
+        QCOMPARE(client.send("scard s\nexists other\n"), ":100000\r\n:0\r\n");
+    }
+
+    void positionsAreFoundInALongList()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        redis::Args push{"rpush", "l"};
+        QByteArray forwards;
+        QByteArray backwards;
+        for (int index = 0; index < 80'000; ++index) {
+            push.emplace_back(index % 2 == 1 ? "a" : "b");
+            if (index % 2 == 1) {
+                forwards += ':' + QByteArray::number(index) + "\r\n";
+                backwards += ':' + QByteArray::number(80'000 - index) + "\r\n";
+            }
+        }
+        client.send(command(push));
+        QCOMPARE(client.send("lpos l a count 0\n"), "*40000\r\n" + forwards);
+        QCOMPARE(client.send("lpos l a rank -1 count 0\n"), "*40000\r\n" + backwards);
+        QCOMPARE(client.send("lpos l a rank -39999\n"), ":3\r\n");
+    }
+
     void renameKeepsAKeyThatChangesMeanwhile()
     {
         SteppedNode node;

@@ -101,6 +101,7 @@ private Q_SLOTS:
     void idleClientsStayButLeaveSpaceForRest();
     void clientWithoutTokenCanOnlyLogIn();
     void pipelineGoesOnWhenItsRepliesHaveLeft();
+    void subscriberThatNeverReadsIsCut();
     void oneTokenGetsHalfOfTheConnections();
     void connectionEndsWithItsToken();
     void newConnectionWaitsForNodeThatCatchesUp();
@@ -218,6 +219,19 @@ void TestRedisConnection::pipelineGoesOnWhenItsRepliesHaveLeft()
         QCOMPARE(client.line(), "$40000");
         QCOMPARE(client.line().size(), 40'000);
     }
+}
+
+void TestRedisConnection::subscriberThatNeverReadsIsCut()
+{
+    PortFixture fixture(test::withServer([](auto &server) { server.writeStallMs = 100; }));
+    redis::Subscriptions &subscriptions = fixture.node.context.channels.subscriptions;
+    RedisClient subscriber(fixture);
+    subscriber.socket.setReadBufferSize(1024);
+    QCOMPARE(subscriber.ask("subscribe news"), "*3");
+    // More than the buffers on the way, and less than the limit for waiting messages.
+    const QByteArray message(subscriptions.bytesMax / 2, 'm');
+    QCOMPARE(subscriptions.publish("news", {&message, 1}, "news"), 1);
+    QTRY_COMPARE_WITH_TIMEOUT(subscriptions.subscribersOf("news"), 0, kPatienceMs);
 }
 
 void TestRedisConnection::clientWithoutTokenCanOnlyLogIn()

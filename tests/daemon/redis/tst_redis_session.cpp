@@ -266,7 +266,7 @@ void TestRedisSession::watchSeesEachChange()
 
 void TestRedisSession::watchSeesExpireInTheRoundOfExec()
 {
-    const core::UpdateFunctions functions{{redis::kUpdateFunction, redis::runAsUpdate}};
+    const core::UpdateFunctions functions{{redis::kUpdateFunction, redis::updateFunction({})}};
     const core::Record watched{
         .key = "redis/0/a", .version = {1, 7}, .expiresAtMs = 9000, .value = "1"};
     const core::WriteRequest newExpiry =

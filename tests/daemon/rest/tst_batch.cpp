@@ -114,7 +114,7 @@ private Q_SLOTS:
     void badLineFailsAlone();
     void refusesInvalidBatch();
     void refusesValuesBeyondAnswerLimit();
-    void waitingBatchesShareLimitedMemory();
+    void batchesShareLimitedMemory();
     void limitsAnswerToLongKeys();
     void returnsOutcomeOfEachWrite();
     void transactionRunsItsLinesInOrder();
@@ -245,7 +245,7 @@ void TestBatch::lockedKeyIsNotReadFromTheTable()
     QVERIFY(!asksNode("/v1/keys", "prefix=k", {}) && !asksNode("/v1/keys", "prefix=o", "true"));
 }
 
-void TestBatch::waitingBatchesShareLimitedMemory()
+void TestBatch::batchesShareLimitedMemory()
 {
     const auto budget = m_api->context.memory = std::make_shared<base::MemoryBudget>(300'000);
     store("k", QByteArray(100'000, 'v'), "text/plain");
@@ -253,7 +253,7 @@ void TestBatch::waitingBatchesShareLimitedMemory()
                            "\n";
     const QByteArray put = R"({"op":"put","key":"x","value":1})"
                            "\n";
-    QCOMPARE(statusesOf(post(get + get)), (QList<int>{200, 200})); // It does not wait.
+    QCOMPARE(statusesOf(post(get + get)), (QList<int>{200, 503}));
     QCOMPARE(statusesOf(post(get + get + put)), (QList<int>{200, 503, 200}));
     QCOMPARE(post(put.repeated(200)).status, 503);
     QCOMPARE(budget->usedBytes(), 0);

@@ -98,6 +98,7 @@ private Q_SLOTS:
     void requestAfterWatchIsNotAnswered();
     void firstEventFollowsSlowAnswerAtOnce();
     void slowReaderGetsMissedChanges();
+    void smallUnsentPartNeedsMemory();
     void forgetsClientThatLeaves();
     void stoppingNodeEndsStream();
     void manyWatchersGetSameChanges();
@@ -466,6 +467,26 @@ void TestWatch::firstEventFollowsSlowAnswerAtOnce()
     while (!received.contains("event: bookmark") && client.socket().waitForReadyRead(5000))
         received = received.last(qMin<qsizetype>(received.size(), 100)) + client.socket().readAll();
     QVERIFY(received.contains("event: bookmark"));
+}
+
+void TestWatch::smallUnsentPartNeedsMemory()
+{
+    Watched node(withServer([](auto &server) {
+        server.writeStallMs = 3'600'000;
+        server.memory = std::make_shared<base::MemoryBudget>(base::Reservation::kStepBytes);
+    }));
+    EventStream slow = node.watch();
+    slow.socket().setReadBufferSize(1024);
+    QVERIFY(!slow.head().isEmpty());
+    // More than the buffers on the way.
+    for (int i = 0; i < 10'000; ++i)
+        node.put(QByteArray::number(i) + QByteArray(1000, 'k'), "1");
+    // The metrics do not fit into this budget, but the table knows whether a watch is open.
+    const auto isWatched = [&node] {
+        const qint64 laterNs = table::steadyNs() + (2 * table::WatchDemand::kLingerNs);
+        return node.table.watchDemand().period(laterNs).isActive;
+    };
+    QTRY_VERIFY_WITH_TIMEOUT(!isWatched(), 20'000);
 }
 
 void TestWatch::slowReaderGetsMissedChanges()
