@@ -46,7 +46,7 @@ dynakv_slow_tests(ALWAYS tst_behind_proxies tst_host_names)
 find_program(DYNAKV_PYTHON python3)
 if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
     if(NOT DYNAKV_SANITIZE) # A sanitizer needs additional memory.
-        set(memory_script faults/tst_memory_limits)
+        set(memory_script faults/tst_memory_limits faults/tst_largest_requests)
     endif()
     foreach(script IN ITEMS commands/tst_config_from_git commands/tst_load_and_tokens commands/tst_safety_policy
             commands/tst_real_configuration
