@@ -49,6 +49,7 @@ dynakv_library(dynakv_cli
         redis/redis_connection.h redis/redis_connection.cpp
         redis/redis_importer.h redis/redis_importer.cpp
         redis/redis_reply.h redis/redis_reply.cpp
+        redis/redis_settings.h redis/redis_settings.cpp
         redis/redis_source.h redis/redis_source.cpp
         redis/redis_url.h redis/redis_url.cpp
         transfer/export_command.cpp

@@ -4,6 +4,7 @@ dynakv_library(dynakv_transfer
         export_file.h export_file.cpp
         export_line.h export_line.cpp
         export_sequence.h export_sequence.cpp
+        foreign_snapshot.h foreign_snapshot.cpp
         future_entries.h future_entries.cpp
         gzip_source.h gzip_source.cpp
         import_source.h import_source.cpp

@@ -4,8 +4,10 @@
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/text_decoder.h"
 #include "shared/text/strict_json.h"
+#include "shared/transfer/foreign_snapshot.h"
 #include "shared/transfer/gzip_source.h"
 
+#include <QDir>
 #include <QFileInfo>
 
 namespace dynakv::transfer {
@@ -46,7 +48,7 @@ JsonObjects::Source decoded(JsonObjects::Source source)
 
 ImportSource::ImportSource(JsonObjects::Source source, ImportFormat format)
     : m_format(format)
-    , m_objects(decoded(decompressed(std::move(source))), kExportLineBytesMax,
+    , m_objects(decoded(refusingSnapshots(decompressed(std::move(source)))), kExportLineBytesMax,
                 format == ImportFormat::Records)
 {
 }
@@ -54,7 +56,11 @@ ImportSource::ImportSource(JsonObjects::Source source, ImportFormat format)
 Result<std::unique_ptr<ImportSource>> ImportSource::open(base::FileSystem &files,
                                                          const QString &path, ImportFormat format)
 {
-    auto opened = files.open(QFileInfo(path).absoluteFilePath(), base::FileSystem::OpenMode::Read);
+    // Since Redis 7, an AOF is a folder. Its manifest gets the error that says how to load it.
+    const QFileInfoList manifests =
+        QDir(path).entryInfoList({QStringLiteral("*.aof.manifest")}, QDir::Files);
+    auto opened = files.open(manifests.value(0, QFileInfo(path)).absoluteFilePath(),
+                             base::FileSystem::OpenMode::Read);
     if (!opened)
         return opened.error();
     const std::shared_ptr<base::File> file = std::move(*opened);

@@ -87,8 +87,7 @@ void JsonObjects::take(char c)
                      "--prefix '' -w json`, from Consul `consul kv export`, and for a file of "
                      "settings `dynakv apply`"
                    : "this is not JSON in UTF-8; unpack a compressed file first, and convert a "
-                     "data file with `dynakvd export`. Restore a snapshot of etcd or Consul there, "
-                     "and export its keys");
+                     "data file with `dynakvd export`");
     } else {
         m_isInString = c == '"';
     }

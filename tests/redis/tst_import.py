@@ -159,6 +159,31 @@ class Import(real_nodes.NodeTest):
         run_all(self.redis, [["PFCOUNT", "b"], ["PFCOUNT", "b"], ["CLIENT", "LIST"]])
         self.assertIn("has run: CLIENT LIST (1 call), PFCOUNT (2 calls).", self.run_import(10, URL, "--dry-run"))
 
+    def test_settings_that_are_not_copied_are_named(self):
+        self.start_servers("--maxmemory-policy", "allkeys-lru")
+        run_all(self.redis, [["SET", "a", 1], ["SELECT", 3], ["SET", "a", 1]])
+        self.assertNotIn("not copied", self.run_import(10, URL, "--dry-run"))
+        run_all(self.redis, [["CONFIG", "SET", "maxmemory", "64mb", "notify-keyspace-events", "Exm"]])
+        for output in self.run_import(10, URL, "--dry-run"), self.run_import(0, URL, "--overwrite"):
+            self.assertIn("`dynakv cache redis/0/` and `dynakv cache redis/3/`", output)
+            self.assertIn("CONFIG SET notify-keyspace-events 'xE'` to DynaKV, which lacks", output)
+
+    def test_settings_are_named_without_config(self):
+        self.start_servers("--maxmemory", "64mb", "--maxmemory-policy", "volatile-lru",
+                           "--rename-command", "CONFIG", "")
+        run_all(self.redis, [["SET", "a", 1], ["SELECT", 3], ["SET", "a", 1]])
+        output = self.run_import(0, URL + "/3", "--overwrite")
+        self.assertIn("run `dynakv cache redis/3/ --only-expiring`\n", output)
+        self.assertIn("does not tell its notify-keyspace-events", output)
+
+    def test_files_of_redis_say_how_to_load_them(self):
+        self.start_servers("--appendonly", "yes")
+        run_all(self.redis, [["SET", "a", 1], ["SAVE"]])
+        folder = pathlib.Path(self.redis.call("CONFIG", "GET", "dir").value[1].value.decode())
+        self.assertIn("as dump.rdb", self.run_import(65, folder / "dump.rdb", "--overwrite"))
+        for path in folder / "appendonlydir", *(folder / "appendonlydir").iterdir():
+            self.assertIn("--appendonly yes", self.run_import(65, path, "--overwrite"))
+
     def test_dry_run_says_that_memory_is_short(self):
         self.start_servers(node_options=["--max-memory", "32M"])
         run_all(self.redis, [["SET", number, b"x" * 2**20] for number in range(40)])
@@ -190,7 +215,7 @@ class Import(real_nodes.NodeTest):
                              ["CONFIG", "SET", "requirepass", PASSWORD]])
         self.assertIn("REDISCLI_AUTH", self.run_import(4, URL, "--dry-run"))
         self.assertIn("does not accept", self.run_import(4, URL, "--dry-run", password=PASSWORD + "x"))
-        self.run_import(10, URL, "--dry-run", password=PASSWORD)
+        self.assertIn("passwords are not copied", self.run_import(10, URL, "--dry-run", password=PASSWORD))
         self.run_import(10, f"redis://:{PASSWORD}@{REDIS}", "--dry-run")
         self.run_import(2, "redis", f"redis://:{PASSWORD}@{REDIS}", "--dry-run")
         self.run_import(7, f"redis://:{PASSWORD}@{REDIS}:1", "--dry-run")

@@ -2,6 +2,7 @@
 #include "clients/cli/redis/redis_importer.h"
 
 #include "clients/cli/output.h"
+#include "clients/cli/redis/redis_settings.h"
 
 namespace dynakv::cli {
 
@@ -32,15 +33,19 @@ void RedisImporter::start()
     startLoop();
 }
 
+RedisSource::Ask RedisImporter::asker()
+{
+    return [this](const auto &commands, qint64 bytesMax) {
+        return m_connection.ask(commands, bytesMax);
+    };
+}
+
 bool RedisImporter::openSource()
 {
     const qint64 valueBytesMax = m_redisOptions.valueBytesMax.value_or(
         status().valueBytesMax.value_or(base::limits::kValueBytesDefault));
     m_source.emplace(
-        [this](const auto &commands, qint64 bytesMax) {
-            return m_connection.ask(commands, bytesMax);
-        },
-        RedisSource::Options{m_url.database, options().prefix, valueBytesMax},
+        asker(), RedisSource::Options{m_url.database, options().prefix, valueBytesMax},
         [this](const QByteArray &key, const QByteArray &why) { leaveBehind(key, why); });
     auto opened = m_connection.open(m_url, m_redisOptions.tlsFiles);
     if (opened)
@@ -58,12 +63,22 @@ bool RedisImporter::openSource()
     return !isOver();
 }
 
+void RedisImporter::findSettings()
+{
+    m_settings = settingsNotCopied(asker(), m_source->databases());
+    if (!m_url.password.isEmpty())
+        m_settings += "its users and passwords are not copied. In a protected cluster, the "
+                      "password is a token from `dynakv token`";
+}
+
 void RedisImporter::readPage(const client::Callback<bulk::Page> &done)
 {
     auto page = m_source->next();
     if (!page)
         return done(bulk::failedPage(withServer(page.error().message)));
     m_keysRead += std::ssize(page->changes);
+    if (page->isLast)
+        findSettings();
     done({*std::move(page)});
 }
 
@@ -144,6 +159,8 @@ void RedisImporter::finishDryRun()
     if (m_leftBehind == 0)
         cli::print("DynaKV supports all these keys.\n");
     cli::print(oneLine(m_commandsText) + ".\n");
+    for (const QByteArray &clause : std::as_const(m_settings))
+        cli::print(oneLine(withServer(clause)) + ".\n");
     end(m_leftBehind > 0 || !fits ? ExitCode::SomeRefused
         : previewed().isEmpty()   ? ExitCode::Done
                                   : ExitCode::Differs,
@@ -154,6 +171,8 @@ void RedisImporter::finish()
 {
     for (const QByteArray &line : leftBehindLines())
         print(line);
+    for (const QByteArray &clause : std::as_const(m_settings))
+        print(withServer(clause));
     const WriteCounts &counts = writer().counts();
     QByteArray summary = QByteArray::number(counts.written) + " written, ";
     for (const auto &[count, what] :

@@ -28,7 +28,9 @@ public:
 
 private:
     [[nodiscard]] QByteArray withServer(const QByteArray &text) const;
+    [[nodiscard]] RedisSource::Ask asker();
     bool openSource();
+    void findSettings();
     void readPage(const client::Callback<bulk::Page> &done);
     void leaveBehind(const QByteArray &key, const QByteArray &why);
     /// Returns a line for each reason why keys cannot be copied.
@@ -51,6 +53,7 @@ private:
     qint64 m_leftBehind = 0; ///< The number of keys that cannot be copied.
     std::map<QByteArray, qint64> m_leftByReason = {};
     QByteArray m_commandsText = {}; ///< The result of compareCommands() in a dry run.
+    QByteArrayList m_settings = {}; ///< Clauses about the settings that are not copied.
 };
 
 } // namespace dynakv::cli

@@ -110,4 +110,13 @@ void RedisReplyReader::endElement()
     m_elementsLeft = 1;
 }
 
+QByteArray infoField(const QByteArray &info, const QByteArray &name)
+{
+    for (const QByteArray &line : info.split('\n')) {
+        if (line.startsWith(name + ':'))
+            return line.sliced(name.size() + 1).trimmed();
+    }
+    return {};
+}
+
 } // namespace dynakv::cli

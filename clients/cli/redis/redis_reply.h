@@ -31,6 +31,9 @@ struct RedisReply
     bool operator==(const RedisReply &) const = default;
 };
 
+/// Returns the value of the line \a name in a reply to INFO. Empty if there is none.
+QByteArray infoField(const QByteArray &info, const QByteArray &name);
+
 /// Reads the replies to one pipeline from bytes that arrive in pieces. It skips a reply that is too
 /// large without storing it, so the following replies can still be read.
 class RedisReplyReader

@@ -26,16 +26,6 @@ qint64 redisTimeMs(const RedisReply &time)
     return qint64{time.text().toUInt()} * 1000 + time.items.value(1).toUInt() / 1000;
 }
 
-/// Returns the value of the line \a name in a reply to INFO. Empty if there is none.
-QByteArray infoField(const QByteArray &info, const QByteArray &name)
-{
-    for (const QByteArray &line : info.split('\n')) {
-        if (line.startsWith(name + ':'))
-            return line.sliced(name.size() + 1).trimmed();
-    }
-    return {};
-}
-
 /// Returns why the keys of the server with this \a info are not current or not complete, or null.
 const char *whyUnfit(const QByteArray &info)
 {
@@ -215,6 +205,8 @@ base::Result<void> RedisSource::findDatabases()
     }
     std::erase_if(m_databases,
                   [this](int database) { return !overlap(prefixOf(database), m_options.prefix); });
+    std::ranges::copy_if(m_databases, std::back_inserter(m_imported),
+                         [](int database) { return database < kRedisDatabases; });
     return {};
 }
 

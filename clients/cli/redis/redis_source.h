@@ -47,6 +47,8 @@ public:
 
     /// Returns whether \a key of the cluster belongs to a database that is imported.
     [[nodiscard]] bool covers(const QByteArray &key) const;
+    /// Returns the databases that are imported, as open() has found them.
+    [[nodiscard]] const std::vector<int> &databases() const { return m_imported; }
     /// Returns the time that is added to each expiry, because the clock of Redis is wrong by it.
     [[nodiscard]] qint64 clockShiftMs() const { return m_clockShiftMs; }
 
@@ -90,6 +92,7 @@ private:
     const Ask m_ask;
     const Options m_options;
     const Leave m_leave;
+    std::vector<int> m_imported;
     std::deque<int> m_databases;        ///< The databases whose scan has not begun.
     int m_database = 0;                 ///< The selected database.
     std::optional<QByteArray> m_cursor; ///< Nothing between two databases.

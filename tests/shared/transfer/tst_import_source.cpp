@@ -6,6 +6,8 @@
 #include <QStringEncoder>
 #include <QTest>
 
+#include <map>
+
 using namespace dynakv;
 using transfer::ExportRecord;
 using transfer::ImportFormat;
@@ -55,6 +57,7 @@ private Q_SLOTS:
     void recordsAreFound();
     void errorsNameTheLine_data();
     void errorsNameTheLine();
+    void snapshotsOfOtherProgramsAreNamed();
     void cutFileIsNeverComplete();
     void formatsAreNamedNotGuessed();
     void utf16IsRead();
@@ -186,6 +189,25 @@ void TestImportSource::errorsNameTheLine()
     QFETCH(const QByteArray, error);
     const QByteArray found = readAll(text);
     QVERIFY2(found.startsWith(error), found.constData());
+}
+
+void TestImportSource::snapshotsOfOtherProgramsAreNamed()
+{
+    const std::map<QByteArray, QByteArray> commands{
+        {"REDIS0010\372\010aof-base\300" + QByteArray(1, '\0'), "dump.rdb"},
+        {"VALKEY080\372", "dump.rdb"},
+        {"REDIS0009\372\014aof-preamble\300\001", "--appendonly yes"},
+        {"*2\r\n$6\r\nSELECT\r\n", "--appendonly yes"},
+        {"#TS:1700000000\r\n*2\r\n$6\r\nSELECT\r\n", "--appendonly yes"},
+        {"file appendonly.aof.1.base.rdb seq 1 type b\n", "--appendonly yes"},
+        {QByteArray::fromHex("00000000000000000400000000000000edda0ced02"), "etcdutl snapshot"},
+        {"meta.json" + QByteArray(503, '\0'), "consul snapshot restore"}};
+    for (const auto &[start, command] : commands) {
+        for (const QByteArray &error :
+             {readAll(start), readAll(test::gzipped(start)), readAll(start, ImportFormat::Export)})
+            QVERIFY2(error.contains(command), error.constData());
+    }
+    QVERIFY(readAll("REDIS_URL=a").contains("`dynakv apply`"));
 }
 
 void TestImportSource::cutFileIsNeverComplete()
