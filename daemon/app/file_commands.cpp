@@ -266,8 +266,8 @@ void writeSettings(base::api::JsonWriter &json, const transfer::ExportHeader &he
     for (const auto &[prefix, keep] : header.history)
         json.beginObject().bytes("prefix", prefix).integer("keep", keep).endObject();
     json.endArray().beginArray("caches");
-    for (const QByteArray &prefix : header.caches)
-        json.beginObject().bytes("prefix", prefix).endObject();
+    for (const base::api::Cache &cache : header.caches)
+        writeCache(json, cache);
     json.endArray().beginArray("revoked_tokens");
     for (const auto &[id, untilSeconds] : header.revokedTokens)
         json.beginObject().text("id", id).integer("until_seconds", untilSeconds).endObject();

@@ -364,6 +364,7 @@ void describe(Of<core::CacheRule> auto &rule, auto &&visit)
     visit(1, Bytes{rule.prefix, core::kRulePrefixBytesMax});
     visit(2, rule.isOn);
     visit(3, rule.clock);
+    asAdded(visit)(4, rule.isOnlyExpiring);
 }
 
 /// A layout is a message, and a part of the stored state. Its keys follow \a lastKey, except for

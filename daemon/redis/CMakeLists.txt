@@ -19,6 +19,7 @@ dynakv_library(dynakv_redis
         context.h
         counter_commands.cpp
         database_commands.h database_commands.cpp
+        eviction_policy.h
         expiry.h expiry_commands.cpp
         glob.h glob.cpp
         handlers.h

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/eviction_policy.h"
 #include "daemon/redis/glob.h"
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/notify_setting.h"
@@ -24,7 +25,7 @@ void writeSettings(const Args &args, const QByteArray &notifyFlags, Session &ses
     std::vector<std::pair<QByteArray, QByteArray>> settings{
         {"appendonly", "yes"},
         {"databases", QByteArray::number(kDatabases)},
-        {"maxmemory-policy", "noeviction"},
+        {"maxmemory-policy", evictionPolicyOf(session.store.view().caches, session.state.prefix)},
         {kNotifySetting, notifyFlags},
         {"proto-max-bulk-len", QByteArray::number(session.context.valueBytesMax)},
         {"save", ""},

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/eviction_policy.h"
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/session.h"
 #include "daemon/table/database_counts.h"
@@ -41,7 +42,8 @@ QByteArray memorySection(const Session &session)
 {
     return infoField("used_memory", session.context.table.memoryBytes()) +
            infoField("maxmemory", session.context.memoryBytesMax) +
-           infoField("maxmemory_policy", "noeviction");
+           infoField("maxmemory_policy",
+                     evictionPolicyOf(session.store.view().caches, session.state.prefix));
 }
 
 /// Some clients wait until `loading` is 0.

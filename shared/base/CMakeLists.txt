@@ -33,6 +33,7 @@ dynakv_library(dynakv_base
         api/key_page.h api/key_page.cpp
         api/key_usage.h api/key_usage.cpp
         api/load_report.h api/load_report.cpp
+        api/cache.h
         api/memory_use.h
         api/problem.h api/problem.cpp
         start_thread.h

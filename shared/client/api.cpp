@@ -250,10 +250,11 @@ Request copiesRequest(qint64 copies)
     return operation("copies?count=" + QByteArray::number(copies));
 }
 
-Request cacheRequest(const QByteArray &prefix, bool isOn)
+Request cacheRequest(const base::api::Cache &cache, bool isOn)
 {
     return {.method = isOn ? Method::Post : Method::Delete,
-            .target = "/v1/admin/cache?prefix=" + prefix.toPercentEncoding()};
+            .target = "/v1/admin/cache?prefix=" + cache.prefix.toPercentEncoding() +
+                      (cache.isOnlyExpiring ? "&only_expiring=true" : "")};
 }
 
 Request compactRequest()

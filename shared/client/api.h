@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/cache.h"
 #include "shared/base/api/key_usage.h"
 #include "shared/base/result.h"
 #include "shared/client/request.h"
@@ -127,8 +128,8 @@ Request readinessRequest(Readiness readiness);
 /// Sets on how many nodes the cluster keeps each key.
 Request copiesRequest(qint64 copies);
 
-/// Declares \a prefix a cache, or ends that. ClusterStatus lists the caches.
-Request cacheRequest(const QByteArray &prefix, bool isOn);
+/// Declares \a cache, or ends it. ClusterStatus lists the caches.
+Request cacheRequest(const base::api::Cache &cache, bool isOn);
 
 /// Rewrites the data file of one node in a job, so send the request with runToEnd().
 Request compactRequest();

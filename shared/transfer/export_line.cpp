@@ -68,9 +68,11 @@ void readCaches(MemberReader &reader, ExportHeader &header)
         return reader.fail("its member 'caches' is not an object");
     for (const JsonMember &cache : *caches) {
         const auto prefix = base::api::percentDecoded(cache.name);
-        if (!prefix || prefix->isEmpty() || cache.text != QByteArrayView("true"))
-            return reader.fail("its member 'caches' needs `true` for each prefix");
-        header.caches.push_back(*prefix);
+        const bool isOnlyExpiring = cache.text == QByteArrayView(R"("expiring")");
+        if (!prefix || prefix->isEmpty() ||
+            (!isOnlyExpiring && cache.text != QByteArrayView("true")))
+            return reader.fail("its member 'caches' needs `true` or \"expiring\" for each prefix");
+        header.caches.push_back({*prefix, isOnlyExpiring});
     }
 }
 
@@ -298,8 +300,12 @@ QByteArray textOf(const ExportHeader &header)
     }
     if (!header.caches.empty()) {
         json.beginObject("caches");
-        for (const QByteArray &prefix : header.caches)
-            json.flag(prefix.toPercentEncoding("/:"), true);
+        for (const auto &[prefix, isOnlyExpiring] : header.caches) {
+            if (isOnlyExpiring)
+                json.text(prefix.toPercentEncoding("/:"), "expiring");
+            else
+                json.flag(prefix.toPercentEncoding("/:"), true);
+        }
         json.endObject();
     }
     return json.endObject().endLine().take();
@@ -351,9 +357,10 @@ std::vector<SettingText> describeSettings(const ExportHeader &header)
             {"history",
              keys + " keep " + (keep == 0 ? "no versions" : countText(keep, "version"))});
     }
-    for (const QByteArray &prefix : header.caches)
+    for (const auto &[prefix, isOnlyExpiring] : header.caches)
         settings.push_back({"cache", "keys that begin with " + prefix.toPercentEncoding("/:") +
-                                         " may be evicted"});
+                                         " may be evicted" +
+                                         (isOnlyExpiring ? " if they have an expiry" : "")});
     for (const auto &[id, untilSeconds] : header.revokedTokens)
         settings.push_back(
             {"revoked", "token " + id.toPercentEncoding() + ", which expires at " +

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/cache.h"
 #include "shared/base/limits.h"
 #include "shared/base/result.h"
 
@@ -29,7 +30,7 @@ struct ExportHeader
     /// Only in a backup: the id of each revoked token, and when the token expires in Unix seconds.
     std::map<QByteArray, qint64> revokedTokens = {};
     std::map<QByteArray, qint64> history = {}; ///< Only in a backup: versions to keep, by prefix.
-    std::vector<QByteArray> caches = {};       ///< Only in a backup: the prefixes that are caches.
+    std::vector<base::api::Cache> caches = {}; ///< Only in a backup.
     bool operator==(const ExportHeader &) const = default;
 };
 

@@ -112,12 +112,15 @@ QByteArray overview(const ClusterStatus &status)
     }
     if (const auto &placement = status.placement; status.isSpread())
         data = "about " + countText(placement.keys, "key") + ", " + sizeText(placement.bytes);
+    QByteArrayList caches;
+    for (const base::api::Cache &cache : status.caches)
+        caches += cacheText(cache);
     const std::vector<MemberProblem> problems = problemsOf(status);
     QByteArray text = "cluster  " +
                       (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
                       "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
                       " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
-                      lineOf("memory", memory) + lineOf("caches", safe(status.caches.join(", "))) +
+                      lineOf("memory", memory) + lineOf("caches", caches.join(", ")) +
                       lineOf("capacity", capacityText(status)) + layoutLines(status) +
                       lineOf("moves", movesText(status)) + lineOf("level", levelText(status)) +
                       lineOf("redis", refusalsText(status)) + "health   " +
@@ -125,6 +128,11 @@ QByteArray overview(const ClusterStatus &status)
     for (const MemberProblem &problem : problems)
         text += "  - " + safe(problem.detail) + '\n';
     return text;
+}
+
+QByteArray cacheText(const base::api::Cache &cache)
+{
+    return safe(cache.prefix) + (cache.isOnlyExpiring ? " (only expiring keys)" : "");
 }
 
 } // namespace dynakv::cli

@@ -10,5 +10,7 @@ QByteArray memberTable(const base::api::ClusterStatus &status);
 
 /// Returns the overview that `dynakv status` prints.
 QByteArray overview(const base::api::ClusterStatus &status);
+/// Returns the prefix of \a cache, with a remark if it evicts only keys with an expiry.
+QByteArray cacheText(const base::api::Cache &cache);
 
 } // namespace dynakv::cli

@@ -67,8 +67,8 @@ bool Restorer::restoreSettings()
         if (!succeeded(session().ask(client::revokeRequest(id, untilSeconds))))
             return false;
     }
-    for (const QByteArray &prefix : header.caches) {
-        if (!succeeded(session().ask(client::cacheRequest(prefix, true))))
+    for (const base::api::Cache &cache : header.caches) {
+        if (!succeeded(session().ask(client::cacheRequest(cache, true))))
             return false;
     }
     m_historyRules = header.history;

@@ -5,14 +5,14 @@
 
 namespace dynakv::core {
 
-QByteArrayList cachePrefixesOf(const CacheRules &rules)
+std::vector<Cache> cachesOf(const CacheRules &rules)
 {
-    QByteArrayList prefixes;
+    std::vector<Cache> caches;
     for (const CacheRule &rule : rules) {
         if (rule.isOn)
-            prefixes += rule.prefix;
+            caches.push_back({rule.prefix, rule.isOnlyExpiring});
     }
-    return prefixes;
+    return caches;
 }
 
 bool hasHistoryWithin(const HistoryRules &rules, QByteArrayView prefix)

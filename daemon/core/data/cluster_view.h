@@ -226,7 +226,7 @@ struct ClusterView
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id.
     HistoryRules history = {};
-    QByteArrayList caches = {}; ///< Their prefixes, sorted.
+    std::vector<Cache> caches = {}; ///< Sorted by prefix.
     ClusterCounts counts = {};
     PlacementView placement = {};
     ReadLease lease = {};

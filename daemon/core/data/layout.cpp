@@ -38,10 +38,10 @@ bool Layout::merge(const Layout &other)
     return mergeRules(history, other.history) || hasGroups || hasCopies || hasCaches;
 }
 
-bool Layout::isCached(QByteArrayView key) const
+bool Layout::isCached(QByteArrayView key, bool expires) const
 {
-    const auto covers = [key](const CacheRule &rule) {
-        return rule.isOn && key.startsWith(rule.prefix);
+    const auto covers = [key, expires](const CacheRule &rule) {
+        return rule.isOn && (expires || !rule.isOnlyExpiring) && key.startsWith(rule.prefix);
     };
     return std::ranges::any_of(caches, covers) && !isHidden(key) && keepOf(history, key) == 0;
 }

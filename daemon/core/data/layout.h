@@ -69,8 +69,8 @@ struct Layout
     CacheRules caches = {};
 
     /// Whether \a key may be evicted. If two operators have declared a cache and a history at the
-    /// same time, the history wins.
-    [[nodiscard]] bool isCached(QByteArrayView key) const;
+    /// same time, the history wins. \a expires: whether its value has an expiry.
+    [[nodiscard]] bool isCached(QByteArrayView key, bool expires) const;
     /// The greater one wins.
     [[nodiscard]] auto number() const { return std::tuple(step, revision, writer); }
     /// Takes the parts of \a other that are newer. Returns whether there were any.

@@ -255,7 +255,7 @@ OperatorOutcome Mover::setHistory(HistoryRule rule, const Turn &turn)
     rule.sinceMs = historySinceMs(rules, rule.prefix).value_or(turn.wallMs());
     HistoryRules next = rules;
     mergeRules(next, {rule});
-    for (const QByteArray &cache : cachePrefixesOf(m_node.placement.layout().caches)) {
+    for (const auto &[cache, isOnlyExpiring] : cachesOf(m_node.placement.layout().caches)) {
         if (rule.keep > 0 && overlaps(cache, rule.prefix) && hasHistoryWithin(next, cache))
             return {OperatorOutcome::Status::Conflict,
                     cache.toPercentEncoding("/:") +
@@ -273,14 +273,15 @@ OperatorOutcome Mover::setCache(CacheRule rule, const Turn &turn)
     };
     if (const QByteArray obstacle = obstacleToSetting(); !obstacle.isEmpty())
         return conflict(obstacle);
-    if (const QByteArray why = whyBelow(m_node, kCacheLevel); !why.isEmpty())
-        return conflict("the cluster cannot have a cache yet: " + why);
+    const FeatureLevel level = rule.isOnlyExpiring ? kExpiringCacheLevel : kCacheLevel;
+    if (const QByteArray why = whyBelow(m_node, level); !why.isEmpty())
+        return conflict("the cluster cannot have this cache yet: " + why);
     // The others would go on evicting keys that the operator believes to be safe.
     if (m_requests.voters().reachableMembers(turn.now.monoMs) <
         majorityOf(m_node.members.replicaCount()))
         return conflict("this node reaches no majority; ask another member");
     const Layout &layout = m_node.placement.layout();
-    for (const QByteArray &other : cachePrefixesOf(layout.caches)) {
+    for (const auto &[other, isOnlyExpiring] : cachesOf(layout.caches)) {
         if (other != rule.prefix && overlaps(other, rule.prefix))
             return conflict("this prefix overlaps with the cache " + other.toPercentEncoding("/:") +
                             "; end that one first with `dynakv cache --off`");
@@ -328,7 +329,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     const Placement &placement = m_node.placement;
     PlacementView &shown = view.placement;
     view.history = placement.layout().history;
-    view.caches = cachePrefixesOf(placement.layout().caches);
+    view.caches = cachesOf(placement.layout().caches);
     shown.copies = placement.copies();
     shown.step = placement.layout().step;
     shown.groups = placement.layout().groups;

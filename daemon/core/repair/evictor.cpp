@@ -110,15 +110,17 @@ void Evictor::consider(const RecordView &record)
 {
     std::vector<Candidate> &oldest = m_sample.oldest;
     const bool isFull = oldest.size() == kGroupWritesMax;
+    const bool expires = record.expiresAtMs != 0;
+    if (!m_node.placement.layout().isCached(record.key, expires))
+        return;
     ++m_sample.keys;
-    if ((isFull && oldest.front().version < record.version) ||
-        !m_node.placement.layout().isCached(record.key))
+    if (isFull && oldest.front().version < record.version)
         return;
     if (isFull) {
         std::ranges::pop_heap(oldest, {}, &Candidate::version);
         oldest.pop_back();
     }
-    oldest.push_back({record.version, record.key.toByteArray(), record.value.size()});
+    oldest.push_back({record.version, record.key.toByteArray(), record.value.size(), expires});
     std::ranges::push_heap(oldest, {}, &Candidate::version);
 }
 
@@ -131,7 +133,7 @@ void Evictor::evict(std::vector<Candidate> candidates, const Shortage &needed, c
         // The key, its rule and the lease can have changed since the walk has passed it.
         if (bytes >= needed.bytes ||
             m_requests.acceptor().stateOf(each.key, 0).version != each.version ||
-            !m_node.placement.layout().isCached(each.key) ||
+            !m_node.placement.layout().isCached(each.key, each.expires) ||
             !needed.partitions[slotOf(each.key).partition])
             continue;
         bytes += each.bytes;

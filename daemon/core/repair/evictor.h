@@ -44,6 +44,7 @@ private:
         Version version = {};
         QByteArray key = {};
         qint64 bytes = 0;
+        bool expires = false;
     };
     struct Sample
     {

@@ -341,7 +341,7 @@ void addMembers(MetricsText &text, const core::ClusterView &view)
                  "would have come back.",
                  view.counts.refusedRecords);
     text.gauge("cache_prefixes", "Prefixes that are declared as caches.",
-               qint64{view.caches.size()});
+               static_cast<qint64>(view.caches.size()));
     text.counter("cache_evicted_keys_total", "Keys of caches that this node deleted to make space.",
                  view.counts.evictedKeys);
     perMember(text, view, "replication_lag_seconds",

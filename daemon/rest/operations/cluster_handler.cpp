@@ -161,7 +161,11 @@ HandlerResult setCache(const Query &query, bool isOn)
             400, "bad_parameter",
             "This prefix also has the scripts and the settings of Redis clients. "
             "Name one database, such as redis/1/.");
-    return operate({.kind = OperatorRequest::Kind::Cache, .cache = {prefix, isOn}},
+    const auto isOnlyExpiring = query.flag("only_expiring");
+    if (!isOnlyExpiring)
+        return problemResponse(400, "bad_parameter", isOnlyExpiring.error().message);
+    const core::CacheRule rule{.prefix = prefix, .isOn = isOn, .isOnlyExpiring = *isOnlyExpiring};
+    return operate({.kind = OperatorRequest::Kind::Cache, .cache = rule},
                    [prefix, isOn](JsonWriter &json, const OperatorOutcome &) {
                        json.bytes("prefix", prefix).flag("cache", isOn);
                    });
@@ -208,9 +212,9 @@ HandlerResult getCluster(const HttpRequest &request, const Query &query, const A
     base::api::ClusterStatus status = statusOf(*view, context);
     if (*wantsGroups)
         status.groups = groupsOf(view->placement.groups);
-    for (const QByteArray &prefix : view->caches) {
-        if (request.rights->canMonitor || request.rights->mayRead(prefix))
-            status.caches += prefix;
+    for (const core::Cache &cache : view->caches) {
+        if (request.rights->canMonitor || request.rights->mayRead(cache.prefix))
+            status.caches += cache;
     }
     return jsonResponse(toJson(status));
 }

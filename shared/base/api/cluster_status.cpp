@@ -286,8 +286,8 @@ QByteArray toJson(const ClusterStatus &status)
         writeGroups(json, *status.groups);
     if (!status.caches.isEmpty()) {
         json.beginArray("caches");
-        for (const QByteArray &prefix : status.caches)
-            json.beginObject().bytes("prefix", prefix).endObject();
+        for (const Cache &cache : status.caches)
+            writeCache(json, cache);
         json.endArray();
     }
     if (status.purgedUpToMs)
@@ -324,7 +324,8 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
         const auto prefix = takeBytes(cache.toObject(), QLatin1String("prefix"));
         if (!prefix)
             return prefix.error();
-        status.caches += *prefix;
+        status.caches +=
+            Cache{*prefix, cache.toObject().value(QLatin1String("only_expiring")).toBool()};
     }
     if (members.size() > limits::kMembersMax)
         return {ErrorCode::Invalid, "cluster status: too many members"};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/cache.h"
 #include "shared/base/api/memory_use.h"
 #include "shared/base/api/redis_refusal.h"
 #include "shared/base/result.h"
@@ -128,7 +129,7 @@ struct ClusterStatus
     std::optional<QList<GroupStatus>> groups = {};
     qint64 featureLevel = 1; ///< The level of the cluster. A node of level 1 may not tell it.
     /// The prefixes that are caches, if the client may read them or monitor the cluster.
-    QByteArrayList caches = {};
+    QList<Cache> caches = {};
     std::optional<qint64> valueBytesMax = {}; ///< The limit of the answering node. 0.1.0 omits it.
 
     /// Returns the entry of the answering node. It is empty if the response has none.

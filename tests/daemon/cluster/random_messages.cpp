@@ -173,7 +173,7 @@ core::Layout RandomMessages::layout()
         result.history = {
             {bytes(0, 255), m_random.bounded(101), number(), static_cast<qint64>(number() >> 1)}};
     if (coin())
-        result.caches = {{bytes(1, 255), coin(), number()}};
+        result.caches = {{bytes(1, 255), coin(), number(), coin()}};
     result.groups.resize(coin() ? core::kPartitionCount : 0);
     for (core::Group &group : result.groups) {
         for (core::NodeId id = 1; id <= 4; ++id) {

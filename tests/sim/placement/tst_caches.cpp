@@ -40,6 +40,11 @@ public:
         return operate(node, {.kind = OperatorRequest::Kind::Cache, .cache = {prefix, isOn}})
             .status;
     }
+    OperatorStatus setExpiringCache(const QByteArray &prefix)
+    {
+        const CacheRule rule{.prefix = prefix, .isOn = true, .isOnlyExpiring = true};
+        return operate(1, {.kind = OperatorRequest::Kind::Cache, .cache = rule}).status;
+    }
     OperatorStatus setHistory(const QByteArray &prefix, int keep, int node = 0)
     {
         return operate(node, {.kind = OperatorRequest::Kind::History, .history = {prefix, keep}})
@@ -258,11 +263,11 @@ private Q_SLOTS:
         cluster.crashAll();
         cluster.setStore(0, std::make_unique<RealStore>());
         cluster.start(0);
-        QCOMPARE(cluster.view(0).caches, QByteArrayList{"page/"});
+        QCOMPARE(cluster.view(0).caches, std::vector{Cache{"page/"}});
         cluster.addNode({0});
         cluster.startAll();
         QVERIFY(converges(cluster));
-        QCOMPARE(cluster.view(2).caches, QByteArrayList{"page/"});
+        QCOMPARE(cluster.view(2).caches, std::vector{Cache{"page/"}});
     }
 
     void cachesOverlapNeitherWithHistoryNorWithEachOther()
@@ -279,7 +284,7 @@ private Q_SLOTS:
             QCOMPARE(cluster.setCache(prefix), OperatorStatus::Conflict);
         QCOMPARE(cluster.setHistory("page/", 0), OperatorStatus::Done);
         QCOMPARE(cluster.setHistory("", 1), OperatorStatus::Done);
-        QCOMPARE(cluster.view(0).caches, QByteArrayList{"page/"});
+        QCOMPARE(cluster.view(0).caches, std::vector{Cache{"page/"}});
     }
 
     void historyWinsIfBothAreDeclaredTogether()
@@ -302,6 +307,38 @@ private Q_SLOTS:
         QVERIFY(cluster.begin({}));
         QCOMPARE(cluster.setCache("page/", true, 1), OperatorStatus::Conflict);
         QVERIFY(cluster.operationOutcome()->detail.contains("feature level 2; upgrade"));
+    }
+
+    void cacheOfExpiringKeysNeedsLevel3()
+    {
+        CacheCluster cluster(13);
+        cluster.setKnownLevel(cluster.addNode({}), kCacheLevel);
+        cluster.addNode({0});
+        QVERIFY(cluster.begin({}));
+        QCOMPARE(cluster.setExpiringCache("page/"), OperatorStatus::Conflict);
+        QVERIFY(cluster.operationOutcome()->detail.contains("feature level 3; upgrade"));
+    }
+
+    /// The keys without an expiry are the oldest, and take more than the share of a cache.
+    void cacheOfExpiringKeysKeepsTheOthers()
+    {
+        CacheCluster cluster(14);
+        QVERIFY(cluster.begin(equalLimits(3)));
+        QCOMPARE(cluster.setExpiringCache("page/"), OperatorStatus::Done);
+        const auto write = [&](int number, std::optional<qint64> ttlMs) {
+            return statusOf(cluster, cluster.write(number % 3, {.key = "page/" + keyOf(number),
+                                                                .value = QByteArray(2000, 'p'),
+                                                                .ttlMs = ttlMs,
+                                                                .concern = kAll}));
+        };
+        for (int i = 0; i < 300; ++i)
+            QCOMPARE(write(i, i < 20 ? std::nullopt : std::optional(3'600'000)), WriteStatus::Done);
+        QVERIFY(!cluster.records(0).hasValue("page/k20"));
+        for (int i = 300; i < 366; ++i)
+            QCOMPARE(write(i, {}), WriteStatus::Done);
+        QCOMPARE(write(366, 3'600'000), WriteStatus::NoSpace);
+        for (int i = 0; i < 366; ++i)
+            QCOMPARE(cluster.records(1).hasValue("page/" + keyOf(i)), i < 20 || i >= 300);
     }
 
     void fullNodeTakesOnlySmallerValues()

@@ -21,7 +21,7 @@ std::size_t dropCacheValues(std::vector<Record> &records, const NodeContext &nod
         return 0;
     qint64 spaceBytes = limitBytes / 1000 * (kPermilleMax - node.ownMemory.usedPermille());
     return std::erase_if(records, [&](const Record &record) {
-        if (!node.placement.layout().isCached(record.key))
+        if (!node.placement.layout().isCached(record.key, record.expiresAtMs != 0))
             return false;
         const qint64 growth = record.value.size() - node.records.valueBytesOf(record.key);
         if (growth > 0 && spaceBytes < 0)
@@ -221,7 +221,7 @@ void Acceptor::beginStoring(const Record &record)
     InFlight &flight = m_inFlight[record.key];
     // A member that returns gets many values of a cache together with the evictions for them.
     const bool isEviction = flight.count == 0 && record.kind == RecordKind::Tombstone &&
-                            m_node.placement.layout().isCached(record.key);
+                            m_node.placement.layout().isCached(record.key, true);
     const qint64 growth = isEviction
                               ? OwnMemory::bytesOf(record) - m_node.records.valueBytesOf(record.key)
                               : std::max(flight.growthBytes, m_ownMemory.growthOf(record));

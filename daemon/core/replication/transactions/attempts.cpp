@@ -173,7 +173,8 @@ std::optional<WriteOutcome> Transactions::refusalOfChanges(const Open &open, con
         const WriteRequest write{.key = key,
                                  .value = change.value,
                                  .contentType = change.contentType,
-                                 .concern = open.what.concern};
+                                 .concern = open.what.concern,
+                                 .expiresAtMs = change.expiresAtMs};
         if (auto refused = m_gate.refusalForSpace(write, true, false, turn))
             return refused;
     }

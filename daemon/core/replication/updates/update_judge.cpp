@@ -296,6 +296,8 @@ std::optional<WriteOutcome> UpdateJudge::refusalToStore(WriteRequest write, cons
     write.kind = next.kind;
     write.value = next.value;
     write.contentType = next.contentType;
+    write.ttlMs.reset();
+    write.expiresAtMs = next.expiresAtMs;
     if (auto refused = m_refusal(write, keepsValue, turn); refused || !keepsValue)
         return refused;
     // A value that stays needs memory if this node has missed it.

@@ -98,7 +98,7 @@ std::optional<QByteArray> ClusterMemory::refusalOfGrowth(const WriteRequest &wri
                                                          qint64 unfinishedBytes) const
 {
     const quint8 group = m_node.placement.groupOf(write.key);
-    if (m_node.placement.layout().isCached(write.key) &&
+    if (m_node.placement.layout().isCached(write.key, write.ttlMs || write.expiresAtMs != 0) &&
         !hasSpaceForCache(group, bytesOf(write), unfinishedBytes))
         return "the memory has no space for this cache now, because the rest is kept for other "
                "keys. This node has " +

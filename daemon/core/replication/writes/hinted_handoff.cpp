@@ -41,7 +41,7 @@ void HintedHandoff::hint(Member &member, const QByteArray &key, quint64 number)
     }
     // In the order of keys, the new values of a cache could come before all its evictions, and fill
     // the member. Anti-entropy brings both together, one partition at a time.
-    if (m_node.placement.layout().isCached(key)) {
+    if (m_node.placement.layout().isCached(key, true)) {
         member.dropped = std::max(member.dropped, number);
         return;
     }
