@@ -391,7 +391,6 @@ void DaemonApp::addRedisCommands(rest::RestServerConfig &config)
 {
     m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
     m_redis->valueBytesMax = m_options.valueBytesMax;
-    m_redis->purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
     m_redis->allowsMultiKeyTransactions = m_options.allowsMultiKeyTransactions;

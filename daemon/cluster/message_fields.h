@@ -154,6 +154,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     added(46, m.repair.wasRetired);
     added(47, Text{m.api.doubtfulFile, kReasonTextMax});
     added(48, List{m.api.redisRefusals, base::api::kRedisRefusalKindsMax});
+    added(49, m.repair.wantsEarlyPurge);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

@@ -98,6 +98,7 @@ dynakv_library(dynakv_core
         repair/purge_watermark.h repair/purge_watermark.cpp
         repair/purger.h repair/purger.cpp
         repair/retiring.h repair/retiring.cpp
+        repair/early_purge.h repair/early_purge.cpp
         repair/sickness.h repair/sickness.cpp
         repair/sync_responder.h repair/sync_responder.cpp
         repair/sync_session.h repair/sync_session.cpp

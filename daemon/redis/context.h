@@ -30,7 +30,6 @@ struct Context
     core::Coordinator &coordinator;
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
-    qint64 purgeDelayMs = 300'000; ///< The record of a deleted key stays for at least this time.
     bool allowsMultiKeyTransactions = false; ///< A MULTI beyond the limits goes key by key.
     bool runsScripts = true; ///< False without the port: the operator has not asked for Lua.
     QByteArray programVersion = {};

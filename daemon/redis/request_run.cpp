@@ -134,8 +134,7 @@ void RequestRun::checkCondition()
         const auto tag = found.record ? std::optional(tagOf(*found.record)) : std::nullopt;
         if (!m_request.ifMatch->contains(tag))
             return finish({.hasFailedCondition = true, .tag = tag});
-        m_session.state.watches[key] =
-            Session::Watch::of(found, m_session.context.coordinator.monoMs());
+        m_session.state.watches[key] = Session::Watch::of(found);
         m_step = Step::Queue;
         proceed();
     });

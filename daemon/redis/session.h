@@ -59,13 +59,11 @@ public:
         QByteArray state = kUnread; ///< See KeyContext::stateOf().
         QByteArray version = {};    ///< The state as members of the first release know it.
         quint64 tagClock = 0;       ///< A missing key has changed if its record has a later clock.
-        qint64 sinceMs = 0;         ///< When the key was read, by the monotonic clock.
 
-        static Watch of(const Store::Found &found, qint64 sinceMs)
+        static Watch of(const Store::Found &found)
         {
             const QByteArray state = KeyContext::stateOf(found.live());
-            return {state, found.record ? found.record->version.toString() : state, found.tagClock,
-                    sinceMs};
+            return {state, found.record ? found.record->version.toString() : state, found.tagClock};
         }
     };
     /// What RESET sets back.

@@ -196,8 +196,11 @@ void Store::readFromMembers(core::ReadRequest request, Then<Found> then)
 void Store::found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
                   const Then<Found> &then) const
 {
-    Found result{
-        {}, wallMs, record ? tagOf(*record).clock : 0, record && record->isExpired(wallMs)};
+    const quint64 purgeLimit = m_line->context.coordinator.clusterView()->purgeLimit;
+    Found result{{},
+                 wallMs,
+                 std::max(record ? tagOf(*record).clock : 0, purgeLimit),
+                 record && record->isExpired(wallMs)};
     if (record && record->isLive(wallMs))
         result.record = std::move(record);
     onRead(key, result.live());

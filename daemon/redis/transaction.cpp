@@ -12,7 +12,7 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
     const bool isWatchedSame = std::ranges::all_of(watched, [&input](const auto &each) {
         const auto &record = input.records.at(each.first);
         return KeyContext::isIn(each.second, input.live(each.first),
-                                record ? tagOf(*record).clock : 0);
+                                std::max(record ? tagOf(*record).clock : 0, input.purgeLimit));
     });
     KeyContext keyContext(input, prefix, faultOf, program.valueBytesMax);
     keyContext.reserveIn(memory);

@@ -110,8 +110,8 @@ void readWatched(Session &session, bool replacesExpired = true)
         session.reply().ok();
         return session.resume();
     }
-    const qint64 sinceMs = session.context.coordinator.monoMs();
-    session.store.read(next->first, [&session, next, sinceMs,
+    const quint64 pastClock = session.context.coordinator.clusterView()->pastClock;
+    session.store.read(next->first, [&session, next, pastClock,
                                      replacesExpired](const Store::Found &found, auto &error) {
         if (found.hasExpired && replacesExpired) {
             // Any update replaces the value with a tombstone. Later, that would look like a change.
@@ -124,9 +124,9 @@ void readWatched(Session &session, bool replacesExpired = true)
             session.reply().error(error);
             return session.resume();
         }
-        next->second = Session::Watch::of(found, sinceMs);
+        next->second = Session::Watch::of(found);
         // The home may still have a record that is purged here. No new one is as old.
-        next->second.tagClock = std::max(found.tagClock, session.store.view().heldUpTo);
+        next->second.tagClock = std::max(found.tagClock, pastClock);
         readWatched(session);
     });
 }
@@ -138,9 +138,6 @@ QByteArray requiredState(const Session::Watch &watched, const Session &session)
         return watched.version.isEmpty() ? watched.state : watched.version;
     if (watched.state != KeyContext::stateOf(nullptr))
         return watched.state;
-    // After this time, a key that was created and deleted can be purged without a trace.
-    if (session.context.coordinator.monoMs() - watched.sinceMs >= session.context.purgeDelayMs)
-        return Session::Watch::kChanged;
     return KeyContext::missingSince(watched.tagClock);
 }
 

@@ -451,6 +451,11 @@ qint64 Table::wastedBytes() const
     return sum;
 }
 
+qint64 Table::tombstoneBytes() const
+{
+    return m_impl->tombstoneBytes;
+}
+
 core::MemoryUse Table::memoryUse() const
 {
     const qint64 history = m_impl->entryBytes;

@@ -85,6 +85,7 @@ public:
     [[nodiscard]] qint64 byteCount() const override;
     [[nodiscard]] qint64 memoryBytes() const override;
     [[nodiscard]] qint64 wastedBytes() const override;
+    [[nodiscard]] qint64 tombstoneBytes() const override;
     [[nodiscard]] core::MemoryUse memoryUse() const override;
 
     /// Passes the value of \a key to \a read, or null if it has none at \a wallMs. Its bytes are

@@ -21,6 +21,7 @@ dynakv_tests(sim_tests
         placement/tst_partitions placement/tst_capacity placement/tst_caches
         repair/tst_missed_writes repair/tst_purge repair/tst_purge_faults repair/tst_repair repair/tst_retiring
         repair/tst_retiring_faults repair/tst_returns repair/tst_sick_members repair/tst_truncated_files
+        repair/tst_early_purge
         requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history
         requests/tst_homes requests/tst_later_writes requests/tst_leases requests/tst_linearizable
         requests/tst_plain_reads requests/tst_quorum_reads requests/tst_renewed_keys requests/tst_stand_ins

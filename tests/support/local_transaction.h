@@ -10,7 +10,7 @@ namespace dynakv::testing {
 /// Runs \a request on \a table in one step, in place of a cluster. Its changes get the \a clock.
 inline core::TransactionOutcome transactOn(table::Table &table,
                                            const core::TransactionRequest &request, quint64 clock,
-                                           qint64 wallMs)
+                                           qint64 wallMs, quint64 purgeLimit = 0)
 {
     using Kind = core::Change::Kind;
     const auto beyond = [](const char *what) {
@@ -19,7 +19,8 @@ inline core::TransactionOutcome transactOn(table::Table &table,
                                         {},
                                         true};
     };
-    core::TransactionInput input{.wallMs = wallMs, .effort = request.effort};
+    core::TransactionInput input{
+        .wallMs = wallMs, .effort = request.effort, .purgeLimit = purgeLimit};
     core::TransactionResult result{.neededKeys = request.keys};
     while (!result.neededKeys.empty() || result.needsMoreEffort) {
         if (result.needsMoreEffort)

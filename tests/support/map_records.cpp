@@ -27,6 +27,8 @@ void MapRecords::count(const core::Record &record, int sign)
     m_byteCount += sign * (record.key.size() + record.value.size());
 
     const qint64 bytes = sign * (record.key.size() + record.value.size() + kOverheadBytes);
+    if (record.kind == core::RecordKind::Tombstone && record.expiresAtMs == 0)
+        m_tombstoneBytes += bytes;
     if (!record.isLive(m_wallMs))
         m_deletedBytes += bytes;
     else if (!isValue && !core::isSlotKey(record.key))

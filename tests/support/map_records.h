@@ -68,6 +68,7 @@ public:
         return byteCount() + recordCount() * kOverheadBytes;
     }
     [[nodiscard]] qint64 wastedBytes() const override { return 0; }
+    [[nodiscard]] qint64 tombstoneBytes() const override { return m_tombstoneBytes; }
     [[nodiscard]] core::MemoryUse memoryUse() const override
     {
         return {memoryBytes() - m_historyBytes - m_deletedBytes, m_historyBytes, m_deletedBytes};
@@ -91,6 +92,7 @@ private:
     std::map<qint64, qint64> m_expiringBytes; ///< Of the values, by their expiry.
     qint64 m_historyBytes = 0;
     qint64 m_deletedBytes = 0;
+    qint64 m_tombstoneBytes = 0;
     mutable std::optional<core::TreeRoots> m_roots; ///< Computed on first use.
     quint64 m_clusterId = 0;
     mutable qint64 m_visited = 0;

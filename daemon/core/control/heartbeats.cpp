@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/control/heartbeats.h"
 
+#include "daemon/core/repair/early_purge.h"
+
 #include <algorithm>
 
 namespace dynakv::core {
@@ -54,7 +56,8 @@ void Heartbeats::receive(Link &link, const Heartbeat &heartbeat, const Turn &tur
 void Heartbeats::sendDue(const Turn &turn)
 {
     m_node.links.updateMonitors(m_node.state.node, turn.now.monoMs);
-    if (m_parts.clusterMemory.hasNews())
+    if (const bool hasPurgeNews = m_parts.purger.takeNewsForPeers();
+        m_parts.clusterMemory.hasNews() || hasPurgeNews)
         m_node.links.beatToAll(turn.now.monoMs);
     if (m_node.links.nextBeat(turn.now.monoMs) == nullptr)
         return;
@@ -117,6 +120,7 @@ Heartbeat Heartbeats::commonBeat(const Turn &turn)
     beat.space.diskFreeBytes = m_node.disk.freeBytes(beat.space.bytes);
     beat.repair.mayLack = m_node.state.mayLack;
     beat.repair.wasRetired = m_node.state.wasRetired;
+    beat.repair.wantsEarlyPurge = wantsEarlyPurge(m_node);
     beat.repair.holdings = m_parts.purger.holdings();
     beat.membership.featureLevel = m_node.featureLevel;
     beat.repair.retirement = m_parts.retiring.stored();

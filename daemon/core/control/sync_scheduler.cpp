@@ -89,6 +89,7 @@ void SyncScheduler::beginNext(const Turn &turn)
     }
     scheduleCatchUp(turn);
     scheduleNeeded(turn);
+    scheduleForPurge(turn);
     const auto due = m_parts.sync.takeDue(turn.now.monoMs);
     if (!due)
         return;
@@ -220,6 +221,17 @@ void SyncScheduler::scheduleCatchUp(const Turn &turn)
         if (link->last.repair.caughtUp && !m_parts.catchUp.hasAsked(peer) &&
             !m_parts.sync.isPlanned(peer) && !m_parts.sync.isRunningWith(peer))
             schedule(peer, 0, turn);
+    }
+}
+
+/// An early purge does not wait for the routine sessions.
+void SyncScheduler::scheduleForPurge(const Turn &turn)
+{
+    if (!m_parts.purger.isEarly())
+        return;
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (!m_parts.sync.isRunningWith(peer))
+            schedule(peer, AntiEntropy::kSoonMs, turn);
     }
 }
 

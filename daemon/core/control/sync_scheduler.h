@@ -48,6 +48,7 @@ private:
     void scheduleCatchUp(const Turn &turn);
     std::optional<quint64> neededSync(NodeId peer);
     void scheduleNeeded(const Turn &turn);
+    void scheduleForPurge(const Turn &turn);
 
     ReadinessJudge &m_readiness;
     /// Requests for an anti-entropy session that wait until the peer has got its missed writes.

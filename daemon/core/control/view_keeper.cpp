@@ -69,6 +69,11 @@ ClusterView ViewKeeper::view(Time now) const
     view.watchResets = m_parts.requests.lists().watchResets();
     view.clock = {now, m_node.clockVote.correctionMs()};
     view.heldUpTo = m_parts.purger.watermark().holdsUpTo();
+    view.purgeLimit = m_node.purgeLimit();
+    view.pastClock = m_node.clock.at(now);
+    for (const auto &[peer, link] : m_node.links.byPeer())
+        view.pastClock = std::min(view.pastClock, link->last.clocks.clock);
+    view.pastClock = std::max({view.pastClock, view.heldUpTo, view.purgeLimit});
     view.purgedUpToMs = m_parts.purger.purgedUpToMs(now);
     view.revokedTokens = m_node.state.revokedTokens;
     view.counts.syncs = m_parts.sync.counts();

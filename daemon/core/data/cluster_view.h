@@ -224,6 +224,8 @@ struct ClusterView
     CommonClock clock = {};
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.
+    quint64 purgeLimit = 0;  ///< See NodeContext.
+    quint64 pastClock = 0;   ///< Each write that begins from now on gets a greater clock.
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id.
     HistoryRules history = {};
     std::vector<Cache> caches = {}; ///< Sorted by prefix.

@@ -146,6 +146,7 @@ struct Heartbeat
         Holdings holdings = {};
         Retirement retirement = {}; ///< See Hello.
         Consent consent = {};
+        bool wantsEarlyPurge = false; ///< See early_purge.h.
         bool operator==(const RepairPart &) const = default;
     } repair = {};
 

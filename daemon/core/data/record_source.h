@@ -126,6 +126,8 @@ public:
     /// Returns the part of memoryBytes() that removed records have left, and that becomes free when
     /// the others are moved together.
     [[nodiscard]] virtual qint64 wastedBytes() const = 0;
+    /// Returns the part of memoryBytes() that tombstones without an expiry take.
+    [[nodiscard]] virtual qint64 tombstoneBytes() const = 0;
     /// Returns the parts of memoryBytes(). Values count as expired a moment late.
     [[nodiscard]] virtual MemoryUse memoryUse() const = 0;
 };

@@ -15,6 +15,7 @@ struct TransactionInput
     std::map<QByteArray, std::optional<Record>> records = {};
     qint64 wallMs = 0;
     Effort effort = Effort::Light; ///< The thread that it runs on.
+    quint64 purgeLimit = 0;        ///< See NodeContext.
 
     /// Returns the value of \a key, which must be in `records`, or null.
     [[nodiscard]] const Record *live(const QByteArray &key) const

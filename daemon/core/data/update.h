@@ -52,7 +52,7 @@ inline Change replacementBy(const WriteRequest &write, qint64 wallMs)
 
 /// Computes the change that \a write makes. \a live is the current value, or null if there is none.
 /// \a wallMs is the Unix time of the round. \a tagClock is the clock of the last write or deletion
-/// of the key, see tagOf(). It is 0 if the key has no record.
+/// of the key, see tagOf(). It is at least NodeContext::purgeLimit().
 ///
 /// It runs at the home of the key, after the condition of \a write was checked. The effort of
 /// \a write chooses the thread. It must have no side effects, because the home may discard its

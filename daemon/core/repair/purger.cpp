@@ -2,14 +2,21 @@
 #include "daemon/core/repair/purger.h"
 
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/repair/early_purge.h"
 
 #include <algorithm>
 
 namespace dynakv::core {
+namespace {
+
+constexpr qint64 kPurgeStepMs = 10'000;
+
+} // namespace
 
 void Purger::start(const Turn &turn)
 {
     m_startMs = turn.now.monoMs;
+    m_earlyUpTo = m_node.state.watermark;
     purge(m_node.state.watermark, turn);
 }
 
@@ -30,11 +37,24 @@ void Purger::raiseFloor(Time now)
         return;
     const qint64 delayMs = m_node.config.purgeDelayMs;
     m_clock.note(now, delayMs);
-    const quint64 floor = m_clock.before(now, delayMs / 2);
-    const quint64 step = clockAt(std::max(delayMs / 4, kStepMsMin));
+    const quint64 floor = std::max(m_clock.before(now, delayMs / 2), earlyClock(now));
+    const quint64 step = m_isEarly ? purgeStep() : clockAt(std::max(delayMs / 4, kStepMsMin));
     if (floor < m_node.state.clockFloor + step)
         return;
     m_saver.edit().clockFloor = floor;
+}
+
+/// Returns the clock up to which this node purges early, or 0. It does not follow the wall clock.
+quint64 Purger::earlyClock(Time now) const
+{
+    constexpr quint64 kDelay = quint64{kEarlyPurgeDelayMs} << 16;
+    return m_isEarly ? std::max(m_clock.at(now), kDelay) - kDelay : 0;
+}
+
+bool Purger::takeNewsForPeers()
+{
+    const std::pair news(wantsEarlyPurge(m_node), m_isEarly ? m_purging.storedUpTo() : 0);
+    return std::exchange(m_toldPeers, news) != news;
 }
 
 void Purger::beginSave()
@@ -46,7 +66,10 @@ void Purger::beginSave()
 
 void Purger::saved(const Turn &turn)
 {
+    const quint64 before = m_purging.storedUpTo();
     m_purging.saved();
+    // The clocks of the view must be newer than each purge.
+    m_hasNews |= m_isEarly || m_purging.storedUpTo() != before;
     purge(m_saver.stored().watermark, turn);
 }
 
@@ -83,10 +106,13 @@ quint64 Purger::promise(Time now)
     if (m_sync.isStoring())
         return 0;
     // The floor limits the damage of a wrong wall clock: it does not follow that.
-    const quint64 before = m_clock.before(now, m_node.config.purgeDelayMs);
+    const qint64 delayMs = m_node.config.purgeDelayMs;
+    const quint64 before = std::max(m_clock.before(now, delayMs), earlyClock(now));
     const quint64 wanted = std::max<quint64>(1, std::min(before, m_saver.stored().clockFloor));
     m_clock.observe(wanted, now);
-    return m_requests.replicator().promise(wanted, now.monoMs);
+    if (wallMsOf(wanted, now) > now.wallMs - delayMs / 2)
+        m_earlyUpTo = std::max(m_earlyUpTo, wanted);
+    return m_requests.replicator().promise(std::min(wanted, m_requests.judge().oldestBallot() - 1));
 }
 
 SyncSession::Terms Purger::syncTerms(Time now)
@@ -107,6 +133,7 @@ void Purger::tick(const Turn &turn)
            turn.now.monoMs - m_steps.front().first >= m_node.config.purgeDelayMs)
         m_steps.pop_front();
     m_isVouchedFor = m_isVouchedFor || hasSteadyPeer();
+    m_isEarly = purgesEarly(m_node);
     followMembers();
     // A node that catches up may need this space to become ready.
     if (m_node.readiness != Readiness::Leaving && m_node.readiness != Readiness::Left)
@@ -177,8 +204,8 @@ void Purger::deleteExpired(const Turn &turn)
 /// Returns by how much the watermark has to rise before it is stored, since that costs a sync.
 quint64 Purger::purgeStep() const
 {
-    constexpr quint64 kStep = quint64{10'000} << 16;
-    return std::min(kStep, std::max<quint64>(clockAt(m_node.config.purgeDelayMs), 1));
+    const quint64 step = clockAt(m_isEarly ? kEarlyPurgeDelayMs / 4 : kPurgeStepMs);
+    return std::min(step, std::max<quint64>(clockAt(m_node.config.purgeDelayMs), 1));
 }
 
 /// Purges up to \a watermark, which is on the disk.
@@ -243,7 +270,7 @@ std::optional<qint64> Purger::clockDoubtMs(Time now) const
 qint64 Purger::expiredUpToMs(Time now) const
 {
     // Members purge the same values at about the same time, so that their hash trees stay equal.
-    const auto stepMs = static_cast<qint64>(std::max<quint64>(purgeStep() >> 16, 1));
+    const qint64 stepMs = std::clamp<qint64>(m_node.config.purgeDelayMs, 1, kPurgeStepMs);
     const auto delayBefore = [&](qint64 wallMs) {
         return std::max<qint64>(0, wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
     };
@@ -256,11 +283,17 @@ qint64 Purger::expiredUpToMs(Time now) const
 
 /// A member that is away may hold an unfinished renewal, which only a tombstone can outbid. All
 /// members were compared at least a purge delay after \a watermark, except a retired one. Its
-/// repair deletes only the renewals from before the watermark.
+/// repair deletes only the renewals from before the watermark. After an early purge, the members
+/// were compared without that delay.
 qint64 Purger::expiredUpToMs(quint64 watermark, Time now) const
 {
     if (m_node.members.memberCount() <= 1)
         return expiredUpToMs(now);
+    if (watermark <= m_earlyUpTo) {
+        const qint64 earlierMs = wallMsOf(watermark, now) - m_node.config.purgeDelayMs / 2;
+        return std::min(expiredUpToMs(now),
+                        std::max(m_node.state.expiredMs, earlierMs / 1000 * 1000));
+    }
     const bool lacksMember = m_node.retired() != 0 || watermark < m_node.state.retirement.endedAt;
     const qint64 comparedMs =
         wallMsOf(watermark, now) + (lacksMember ? 0 : m_node.config.purgeDelayMs / 2);

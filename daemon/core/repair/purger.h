@@ -13,7 +13,8 @@ namespace dynakv::core {
 /// Purges deleted keys and expired values once no member can bring them back.
 ///
 /// PurgeWatermark explains how the members agree on that. This class makes the promises of this
-/// node, stores the watermark, and emits Purge when the watermark is on the disk.
+/// node, stores the watermark, and emits Purge when the watermark is on the disk. During an early
+/// purge it promises a later clock, see early_purge.h.
 class Purger : Part
 {
 public:
@@ -58,12 +59,16 @@ public:
     {
         return wallMsOf(m_node.state.watermark, now);
     }
-    /// Returns whether a purge has begun since the last call.
+    [[nodiscard]] bool isEarly() const { return m_isEarly; }
+    /// Returns whether the view has to show something new since the last call.
     bool takeNews() { return std::exchange(m_hasNews, false); }
+    /// Returns whether an early purge waits for the next heartbeat.
+    bool takeNewsForPeers();
 
 private:
     void followMembers();
     [[nodiscard]] quint64 purgeStep() const;
+    [[nodiscard]] quint64 earlyClock(Time now) const;
     void purge(quint64 watermark, const Turn &turn);
     void deleteExpired(const Turn &turn);
     [[nodiscard]] bool isStartTrusted(Time now) const;
@@ -84,6 +89,9 @@ private:
     /// When and how far the wall clock jumped ahead within the purge delay, in ms.
     std::deque<std::pair<qint64, qint64>> m_steps = {};
     bool m_hasNews = false;
+    bool m_isEarly = false;  ///< The result of purgesEarly() in the last tick.
+    quint64 m_earlyUpTo = 0; ///< A watermark up to this clock may be that of an early purge.
+    std::pair<bool, quint64> m_toldPeers = {}; ///< See takeNewsForPeers().
     /// The walk of deleteExpired().
     struct
     {

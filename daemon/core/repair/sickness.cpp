@@ -19,6 +19,11 @@ bool cannotStore(quint32 problems)
     return (problems & kRefusesCopies) != 0 || (problems & kLacksForSpace) == kLacksForSpace;
 }
 
+bool isSick(quint32 problems, const std::vector<NodeId> &unreached)
+{
+    return cannotStore(problems) || hasWrongClock(problems) || !unreached.empty();
+}
+
 NodeId onlySickMember(const NodeContext &node)
 {
     // The members that are part of each fault so far. Nothing: there was no fault.

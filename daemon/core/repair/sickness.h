@@ -11,6 +11,9 @@ namespace dynakv::core {
 /// Whether a node with these Heartbeat::problems cannot store the records of other members.
 bool cannotStore(quint32 problems);
 
+/// Whether a node with these Heartbeat::problems and \a unreached members is sick.
+bool isSick(quint32 problems, const std::vector<NodeId> &unreached);
+
 /// Returns the sick member without which all others are well and linked with each other. That can
 /// be this node. Of the two ends of a broken link, it is the one with the greater id. 0: there is
 /// no such member.

@@ -117,6 +117,7 @@ public:
     [[nodiscard]] WriteGate &gate() { return m_gate; }
     [[nodiscard]] const Replicator &replicator() const { return m_replicator; }
     [[nodiscard]] Replicator &replicator() { return m_replicator; }
+    [[nodiscard]] const UpdateJudge &judge() const { return m_judge; }
     [[nodiscard]] const ListCoordinator &lists() const { return m_lists; }
     [[nodiscard]] const Transactions &transactions() const { return m_transactions; }
     [[nodiscard]] const LockSettler &settler() const { return m_settler; }

@@ -90,6 +90,12 @@ struct NodeContext
     }
     /// Whether this node is retired, and not yet well enough for its repair. See Fence.
     [[nodiscard]] bool isFenced() const { return retired() == state.node && state.node != 0; }
+    /// Returns the clock up to which another member may have purged tombstones. A request that
+    /// finds no record knows nothing of the deletions up to there.
+    [[nodiscard]] quint64 purgeLimit() const
+    {
+        return std::max(state.watermark, featureLevel >= kEarlyPurgeLevel ? state.heldUpTo : 0);
+    }
     /// See PersistedState::refusedUpTo(). A node that gets \a partition still needs its old
     /// records.
     [[nodiscard]] quint64 refusedUpTo(quint8 partition) const

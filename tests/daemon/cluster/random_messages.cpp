@@ -270,6 +270,7 @@ core::Message RandomMessages::message(std::size_t index)
         beat.repair.caughtUp = coin();
         beat.space.memoryUsedPermille = static_cast<quint32>(number());
         beat.repair.mayLack = coin();
+        beat.repair.wantsEarlyPurge = coin();
         beat.timing.intervalMs = static_cast<quint32>(number());
         beat.repair.treeHash = number();
         beat.repair.holdings = {number(), number(), number()};

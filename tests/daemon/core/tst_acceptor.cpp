@@ -14,7 +14,7 @@ private Q_SLOTS:
     void purgedRecordIsRefused();
     void liveValueOfAComparisonIsStoredAgain();
     void promiseIsBelowRecordsInFlight();
-    void deleteAsOfClockLimitsPromises();
+    void deleteAsOfPromisedClockGoesToTheHome();
     void receivedRecordIsStoredIfNewer_data();
     void receivedRecordIsStoredIfNewer();
     void pushStoresOnlyNewerRecords();
@@ -71,19 +71,19 @@ void TestAcceptor::promiseIsBelowRecordsInFlight()
 {
     Bench bench;
     constexpr quint64 wanted = 1'000'000;
-    QCOMPARE(bench.replicator.promise(wanted, 0), wanted);
+    QCOMPARE(bench.replicator.promise(wanted), wanted);
     const Ticket pushed = bench.receive(1, {7, {record("a", {700'000, 9}), record("b", {500, 9})}});
-    QCOMPARE(bench.replicator.promise(wanted, 0), 499U);
+    QCOMPARE(bench.replicator.promise(wanted), 499U);
     bench.commit(pushed);
-    QCOMPARE(bench.replicator.promise(wanted, 0), wanted);
+    QCOMPARE(bench.replicator.promise(wanted), wanted);
     const Ticket written = bench.put("c");
     const quint64 stamped = bench.versionOf(written).clock;
-    QCOMPARE(bench.replicator.promise(stamped + 10, 0), stamped - 1);
+    QCOMPARE(bench.replicator.promise(stamped + 10), stamped - 1);
     bench.commit(written);
-    QCOMPARE(bench.replicator.promise(stamped + 10, 0), stamped + 10);
+    QCOMPARE(bench.replicator.promise(stamped + 10), stamped + 10);
 }
 
-void TestAcceptor::deleteAsOfClockLimitsPromises()
+void TestAcceptor::deleteAsOfPromisedClockGoesToTheHome()
 {
     Bench bench;
     const quint64 clock = clockAt(kWallMs - kHour);
@@ -92,12 +92,14 @@ void TestAcceptor::deleteAsOfClockLimitsPromises()
     const WriteRequest first{
         .key = "a", .kind = RecordKind::Tombstone, .purpose = PrefixDeletion{clock}};
     bench.commit(bench.write(first));
-    QCOMPARE(bench.replicator.promise(clock + 5, bench.now.monoMs), clock - 1); // More may follow.
-    QCOMPARE(bench.replicator.promise(clock + 5, bench.now.monoMs + 60'000), clock + 5);
+    QVERIFY(bench.replicator.takeOutbid().empty());
+    QCOMPARE(bench.replicator.promise(clock + 5), clock + 5);
     const WriteRequest late{
         .key = "b", .kind = RecordKind::Tombstone, .purpose = PrefixDeletion{clock}};
     bench.write(late);
-    QCOMPARE(bench.replies.back().outcome.status, Status::NotReady);
+    const auto handedOver = bench.replicator.takeOutbid();
+    QCOMPARE(handedOver.size(), 1U);
+    QVERIFY(handedOver[0].writes.at(0).purpose == Purpose(StampedDeletion{clock, {clock, 0}}));
     QVERIFY(bench.records.find("b")->isLive(kWallMs));
 }
 

@@ -266,7 +266,7 @@ void TestReplicator::conditionalWriteNeedsMajority()
         bench.records.apply(record("k", {5, 5}));
         QVERIFY(bench.node.promises.give({1, "k", {7, 1}}, 0));
         QVERIFY(!propose({6, 1}, {5, 5})); // It was outbid.
-        QCOMPARE(bench.replicator.promise(8, 0), 8U);
+        QCOMPARE(bench.replicator.promise(8), 8U);
         QVERIFY(!propose({8, 1}, {5, 5})); // Others may have purged up to its ballot.
         QVERIFY(!propose({9, 1}, {4, 4})); // A newer record has arrived.
         QVERIFY(propose({9, 1}, {5, 5}));

@@ -74,10 +74,11 @@ void SteppedNode::begin(AnyCall call)
         ++transactions;
         if (!takesTransactions)
             return all->done({{.status = core::WriteOutcome::Status::Rejected}, {}, true});
-        all->done(m_isStale ? core::refusalOf(all->request, "no majority")
-                  : isFull && !all->request.reads
-                      ? core::TransactionOutcome{{.status = core::WriteOutcome::Status::NoSpace}}
-                      : testing::transactOn(table, all->request, ++m_clock, wallMs));
+        all->done(
+            m_isStale ? core::refusalOf(all->request, "no majority")
+            : isFull && !all->request.reads
+                ? core::TransactionOutcome{{.status = core::WriteOutcome::Status::NoSpace}}
+                : testing::transactOn(table, all->request, ++m_clock, wallMs, m_view->purgeLimit));
     } else if (const auto *read = std::get_if<Call<core::ReadRequest>>(&call)) {
         read->done({.record = table.find(read->request.key), .isStale = m_isStale});
     } else {
@@ -92,7 +93,7 @@ core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
     const core::UpdateFunctions functions{
         {redis::kUpdateFunction, redis::updateFunction(context.memory)}};
     last = write;
-    core::UpdateRound round(table.find(write.key), {++m_clock, 7}, 1, wallMs);
+    core::UpdateRound round(table.find(write.key), {++m_clock, 7}, 1, wallMs, m_view->purgeLimit);
     core::UpdateRound::Step step = round.run(write, functions);
     if (step.needs) {
         core::WriteRequest again = write;

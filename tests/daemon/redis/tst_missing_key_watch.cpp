@@ -74,7 +74,7 @@ private Q_SLOTS:
             SteppedClient client(node);
             client.send("set b 1\n");
             core::ClusterView view = *node.clusterView();
-            view.heldUpTo = 1;
+            view.pastClock = 1;
             node.setView(view);
             client.send("watch a\n");
             node.table.apply(core::Record{
@@ -85,14 +85,24 @@ private Q_SLOTS:
 
     void execFailsIfADeletionCanHaveBeenPurged()
     {
-        SteppedNode node;
-        SteppedClient client(node);
-        client.send("watch a\n");
-        node.nowMs += node.context.purgeDelayMs;
-        QVERIFY(!execRuns(client));
-        client.send("set a 1\nwatch a\n");
-        node.nowMs += node.context.purgeDelayMs;
-        QVERIFY(execRuns(client));
+        for (const char *queued : {"set b mine", "set a mine", "get a"}) {
+            SteppedNode node;
+            SteppedClient client(node);
+            const auto runsAfterPurge = [&](quint64 purgeLimit) {
+                core::ClusterView view = *node.clusterView();
+                view.pastClock = 100;
+                view.purgeLimit = 50;
+                node.setView(view);
+                client.send("watch a\n");
+                view.purgeLimit = purgeLimit;
+                node.setView(view);
+                return execRuns(client, queued);
+            };
+            QVERIFY(!runsAfterPurge(101));
+            QVERIFY(runsAfterPurge(100));
+            client.send("set a 1\n");
+            QVERIFY(runsAfterPurge(101));
+        }
     }
 };
 

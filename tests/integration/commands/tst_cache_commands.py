@@ -108,6 +108,32 @@ class CacheCommands(real_nodes.NodeTest):
         self.dynakv("restore", "all.backup", "--overwrite")
         self.assertEqual(self.dynakv("cache"), b"pages/\n")
 
+    def test_redis_clients_are_told_the_policy_of_their_database(self):
+        self.begin()
+        self.dynakv("cache", "redis/1/", "--yes")
+        self.dynakv("cache", "redis/2/", "--only-expiring", "--yes")
+        self.dynakv("cache", "redis/3/pages:", "--yes")
+        self.dynakv("backup", "all.backup")
+        self.dynakv("cache", "redis/2/", "--off")
+        self.dynakv("restore", "all.backup", "--overwrite")
+        self.assertEqual(self.dynakv("cache"), b"redis/1/\nredis/2/ (only expiring keys)\nredis/3/pages:\n")
+        for database, policy in {0: "noeviction", 1: "allkeys-lru", 2: "volatile-lru", 3: "allkeys-lru",
+                                 12: "noeviction"}.items():
+            client = self.connect(0, database)
+            for reply in client.pipeline([("INFO", "memory"), ("CONFIG", "GET", "maxmemory-policy")]):
+                self.assertIn(policy, repr(reply))
+
+    def test_cache_of_small_values_goes_on_without_losing_its_tags(self):
+        self.begin(3)
+        self.dynakv("cache", "redis/1/", "--only-expiring", "--yes")
+        client, name = self.connect(0, 1), "x" * 500
+        client.pipeline([("SADD", "tag", "page")])
+        for part in range(3 * LIMIT // len(name) // 200):
+            commands = [("SET", f"{name}:{part}:{n}", "v", "EX", 3600) for n in range(200)]
+            wait_for(lambda batch=commands: any(reply.is_error() for reply in client.pipeline(batch)), False)
+        self.assertGreater(self.metric("store_purged_total", 1) * len(name), LIMIT)
+        self.assertEqual(client.pipeline([("SCARD", "tag")])[0].value, 1)
+
     def test_full_node_can_be_drained(self):
         self.begin()
         client = self.connect()

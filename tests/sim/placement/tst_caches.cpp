@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/state/own_memory.h"
 #include "tests/sim/support/real_store.h"
 #include "tests/sim/support/sim_questions.h"
 
@@ -154,7 +155,9 @@ private Q_SLOTS:
         }
         QCOMPARE(cluster.setCache("page/"), OperatorStatus::Done);
         cluster.run(2000);
-        const qint64 bytes = cluster.records(0).memoryBytes();
+        const qint64 purgedBytes =
+            cluster.purged() * OwnMemory::bytesOf({CacheCluster::pageKey(0)});
+        const qint64 bytes = cluster.records(0).memoryBytes() + purgedBytes;
         QVERIFY(bytes > 1'360'000 && bytes <= 1'400'000);
         QCOMPARE(cluster.view(0).counts.evictedKeys, 10'000 - cluster.records(0).liveCount());
         for (int page = 3000; page < 10'000; ++page)

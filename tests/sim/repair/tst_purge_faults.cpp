@@ -35,6 +35,7 @@ class Run
 public:
     Run(quint64 seed, Counts &counts)
         : m_hasRealParts(seed % kRealPartsEvery == 0)
+        , m_purgesEarly(!m_hasRealParts && seed % 3 == 0)
         , m_cluster(seed)
         , m_counts(counts)
     {
@@ -57,6 +58,7 @@ private:
     [[nodiscard]] QByteArray describe(int node, const WriteResult &result) const;
 
     bool m_hasRealParts;
+    bool m_purgesEarly;
     SimCluster m_cluster;
     Counts &m_counts;
     int m_number = 0;
@@ -76,6 +78,10 @@ bool Run::form()
     if (m_hasRealParts) {
         useRealWire(m_cluster);
         ++m_counts.faults["the daemon's table, file and frames"];
+    }
+    if (m_purgesEarly) {
+        askForEarlyPurges(m_cluster);
+        ++m_counts.faults["early purges"];
     }
     return converges(m_cluster);
 }
@@ -279,7 +285,7 @@ QByteArray Run::violation()
 
 QByteArray Run::check()
 {
-    m_cluster.setPurgeDelay(2000);
+    m_cluster.setPurgeDelay(m_purgesEarly ? 60'000 : 2000);
     if (!form())
         return "the cluster did not form";
     for (int round = 0; round < kRounds; ++round) {

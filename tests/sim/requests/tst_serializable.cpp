@@ -18,14 +18,14 @@ using Counts = TransactionClients::Counts;
 constexpr int kFillers = 60; ///< The keys that fill the memory.
 
 /// What happens while the clients work. Each trouble comes with all faults.
-enum class Trouble : quint8 { None, Faults, Moves, FullMemory, Retiring };
+enum class Trouble : quint8 { None, Faults, EarlyPurges, Moves, FullMemory, Retiring };
 
 class Run : FaultyRun
 {
 public:
     Run(quint64 seed, Trouble trouble, Counts &counts)
         : FaultyRun(m_cluster)
-        , m_cluster(seed)
+        , m_cluster(seed, trouble == Trouble::EarlyPurges ? 300'000 : 2000)
         , m_trouble(trouble)
         , m_counts(counts)
         , m_groups{{{m_cluster, "mixed/", TransactionClients::Use::Mixed, counts},
@@ -71,6 +71,8 @@ public:
             m_counts["conflicts"] += static_cast<int>(m_cluster.view(node).counts.conflicts);
             m_counts["settled locks"] += static_cast<int>(m_cluster.view(node).counts.settledLocks);
         }
+        m_counts["purged"] +=
+            m_trouble == Trouble::EarlyPurges ? static_cast<int>(m_cluster.purged()) : 0;
         m_cluster.checkStores();
         return wrong + m_cluster.violation();
     }
@@ -102,6 +104,8 @@ private:
         if (m_trouble == Trouble::None)
             return true;
         disturbMessages();
+        if (m_trouble == Trouble::EarlyPurges)
+            purgeDuringRequests();
         // A slow function holds its locks until others settle them.
         m_cluster.setComputeMs([this](Effort) {
             return random(8) == 0 ? random(oneOf({100, 2800})) : random(3);
@@ -109,12 +113,25 @@ private:
         return true;
     }
 
+    /// Some messages of requests take longer than a tombstone stays.
+    void purgeDuringRequests()
+    {
+        askForEarlyPurges(m_cluster);
+        m_cluster.setDelay([this](int, int, const Message &message) -> std::optional<int> {
+            const bool isPush = std::holds_alternative<Push>(message);
+            if (isPush && random(5) == 0)
+                return std::nullopt;
+            return (isPush || laneOf(message) == Lane::Query) && random(8) == 0 ? random(2800) : 0;
+        });
+    }
+
     void work()
     {
-        const int thinkMs = m_trouble == Trouble::Retiring ? 6000
-                            : m_trouble == Trouble::Moves  ? oneOf({100, 1000})
-                                                           : oneOf({2, 20, 300});
-        const int faultMs = m_trouble == Trouble::Retiring ? 20'000 : oneOf({100, 1000, 4000});
+        const bool isSlow = m_trouble == Trouble::Retiring || m_trouble == Trouble::EarlyPurges;
+        const int thinkMs = isSlow                        ? 6000
+                            : m_trouble == Trouble::Moves ? oneOf({100, 1000})
+                                                          : oneOf({2, 20, 300});
+        const int faultMs = isSlow ? 20'000 : oneOf({100, 1000, 4000});
         for (bool hasMore = true; std::exchange(hasMore, false); m_cluster.run(1)) {
             for (TransactionClients &group : m_groups)
                 hasMore |= group.proceed(thinkMs);
@@ -181,6 +198,7 @@ private Q_SLOTS:
     void searchFindsWrongAnswers();
     void healthyClusterDecidesEverything();
     void requestsHaveOneOrder();
+    void earlyPurgesKeepThatOrder();
 
 private:
     static Counts runSeeds(int seeds, const QList<Trouble> &troubles);
@@ -250,6 +268,13 @@ void TestSerializable::requestsHaveOneOrder()
           "retirements", "snapshot done", "read with a lease done",
           "plain read of several keys done", "no answer"})
         QVERIFY2(seeds < 20 || counts[what] > 0, what);
+}
+
+void TestSerializable::earlyPurgesKeepThatOrder()
+{
+    const int seeds = std::max(1, environmentOr("DYNAKV_SIM_SEEDS", 100) / 4);
+    Counts counts = runSeeds(seeds, {Trouble::EarlyPurges});
+    QVERIFY(counts["purged"] > 5 * seeds && counts["transaction done"] > 5 * seeds);
 }
 
 QTEST_APPLESS_MAIN(TestSerializable)

@@ -261,6 +261,20 @@ inline void fillDisks(SimCluster &cluster, const std::set<int> &full)
     }
 }
 
+/// Makes each heartbeat ask for an early purge, whatever the memory of its sender. \a change can
+/// change the messages further.
+inline void askForEarlyPurges(SimCluster &cluster,
+                              const std::function<void(core::Message &)> &change = {})
+{
+    cluster.setCodec([change](core::LinkId, core::Message message) {
+        if (auto *const heartbeat = std::get_if<core::Heartbeat>(&message))
+            heartbeat->repair.wantsEarlyPurge = true;
+        if (change)
+            change(message);
+        return std::optional(std::move(message));
+    });
+}
+
 /// Whether \a message asks a voter for its copy, its clock or its promise.
 inline bool isQuestion(const core::Message &message)
 {

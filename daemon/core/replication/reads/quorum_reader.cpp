@@ -264,7 +264,7 @@ bool QuorumReader::reaches(const Stamp &newest, const Version &version) const
     const auto hasPurged = [&version](const auto &each) {
         return version.clock <= each.second->last.repair.holdings.watermark;
     };
-    return version.clock <= m_node.state.watermark ||
+    return version.clock <= m_node.purgeLimit() ||
            std::ranges::any_of(m_node.links.byPeer(), hasPurged);
 }
 
@@ -318,6 +318,11 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
     auto own = ownRecord(open.read.key);
     if (stampOrZero(own) >= newest->second.copy.stamp || newest->first == kOwnLink)
         return choose(at, std::move(own), turn);
+    // The record may have been deleted and purged since it was sent, so its holder is asked again.
+    const auto lacksKey = [](const auto &each) { return each.second.copy.stamp == Stamp{}; };
+    if (newest->second.copy.stamp.version.clock <= m_node.purgeLimit() &&
+        std::ranges::any_of(open.answers, lacksKey))
+        return fetch(at, newest->first, turn);
     for (auto &[link, answer] : open.answers) {
         if (answer.records.size() == 1 && answer.records.front().key == open.read.key &&
             stampOf(answer.records.front()) == newest->second.copy.stamp)

@@ -115,7 +115,7 @@ void ReadCoordinator::settleAtHome(Job<ReadRequest>::Answer answer, Found found,
         // The version that the client has seen may be on a minority only.
         const auto &least = found.read.atLeast;
         const bool isTooOld =
-            least && (verdict.records.empty() ? least->clock > m_node.state.watermark
+            least && (verdict.records.empty() ? least->clock > m_node.purgeLimit()
                                               : verdict.records.front().version < *least);
         outcome.isSettled = isDecided;
         if (!isDecided) {

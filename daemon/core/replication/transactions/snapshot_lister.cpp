@@ -79,13 +79,13 @@ void SnapshotLister::listed(Open open, ListingOutcome outcome, const Turn &turn)
     if (!gone)
         return tryAgain(std::move(open), std::move(outcome), turn);
     const auto then = [this, open, outcome](const ReadGroup::Outcome &read, const Turn &later) {
-        // The record of a key that is gone tells who has deleted it, unless it has a new value.
+        // The record of a key that is gone tells who has deleted it, unless it has a new value or
+        // is purged.
         const auto isPlain = [&later](const ReadOutcome &each) {
             const auto &record = each.record;
-            return each.status == ReadOutcome::Status::Done &&
-                   (!record ||
-                    (record->kind == RecordKind::Value ? record->isExpired(later.wallMs())
-                                                       : !isOfTransaction(tagOf(*record))));
+            return each.status == ReadOutcome::Status::Done && record &&
+                   (record->kind == RecordKind::Value ? record->isExpired(later.wallMs())
+                                                      : !isOfTransaction(tagOf(*record)));
         };
         if (std::ranges::all_of(read, isPlain))
             open.answer(outcome, later);

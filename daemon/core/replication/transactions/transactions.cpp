@@ -63,7 +63,9 @@ void Transactions::begin(const Transaction &open, const Turn &turn)
 void Transactions::readWithoutLocks(const Transaction &open, const Turn &turn)
 {
     constexpr int kPassesMax = 3;
-    const auto then = [this, open](const ReadGroup::Outcome &outcomes, const Turn &later) {
+    const auto then = [this, open,
+                       limitBefore = std::exchange(open->purgeLimit, m_node.purgeLimit())](
+                          const ReadGroup::Outcome &outcomes, const Turn &later) {
         if (open->isEnded)
             return;
         qsizetype bytes = 0;
@@ -82,6 +84,8 @@ void Transactions::readWithoutLocks(const Transaction &open, const Turn &turn)
             }
             auto &record = open->input.records[key];
             isSame &= readStateOf(record) == readStateOf(outcome->record);
+            // A key without a record may have been created, deleted and purged in between.
+            isSame &= outcome->record.has_value() || limitBefore == m_node.purgeLimit();
             record = outcome->record;
             // An expired value is one that is not settled, so it would count as live.
             if (record && !outcome->isSettled && record->isExpired(later.wallMs()))
@@ -155,6 +159,7 @@ void Transactions::run(const Transaction &open, const Turn &turn)
     TransactionInput &input = open->input;
     // A value that was live when it was locked or settled stays so.
     input.wallMs = turn.wallMs();
+    input.purgeLimit = m_node.purgeLimit();
     qsizetype bytes = open->what.bytes;
     for (const auto &[key, record] : input.records) {
         if (record && record->isExpired(input.wallMs))

@@ -60,6 +60,7 @@ private:
         std::size_t linesAhead = 0;        ///< The lines in which another transaction is before it.
         std::set<QByteArray> waitsAt = {}; ///< The keys that an attempt asks for one by one.
         int readPasses = 0;
+        quint64 purgeLimit = 0; ///< See NodeContext, from when the last pass began.
         std::optional<Attempt> attempt = {};
         std::vector<QByteArray> mayHold = {}; ///< The keys that the attempt may have locked.
         TransactionInput input = {};

@@ -64,7 +64,9 @@ void PlainWriteOrder::settleOutbid(Replicator::Outbid outbid, const Turn &turn)
         for (std::size_t i = 0; i < verdicts.size(); ++i) {
             WriteOutcome &outcome = group.outcomes[group.places[i]];
             const bool isDecided = verdicts[i].status == Status::Done;
-            if (!isDecided && outcome.status == Status::Done) {
+            if (outcome.version == Version{}) {
+                outcome = std::move(verdicts[i]); // Only the home has seen it.
+            } else if (!isDecided && outcome.status == Status::Done) {
                 outcome.status = Status::TooFewReplicas;
                 outcome.acked = 0;
                 outcome.detail = "an update of the same key came at the same time, and the "

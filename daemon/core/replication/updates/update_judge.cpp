@@ -78,6 +78,7 @@ void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
     const auto then = [this, at](const Found &found, const Turn &later) {
         decide(at, found, later);
     };
+    queue.ballotClock = 0;
     if (++queue.rounds == 1 && std::none_of(queue.waiting.begin(), end, std::cref(needsBallot))) {
         m_questions.emplace_back(
             ReadJob{{at->first, {ReadConcern::Kind::Quorum}, {}, timeoutMs}, then});
@@ -85,8 +86,19 @@ void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
     }
     const bool isForUpdate = std::any_of(queue.waiting.begin(), end,
                                          [](const Update &each) { return each.what.isUpdate(); });
-    m_questions.emplace_back(
-        PromiseJob{{at->first, m_replicator.newBallot(turn.now), isForUpdate, timeoutMs}, then});
+    const Version ballot = m_replicator.newBallot(turn.now);
+    queue.ballotClock = ballot.clock;
+    m_questions.emplace_back(PromiseJob{{at->first, ballot, isForUpdate, timeoutMs}, then});
+}
+
+quint64 UpdateJudge::oldestBallot() const
+{
+    quint64 oldest = std::numeric_limits<quint64>::max();
+    for (const auto &[key, queue] : m_queues) {
+        if (queue.state == Queue::State::InRound && queue.ballotClock != 0)
+            oldest = std::min(oldest, queue.ballotClock);
+    }
+    return oldest;
 }
 
 void UpdateJudge::decide(Queues::iterator at, const Found &found, const Turn &turn)
@@ -105,8 +117,8 @@ void UpdateJudge::decide(Queues::iterator at, const Found &found, const Turn &tu
     std::size_t size = roundSizeOf(queue, found);
     if (queue.effort != Effort::Light && size > 0)
         return compute(at, size, found, turn);
-    UpdateRound round(found.outcome.record, found.promised.value_or(Version{}), size,
-                      turn.wallMs());
+    UpdateRound round(found.outcome.record, found.promised.value_or(Version{}), size, turn.wallMs(),
+                      m_node.purgeLimit());
     const auto runNext = [&](const Update &first) -> std::optional<UpdateRound::Step> {
         if (size == 0 || round.isFull())
             return std::nullopt;
@@ -141,9 +153,9 @@ void UpdateJudge::compute(Queues::iterator at, std::size_t size, const Found &fo
                           const Turn &turn)
 {
     const Queue &queue = at->second;
-    Computation computation{
-        at, found, m_node.placement.hash(),
-        UpdateRound(found.outcome.record, found.promised.value_or(Version{}), size, turn.wallMs())};
+    Computation computation{at, found, m_node.placement.hash(),
+                            UpdateRound(found.outcome.record, found.promised.value_or(Version{}),
+                                        size, turn.wallMs(), m_node.purgeLimit())};
     computation.steps = std::make_shared<std::deque<UpdateRound::Step>>();
     std::vector<WriteRequest> writes;
     for (auto update = queue.waiting.begin(); writes.size() < size; ++update) {

@@ -62,6 +62,8 @@ public:
     [[nodiscard]] std::vector<HeldLock> awaitedLocks() const;
     /// Refuses the updates that wait for the lock of \a key, because it cannot be settled now.
     void refuseParked(const QByteArray &key, const Turn &turn);
+    /// Returns the clock of the oldest ballot whose round is under way, or the greatest number.
+    [[nodiscard]] quint64 oldestBallot() const;
     /// Returns the partitions that have updates here.
     [[nodiscard]] const PartitionSet &busyPartitions() const { return m_busy; }
 
@@ -97,6 +99,7 @@ private:
         qsizetype weight = 0;          ///< The weight of its current round.
         qsizetype valueBytes = 0;      ///< Here, when the key has lined up.
         quint8 partition = 0;
+        quint64 ballotClock = 0; ///< Of its current round. 0: that has no ballot.
         Updates parked = {};
         Attempt lock = {};        ///< The lock that they wait for.
         Version lockVersion = {}; ///< The record that had it.

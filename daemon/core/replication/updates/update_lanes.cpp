@@ -25,10 +25,6 @@ constexpr char kStillLocked[] = "a transaction has locked this key, and cannot b
 
 void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
 {
-    // A purged record no longer tells whether this write has taken effect.
-    if (const auto stamped = update.what.stampedVersion();
-        stamped && stamped->clock <= m_node.state.watermark)
-        return update.answer(undecided(update.what.key), turn);
     const auto [at, isNew] = m_queues.try_emplace(update.what.key);
     Queue &queue = at->second;
     const quint64 client = update.what.client;

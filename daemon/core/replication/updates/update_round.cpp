@@ -17,11 +17,12 @@ std::optional<Version> liveTagOf(const std::optional<Record> &record, qint64 wal
 } // namespace
 
 UpdateRound::UpdateRound(std::optional<Record> found, const Version &ballot, std::size_t updates,
-                         qint64 wallMs)
+                         qint64 wallMs, quint64 purgeLimit)
     : m_record(std::move(found))
     , m_ballot(ballot)
     , m_updatesLeft(updates)
     , m_wallMs(wallMs)
+    , m_purgeLimit(purgeLimit)
 {
     const quint64 tagClock = m_record ? tagOf(*m_record).clock : 0;
     if (m_record && m_record->isExpired(wallMs) && !isLocked(*m_record))
@@ -78,13 +79,19 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
         return step;
     }
 
+    // A purged record no longer tells whether this write has taken effect.
+    if (const auto *const stamped = std::get_if<StampedWrite>(&write.purpose);
+        stamped != nullptr && stamped->version.clock <= m_purgeLimit)
+        return {{.status = Status::TooFewReplicas, .detail = "the write has come too late"}};
+
     Change change;
     if (write.function.isEmpty()) {
         change = replacementBy(write, m_wallMs);
     } else if (const auto known = functions.find(write.function); known != functions.end()) {
         m_bytes += write.value.size();
         m_valueBytes += live ? m_record->value.size() : 0;
-        change = known->second(write, live ? &*m_record : nullptr, m_wallMs, m_tagClock);
+        change = known->second(write, live ? &*m_record : nullptr, m_wallMs,
+                               std::max(m_tagClock, m_purgeLimit));
     } else {
         return {refusalOf(write, "this member does not know the update '" + write.function +
                                      "'; nothing was changed")};

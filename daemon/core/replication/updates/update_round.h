@@ -30,9 +30,9 @@ public:
 
     /// Begins with the record \a found, whose clock must be below that of \a ballot. At most
     /// \a updates follow. If \a found has expired at the Unix time \a wallMs, it becomes a
-    /// tombstone, unless it is locked.
+    /// tombstone, unless it is locked. For \a purgeLimit, see NodeContext.
     UpdateRound(std::optional<Record> found, const Version &ballot, std::size_t updates,
-                qint64 wallMs);
+                qint64 wallMs, quint64 purgeLimit = 0);
 
     /// Returns false if \a write leaves \a record as it is, whatever its function does.
     static bool mayChange(const WriteRequest &write, const std::optional<Record> &record,
@@ -71,6 +71,7 @@ private:
     Version m_ballot;
     std::size_t m_updatesLeft;
     qint64 m_wallMs;
+    quint64 m_purgeLimit;
     quint64 m_tagClock = 0; ///< See UpdateFunction.
     qsizetype m_bytes = 0;
     qsizetype m_valueBytes = 0;

@@ -40,6 +40,11 @@ qint64 valueMemoryOf(const std::vector<Record> &records)
     return bytes;
 }
 
+quint64 oldestClockOf(const std::vector<Record> &records)
+{
+    return std::ranges::min_element(records, {}, &Record::version)->version.clock;
+}
+
 Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
 {
     Record record{std::move(write.key), write.kind, version};
@@ -68,6 +73,11 @@ void Replicator::write(Job<WriteGroup> group, bool hasClocks, const Refusal &ref
                        const Turn &turn)
 {
     std::vector<WriteRequest> &writes = group.what.writes;
+    const auto isLate = [this](const WriteRequest &write) {
+        return write.is<PrefixDeletion>() && write.deletionClock() <= m_purgePromise;
+    };
+    if (std::ranges::any_of(writes, isLate))
+        return handOverDeletions(std::move(group), turn);
     Pending pending = begin(std::move(group.answer), writes.front(), turn);
     pending.hasClocks = hasClocks;
     pending.records.reserve(writes.size());
@@ -177,17 +187,12 @@ void Replicator::stamp(Pending &pending, WriteRequest &&request, bool isAlone, c
     if (asOfClock && newest.version.clock >= *asOfClock &&
         m_acceptor.newestTagOf(request.key).clock >= *asOfClock)
         return;
-    if (asOfClock && *asOfClock <= m_purgePromise)
-        return refuse(WriteOutcome::Status::NotReady,
-                      "it began so long ago that its clock cannot be given any more");
     if (newest.version.clock == std::numeric_limits<quint64>::max())
         return refuse(
             WriteOutcome::Status::ClockOff,
             "this key was written by a clock at the end of time; nothing newer can be written");
 
     const Author author = std::move(request.author);
-    if (asOfClock)
-        m_asOfUntilMs[*asOfClock] = now.monoMs + kAsOfMs;
     outcome.existed = newest.isLive;
     outcome.version = {asOfClock ? std::max(*asOfClock, newest.version.clock + 1)
                                  : m_clock.next(now, newest.version.clock),
@@ -455,7 +460,13 @@ void Replicator::handOver(Pending &pending)
 {
     // An outbid change is never repeated, because a later round may have adopted it.
     DYNAKV_INVARIANT(pending.proposers.empty());
-    Outbid group{std::move(pending.answer), takeOutcomes(pending, WriteOutcome::Status::Done, {})};
+    auto answer = [this, clock = m_handedOver.insert(oldestClockOf(pending.records)),
+                   then = std::move(pending.answer)](WriteGroup::Outcome outcomes,
+                                                     const Turn &later) {
+        m_handedOver.erase(clock);
+        then(std::move(outcomes), later);
+    };
+    Outbid group{std::move(answer), takeOutcomes(pending, WriteOutcome::Status::Done, {})};
     group.deadlineMs = pending.deadlineMs;
     for (std::size_t place = 0, record = 0; place < group.outcomes.size(); ++place) {
         if (group.outcomes[place].version == Version{})
@@ -471,6 +482,22 @@ void Replicator::handOver(Pending &pending)
         group.places.push_back(place);
     }
     m_outbid.push_back(std::move(group));
+}
+
+/// This node has promised not to give the clock of a deletion by prefix any more. The homes need no
+/// old clock, because they compare it with the settled record.
+void Replicator::handOverDeletions(Job<WriteGroup> group, const Turn &turn)
+{
+    std::vector<WriteRequest> &writes = group.what.writes;
+    Outbid late{std::move(group.answer), WriteGroup::Outcome(writes.size())};
+    late.deadlineMs = turn.now.monoMs + writes.front().timeoutMs;
+    for (WriteRequest &write : writes) {
+        if (const auto clock = write.deletionClock())
+            write.purpose = StampedDeletion{*clock, {*clock, 0}};
+        late.places.push_back(late.places.size());
+    }
+    late.writes = std::move(writes);
+    m_outbid.push_back(std::move(late));
 }
 
 WriteGroup::Outcome Replicator::takeOutcomes(Pending &pending, WriteOutcome::Status status,
@@ -534,21 +561,17 @@ void Replicator::expire(const Turn &turn)
     }
 }
 
-quint64 Replicator::promise(quint64 wanted, qint64 nowMs)
+quint64 Replicator::promise(quint64 wanted)
 {
     const auto below = [&wanted](quint64 clock) {
         wanted = std::min(wanted, std::max<quint64>(clock, 1) - 1);
     };
-    std::erase_if(m_asOfUntilMs, [nowMs](const auto &each) { return each.second <= nowMs; });
-    if (!m_asOfUntilMs.empty())
-        below(m_asOfUntilMs.begin()->first);
     below(m_acceptor.oldestPushed());
-    for (const auto &[ticket, pending] : m_pending) {
-        if (pending.state == State::Spreading)
-            continue; // It is in the table.
-        for (const Record &record : pending.records)
-            below(record.version.clock);
-    }
+    // The home of an outbid write has to see whether its key was deleted since.
+    if (!m_handedOver.empty())
+        below(*m_handedOver.begin());
+    for (const auto &[ticket, pending] : m_pending)
+        below(oldestClockOf(pending.records));
     m_purgePromise = std::max(m_purgePromise, wanted);
     return wanted;
 }

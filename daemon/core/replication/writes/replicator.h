@@ -102,7 +102,7 @@ public:
     /// Answers the writes whose time is up, and calls the members late that keep writes waiting.
     void expire(const Turn &turn);
 
-    /// A group that is stored, but with plain writes that the homes of their keys have to decide.
+    /// A group with plain writes that the homes of their keys have to decide.
     struct Outbid
     {
         Job<WriteGroup>::Answer answer = {};
@@ -113,8 +113,9 @@ public:
     };
     std::vector<Outbid> takeOutbid() { return std::exchange(m_outbid, {}); }
 
-    /// Returns a promise for PurgeWatermark, at most \a wanted. The clock must be above \a wanted.
-    [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs);
+    /// Returns a promise for PurgeWatermark, at most \a wanted, and below each write that has
+    /// no answer yet. The clock must be above \a wanted.
+    [[nodiscard]] quint64 promise(quint64 wanted);
     /// Whether a write of a client is under way.
     [[nodiscard]] bool hasWrites() const { return !m_pending.empty(); }
     /// Returns the memory that the values of those writes take at each member.
@@ -181,9 +182,6 @@ private:
         std::size_t firstRecord = 0; ///< Index in Pending::records.
     };
 
-    /// A deletion by prefix may continue for this long after its last write, see PrefixDeletion.
-    static constexpr qint64 kAsOfMs = 60'000;
-
     [[nodiscard]] Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
                                 const Turn &turn) const;
     void stamp(Pending &pending, WriteRequest &&request, bool isAlone, const Turn &turn);
@@ -199,6 +197,7 @@ private:
     std::optional<int> answerAccepted(Pending &pending, bool hasCopies, const Turn &turn) const;
     void proceed(Writes::iterator write, const Turn &turn);
     void handOver(Pending &pending);
+    void handOverDeletions(Job<WriteGroup> group, const Turn &turn);
     void remove(Writes::iterator write);
     static WriteGroup::Outcome takeOutcomes(Pending &pending, WriteOutcome::Status status,
                                             const QByteArray &detail);
@@ -213,9 +212,10 @@ private:
     Writes m_pending;
     qint64 m_unfinishedBytes = 0;
     std::vector<Outbid> m_outbid;
-    std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.
-    quint64 m_purgePromise = 0;              ///< The greatest result of promise().
-    std::map<quint64, qint64> m_asOfUntilMs; ///< Clocks that a deletion by prefix may still use.
+    std::map<quint64, Awaited> m_awaited; ///< Pushes that a write waits for.
+    quint64 m_purgePromise = 0;           ///< The greatest result of promise().
+    std::multiset<quint64>
+        m_handedOver; ///< The oldest clock of each group that homes still decide.
 };
 
 } // namespace dynakv::core
