@@ -5,6 +5,7 @@ dynakv_library(dynakv_bulk
         change_writer.h change_writer.cpp
         checked_writer.h checked_writer.cpp
         cluster_source.h cluster_source.cpp
+        env_references.h env_references.cpp
         file_source.h file_source.cpp
         file_value.h file_value.cpp
         folder_source.h folder_source.cpp
@@ -20,6 +21,7 @@ dynakv_library(dynakv_bulk
         selection_job.h selection_job.cpp
         settings_file.h settings_file.cpp settings_lines.cpp settings_yaml.cpp
         transaction.h transaction.cpp
+        yaml_differences.h yaml_differences.cpp
         yaml_reader.h yaml_reader.cpp
     LINK dynakv_client dynakv_transfer dynakv_text dynakv_base Qt6::Core)
 

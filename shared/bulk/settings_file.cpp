@@ -69,7 +69,7 @@ base::Result<void> addSettings(const QByteArray &lines, SettingsFormat format, S
         return json ? addJson(*json, settings) : json.error();
     }
     case SettingsFormat::Env:
-        return addAssignments(readEnv(QString::fromUtf8(lines)), settings);
+        return addAssignments(readEnv(QString::fromUtf8(lines), settings.remarks), settings);
     case SettingsFormat::Properties:
         break;
     }
@@ -90,6 +90,26 @@ std::optional<SettingsFormat> settingsFormatOf(const QString &name)
     if (file.endsWith(u".env") || file.startsWith(u".env."))
         return SettingsFormat::Env;
     return std::nullopt;
+}
+
+base::Result<SettingsFormat> chooseSettingsFormat(const QString &name,
+                                                  std::optional<SettingsFormat> named)
+{
+    const QString suffix = QFileInfo(name).suffix().toLower();
+    const auto format = named ? named : settingsFormatOf(name);
+    // The quotation marks of TOML would become part of the values.
+    if (format && (suffix != u"toml" || format != SettingsFormat::Properties))
+        return *format;
+    if (suffix == u"toml" || suffix == u"ini")
+        return {base::ErrorCode::Invalid,
+                name.toUtf8() + ": DynaKV does not read the settings of " +
+                    suffix.toUpper().toUtf8() +
+                    "; convert the file to JSON or YAML, or store it whole with `dynakv put KEY "
+                    "--file FILE`"};
+    return {base::ErrorCode::Invalid,
+            "the name of " + name.toUtf8() +
+                " does not tell its format; if it is json, yaml, env or Java's properties, say so "
+                "with --format"};
 }
 
 base::Result<Settings> readSettings(const QByteArray &bytes, SettingsFormat format)

@@ -21,6 +21,11 @@ struct Settings
 /// Returns the format that a file \a name such as `app.yml` or `.env.local` has, if it tells.
 std::optional<SettingsFormat> settingsFormatOf(const QString &name);
 
+/// Returns the \a named format, or else that of the file \a name. Invalid if none can read the
+/// file.
+base::Result<SettingsFormat> chooseSettingsFormat(const QString &name,
+                                                  std::optional<SettingsFormat> named);
+
 /// Returns a value for each leaf of a file with these \a bytes. Refuses more than kSettingsMax of
 /// them, and more than the size of the largest value in total.
 base::Result<Settings> readSettings(const QByteArray &bytes, SettingsFormat format);
@@ -38,7 +43,7 @@ struct AssignedValue
 };
 /// The last line for a name counts.
 using Assignments = std::map<QString, AssignedValue>;
-base::Result<Assignments> readEnv(const QString &text);
+base::Result<Assignments> readEnv(const QString &text, QByteArrayList &remarks);
 base::Result<Assignments> readProperties(const QString &text);
 
 } // namespace dynakv::bulk

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/bulk/settings_file.h"
 
-#include "shared/base/limits.h"
+#include "shared/bulk/env_references.h"
 
 #include <QRegularExpression>
 
@@ -22,6 +22,11 @@ bool isBlank(QChar c)
     return c == u' ' || c == u'\t' || c == u'\f';
 }
 
+QStringView withoutIndent(QStringView text)
+{
+    return text.sliced(std::ranges::find_if_not(text, isBlank) - text.begin());
+}
+
 /// Returns the character for which \a letter stands after a backslash.
 QChar unescaped(QChar letter)
 {
@@ -29,27 +34,61 @@ QChar unescaped(QChar letter)
     return index < 0 ? letter : QStringView(u"\n\r\t\f")[index];
 }
 
+/// Returns why \a line, which has no indent, shows that the file is INI or TOML. Null if it does
+/// not.
+const char *whyIni(QStringView line)
+{
+    static const QRegularExpression section(QStringLiteral(R"(^\[[^\]]*+\]++\s*+(?:[#;]|$))"));
+    if (line.startsWith(u';'))
+        return "this is a comment of INI, which DynaKV does not read; convert the file to JSON or "
+               "YAML";
+    if (line.startsWith(u'[') && section.match(line.toString()).hasMatch())
+        return "this begins a section, as in INI or TOML, and sections are never merged; convert "
+               "the file to JSON or YAML";
+    return nullptr;
+}
+
+/// Replaces the escapes in \a value, which was between two of \a quote. `\$` becomes `$$`.
+base::Result<QString> withoutEnvEscapes(QStringView value, QChar quote)
+{
+    const QStringView escapes = quote == u'"' ? u"nrt\\\"$" : u"'";
+    QString result;
+    for (qsizetype i = 0; i < value.size(); ++i) {
+        const QChar next = value[i] == u'\\' && i + 1 < value.size() ? value[i + 1] : QChar(u' ');
+        if (quote == u'"' && QStringView(u"abfv0").contains(next))
+            return {base::ErrorCode::Invalid,
+                    R"(programs differ on \a, \b, \f, \v and \0; a backslash is written \\)"};
+        if (next == u'$' && quote == u'"')
+            result += u'$';
+        result += escapes.contains(next) ? unescaped(value[++i]) : value[i];
+    }
+    return result;
+}
+
 /// Reads a `.env` file as Docker Compose does, but never looks at the environment.
 class EnvReader
 {
 public:
-    explicit EnvReader(const QString &text)
+    EnvReader(const QString &text, QByteArrayList &remarks)
         : m_text(text)
+        , m_remarks(remarks)
     {
     }
 
     base::Result<Assignments> read();
 
 private:
-    base::Result<AssignedValue> readValue();
-    base::Result<AssignedValue> resolved(QStringView value, QChar quote);
+    base::Result<AssignedValue> readValue(const QString &name);
+    base::Result<QString> readUnquoted(const QString &name);
+    base::Result<QString> readQuoted();
     /// Returns the rest of the current line, and goes to the next.
     QStringView takeLine();
 
     const QStringView m_text;
+    QByteArrayList &m_remarks;
     qsizetype m_at = 0;
-    qsizetype m_repeated = 0; ///< The characters that `${NAME}` has added.
     Assignments m_values = {};
+    EnvReferences m_references{m_values};
 };
 
 QStringView EnvReader::takeLine()
@@ -67,11 +106,13 @@ base::Result<Assignments> EnvReader::read()
         const QString line = takeLine().toString();
         if (line.trimmed().isEmpty() || line.trimmed().startsWith(u'#'))
             continue;
+        if (const char *const why = whyIni(withoutIndent(line)))
+            return faultInLine(m_text.first(begin), why);
         const auto match = start.match(line);
         if (!match.hasMatch())
             return faultInLine(m_text.first(begin), "NAME=VALUE is expected");
         m_at = begin + match.capturedEnd();
-        auto value = readValue();
+        auto value = readValue(match.captured(1));
         if (!value)
             return faultInLine(m_text.first(begin), value.error().message);
         m_values[match.captured(1)] = *std::move(value);
@@ -79,15 +120,39 @@ base::Result<Assignments> EnvReader::read()
     return std::move(m_values);
 }
 
-base::Result<AssignedValue> EnvReader::readValue()
+base::Result<AssignedValue> EnvReader::readValue(const QString &name)
 {
-    static const QRegularExpression comment(QStringLiteral(R"([ \t]#.*)"));
     qsizetype open = m_at;
-    while (open < m_text.size() && isBlank(m_text[open]))
+    while (open < m_text.size() && m_text[open].isSpace() && m_text[open] != u'\n')
         ++open;
-    const QChar quote = open < m_text.size() ? m_text[open] : QChar();
-    if (quote != u'"' && quote != u'\'')
-        return resolved(takeLine().toString().remove(comment).trimmed(), {});
+    const bool isQuoted = open < m_text.size() && (m_text[open] == u'"' || m_text[open] == u'\'');
+    if (isQuoted)
+        m_at = open;
+    const auto text = isQuoted ? readQuoted() : readUnquoted(name);
+    if (!text)
+        return text.error();
+    return AssignedValue{*text, isQuoted};
+}
+
+base::Result<QString> EnvReader::readUnquoted(const QString &name)
+{
+    const QStringView line = takeLine();
+    const qsizetype comment = line.indexOf(u" #");
+    const QStringView value = comment < 0 ? line : line.first(comment);
+    if (value.contains(u"\t#"))
+        return {base::ErrorCode::Invalid, "programs differ on # after a tab; put a space before a "
+                                          "comment, or the value in quotes"};
+    // Compose documents this as a comment, and the shell reads it so.
+    if (comment >= 0 && value.trimmed().isEmpty())
+        m_remarks += name.toUtf8() + R"( is empty, but Compose would take its comment as the )"
+                                     R"(value; write "" before the comment)";
+    return m_references.expand(value.trimmed());
+}
+
+base::Result<QString> EnvReader::readQuoted()
+{
+    const qsizetype open = m_at;
+    const QChar quote = m_text[open];
     qsizetype close = open + 1;
     while (close < m_text.size() && m_text[close] != quote)
         close += m_text[close] == u'\\' ? 2 : 1;
@@ -96,40 +161,8 @@ base::Result<AssignedValue> EnvReader::readValue()
     m_at = close + 1;
     if (const QStringView rest = takeLine().trimmed(); !rest.isEmpty() && !rest.startsWith(u'#'))
         return {base::ErrorCode::Invalid, "there is text after the closing quotation mark"};
-    return resolved(m_text.first(close).sliced(open + 1), quote);
-}
-
-/// Replaces the escapes and the references in \a value, which was between two of \a quote.
-base::Result<AssignedValue> EnvReader::resolved(QStringView value, QChar quote)
-{
-    const QStringView escapes = quote == u'"' ? u"nrt\\\"$" : quote == u'\'' ? u"'" : u"";
-    QString result;
-    for (qsizetype i = 0; i < value.size(); ++i) {
-        if (value[i] == u'\\' && i + 1 < value.size() && escapes.contains(value[i + 1])) {
-            result += unescaped(value[++i]);
-        } else if (quote != u'\'' && value.sliced(i).startsWith(u"${")) {
-            const qsizetype end = value.indexOf(u'}', i);
-            const auto found =
-                end < 0 ? m_values.end() : m_values.find(value.first(end).sliced(i + 2).toString());
-            if (found == m_values.end())
-                return {base::ErrorCode::Invalid,
-                        "${...} can only name a setting of an earlier line; put the value in "
-                        "single quotes to keep it as it is"};
-            m_repeated += found->second.text.size();
-            if (m_repeated > base::limits::kValueBytesMax)
-                return {base::ErrorCode::Invalid, "${...} repeats more than 16 MiB"};
-            result += found->second.text;
-            i = end;
-        } else {
-            result += value[i];
-        }
-    }
-    return AssignedValue{result, !quote.isNull()};
-}
-
-QStringView withoutIndent(QStringView text)
-{
-    return text.sliced(std::ranges::find_if_not(text, isBlank) - text.begin());
+    const auto text = withoutEnvEscapes(m_text.first(close).sliced(open + 1), quote);
+    return text && quote == u'"' ? m_references.expand(*text) : text;
 }
 
 /// Replaces the escapes of a `.properties` file. Returns nothing if one is malformed.
@@ -171,28 +204,42 @@ bool addProperty(QStringView line, Assignments &values)
 
 } // namespace
 
-base::Result<Assignments> readEnv(const QString &text)
+base::Result<Assignments> readEnv(const QString &text, QByteArrayList &remarks)
 {
-    return EnvReader(text).read();
+    return EnvReader(text, remarks).read();
 }
 
-/// Follows java.util.Properties.load().
+/// Follows java.util.Properties.load(). Refuses the sections of INI and the documents of Spring.
 base::Result<Assignments> readProperties(const QString &text)
 {
     Assignments values;
     QString logical;
     const QString ended = text + u'\n'; // So the last line ends also after a backslash.
+    std::optional<QStringView> beforeSeparator;
     for (const QStringView natural : QStringView(ended).tokenize(u'\n')) {
         const QStringView line = withoutIndent(natural);
-        if (logical.isEmpty() && (line.isEmpty() || line[0] == u'#' || line[0] == u'!'))
-            continue;
+        const QStringView before(ended.data(), natural.data());
+        if (logical.isEmpty()) {
+            const bool isSeparator = (natural.startsWith(u"#---") || natural.startsWith(u"!---")) &&
+                                     natural.trimmed().size() == 4;
+            if (isSeparator && !values.empty())
+                beforeSeparator = before;
+            if (line.isEmpty() || line[0] == u'#' || line[0] == u'!')
+                continue;
+            if (beforeSeparator)
+                return faultInLine(*beforeSeparator,
+                                   "for Spring, this begins another document, and documents are "
+                                   "never merged; give each a file, or write a comment as # ---");
+            if (const char *const why = whyIni(line))
+                return faultInLine(before, why);
+        }
         const auto backslashes =
             std::find_if(line.rbegin(), line.rend(), [](QChar c) { return c != u'\\'; }) -
             line.rbegin();
         const bool continues = backslashes % 2 == 1;
         logical += line.chopped(continues ? 1 : 0);
         if (!continues && !addProperty(std::exchange(logical, {}), values))
-            return faultInLine(QStringView(ended.data(), natural.data()),
+            return faultInLine(before,
                                R"(\u needs four hexadecimal digits; a backslash is written \\)");
     }
     return values;

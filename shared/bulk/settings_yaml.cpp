@@ -2,9 +2,11 @@
 #include "shared/bulk/settings_file.h"
 
 #include "shared/base/limits.h"
+#include "shared/bulk/yaml_differences.h"
 #include "shared/bulk/yaml_reader.h"
 
 #include <algorithm>
+#include <set>
 
 namespace dynakv::bulk {
 namespace {
@@ -19,6 +21,8 @@ struct YamlNode
     std::map<QByteArray, QByteArray> members = {}; ///< Of a mapping, or of a sequence of them.
     bool hasOnlyMappings = true;                   ///< A merge key can take it.
     std::optional<YamlEvent> key = {};             ///< Of an open mapping: it waits for its value.
+    std::map<QByteArray, QByteArray> merged = {};  ///< Of an open mapping: from its merge keys.
+    std::set<QByteArray> disputed = {};            ///< The names on which two merge keys differ.
 };
 
 /// Returns the JSON for a scalar, by the core schema of YAML 1.2. A number that JSON cannot write
@@ -35,6 +39,17 @@ QByteArray jsonOfScalar(const YamlEvent &scalar)
     if (!isText && booleans.contains(value))
         return value.toLower();
     return !isText && text::isJsonValue(value) ? value : text::toJsonString(value);
+}
+
+/// Returns whether \a json has the type that \a tag demands. The tag is empty, `!` or a core tag.
+bool fitsTag(const QByteArray &json, const QByteArray &tag)
+{
+    const QByteArray type = tag.mid(kCoreTags.size());
+    if (type == "int" || type == "float")
+        return QByteArrayView("-0123456789").contains(json.front());
+    if (type == "bool")
+        return json == "true" || json == "false";
+    return type != "null" || json == "null";
 }
 
 /// Builds the JSON of one document from its events.
@@ -58,6 +73,7 @@ private:
     std::vector<YamlNode> m_open = {};
     std::map<QByteArray, YamlNode> m_anchors = {};
     qsizetype m_aliasBytes = 0;
+    qsizetype m_anchorBytes = 0; ///< Each anchor keeps a copy, also one inside another.
     std::optional<QByteArray> m_root = {};
 };
 
@@ -67,10 +83,20 @@ QByteArray YamlConverter::take(const YamlEvent &event)
     const bool isCoreType =
         event.tag.startsWith(kCoreTags) && types.contains(event.tag.sliced(kCoreTags.size()));
     if (!event.tag.isEmpty() && event.tag != "!" && !isCoreType)
-        return "only the program of this file knows what the tag " + event.tag + " means";
+        return "only the program of this file knows what this tag means; put a text that begins "
+               "with ! in quotes";
+    const bool isScalar = event.kind == YamlEvent::Kind::Scalar;
+    const QByteArray json = isScalar ? jsonOfScalar(event) : QByteArray();
+    if (m_open.empty() && m_root && json != "null")
+        return "there are several documents, and they are never merged; give each a file";
+    // An alias names the anchor that began last, which is not always the one that ended last.
+    if (event.kind != YamlEvent::Kind::Alias)
+        m_anchors.erase(event.anchor);
     switch (event.kind) {
     case YamlEvent::Kind::Scalar:
-        return complete({.start = event, .json = jsonOfScalar(event), .hasOnlyMappings = false});
+        if (!fitsTag(json, event.tag))
+            return "JSON does not write the type of this tag in this way";
+        return complete({.start = event, .json = json, .hasOnlyMappings = false});
     case YamlEvent::Kind::Alias: {
         const auto found = m_anchors.find(event.anchor);
         if (found == m_anchors.end())
@@ -96,6 +122,12 @@ QByteArray YamlConverter::close()
     m_open.pop_back();
     const bool isMapping = node.start.kind == YamlEvent::Kind::Mapping;
     if (isMapping) {
+        for (const QByteArray &name : std::exchange(node.disputed, {})) {
+            if (!node.members.contains(name))
+                return "programs differ on which of two merge keys wins in the mapping of line " +
+                       QByteArray::number(node.start.line) + "; write <<: [*first, *second]";
+        }
+        node.members.merge(std::exchange(node.merged, {})); // Own members win.
         for (const auto &[name, json] : node.members)
             node.json += text::toJsonString(name) + ':' + json + ',';
     }
@@ -107,13 +139,14 @@ QByteArray YamlConverter::close()
 /// Adds \a node to its parent.
 QByteArray YamlConverter::complete(const YamlNode &node)
 {
-    if (!node.start.anchor.isEmpty())
-        m_anchors[node.start.anchor] = node;
+    if (!node.start.anchor.isEmpty() && m_anchors.try_emplace(node.start.anchor, node).second)
+        m_anchorBytes += node.json.size();
+    if (m_anchorBytes > 4 * base::limits::kValueBytesMax)
+        return "the anchors hold more than 64 MiB";
     if (m_open.empty()) {
-        if (node.json == "null") // An empty document, as after a last `---`.
-            return {};
-        return std::exchange(m_root, node.json) ? "there are several documents; give each a file"
-                                                : "";
+        if (node.json != "null") // An empty document, as after a last `---`, does not count.
+            m_root = node.json;
+        return {};
     }
     YamlNode &parent = m_open.back();
     if (parent.start.kind == YamlEvent::Kind::Mapping)
@@ -132,15 +165,20 @@ QByteArray YamlConverter::addToMapping(YamlNode &mapping, const YamlNode &node)
         return node.start.kind == YamlEvent::Kind::Scalar ? "" : "a name must be a text";
     }
     const YamlEvent key = *std::exchange(mapping.key, std::nullopt);
-    if (key.isPlain && key.value == "<<") {
-        mapping.members.insert(node.members.begin(), node.members.end()); // Own members win.
+    if (key.isPlain && key.tag.isEmpty() && key.value == "<<") {
+        for (const auto &[name, json] : node.members) {
+            if (mapping.merged.try_emplace(name, json).first->second != json)
+                mapping.disputed.insert(name);
+        }
         return node.hasOnlyMappings ? "" : "only mappings can be merged";
     }
     if (node.start.isPlain && node.start.tag.isEmpty() &&
         oldBooleans.contains(node.start.value.toLower()))
         m_remarks += "line " + QByteArray::number(node.start.line) + ": " + node.start.value +
                      " is a text, as in YAML 1.2; write true or false for a flag";
-    mapping.members[key.value] = node.json;
+    // YAML tells 1 from "1", but the name of a key does not.
+    if (!mapping.members.try_emplace(key.value, node.json).second)
+        return "the key of line " + QByteArray::number(key.line) + " comes twice";
     return {};
 }
 
@@ -148,6 +186,8 @@ QByteArray YamlConverter::addToMapping(YamlNode &mapping, const YamlNode &node)
 
 base::Result<QByteArray> jsonOfYaml(const QByteArray &text, QByteArrayList &remarks)
 {
+    if (const auto fault = findYamlMisreading(text))
+        return {base::ErrorCode::Invalid, toText(*fault)};
     YamlConverter converter(remarks);
     if (const auto fault =
             readYaml(text, [&converter](const YamlEvent &event) { return converter.take(event); }))

@@ -12,9 +12,6 @@
 namespace dynakv::bulk {
 namespace {
 
-/// The time that libyaml needs grows with the square of the depth.
-constexpr int kYamlLevelsMax = 100;
-
 text::JsonFault faultAt(const yaml_mark_t &mark, const QByteArray &what)
 {
     return {what, static_cast<int>(mark.line) + 1, static_cast<int>(mark.column) + 1};
@@ -29,6 +26,8 @@ text::JsonFault faultOf(const yaml_parser_t &parser, const QByteArray &text)
         const QByteArray before = text.left(static_cast<qsizetype>(parser.problem_offset));
         return {what, static_cast<int>(before.count('\n')) + 1, 1};
     }
+    if (what.contains("cannot start any token") && *parser.buffer.pointer == '\t')
+        return faultAt(parser.problem_mark, "this is a tab; indent with spaces");
     if (!parser.context)
         return faultAt(parser.problem_mark, what);
     const bool isAtEnd = parser.stream_end_produced || parser.unread <= 1;
@@ -112,7 +111,7 @@ struct YamlStructure
         if (std::ssize(levels) > kYamlLevelsMax)
             return "there are more than 100 levels";
         if (event.kind == YamlEvent::Kind::Alias && !anchors.contains(event.anchor))
-            return "there is no anchor &" + event.anchor;
+            return "this alias has no anchor; put a text that begins with * in quotes";
         anchors.insert(event.anchor);
         return {};
     }

@@ -7,6 +7,9 @@
 
 namespace dynakv::bulk {
 
+/// The time that libyaml needs grows with the square of the depth.
+inline constexpr int kYamlLevelsMax = 100;
+
 /// One step of a YAML text.
 struct YamlEvent
 {

@@ -104,11 +104,9 @@ ExitCode applyFile(Session &session, const ApplyOptions &options)
     if (!options.asText.empty())
         return fail(ExitCode::Usage, "--as-text is only for a folder; `dynakv put KEY --file FILE` "
                                      "stores one file as it is");
-    const auto format = options.format ? options.format : bulk::settingsFormatOf(options.source);
+    const auto format = bulk::chooseSettingsFormat(options.source, options.format);
     if (!format)
-        return fail(ExitCode::Usage, "the name of " + name +
-                                         " does not tell its format; add "
-                                         "--format with json, yaml, env or properties");
+        return fail(ExitCode::Usage, format.error().message);
     const auto bytes = readWhole(options.source);
     if (!bytes)
         return fail(bytes.error());
