@@ -9,7 +9,8 @@ groups:
             and on (job, instance) dynakv_ready == 1)
         for: 30s
         labels: {severity: critical, job: dynakv}
-        annotations: {summary: "No node that Prometheus can scrape reaches a majority. Counters and locks fail."}
+        annotations:
+          summary: No node that Prometheus can scrape reaches a majority. Redis clients, counters and locks fail.
       # Only requests for keys count, because a health check that gets 503 hurts no user.
       # In this rule and the next, `for` is longer than the range, so one short burst of errors does not fire.
       - alert: DynaKVRestErrors

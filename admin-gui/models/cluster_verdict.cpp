@@ -38,24 +38,30 @@ void addCause(Verdict &verdict, Level level, const QString &headline, const QStr
         verdict.causes += cause;
 }
 
-void addOutage(Verdict &verdict, const PartitionStates &states)
+void addOutage(Verdict &verdict, const ClusterStatus &status)
 {
+    const PartitionStates states = partitionStatesOf(status);
     const auto shareOf = [&states](Copies state) {
         return (100 * std::ranges::count(states, state) + kPartitions - 1) / kPartitions;
     };
     const auto lacking = shareOf(Copies::NoMajority);
     const auto lost = shareOf(Copies::None);
+    // A node without a majority of all members turns Redis clients away, whatever their keys.
+    const QString redis = lacking == 100 || 2 * countUp(status.members) <= countAll(status.members)
+                              ? tr("Redis clients are not served.")
+                              : tr("Redis clients are not served for these keys.");
     if (lost > 0)
-        addCause(
-            verdict, Level::Outage, tr("Outage: %1 % of the data cannot be reached").arg(lost),
-            lacking > 0
-                ? tr("Locks, counters and conditional writes fail for another %1 %.").arg(lacking)
-                : QString());
+        addCause(verdict, Level::Outage, tr("Outage: %1 % of the data cannot be reached").arg(lost),
+                 lacking > 0
+                     ? tr("Locks, counters and conditional writes fail for another %1 %. %2")
+                           .arg(lacking)
+                           .arg(redis)
+                     : redis);
     else if (lacking > 0)
         addCause(verdict, Level::Outage,
                  tr("Outage: locks, counters and conditional writes fail for %1")
                      .arg(lacking == 100 ? tr("all data") : tr("%1 % of the data").arg(lacking)),
-                 tr("Plain reads and writes still work, but reads may be out of date."));
+                 tr("%1 Plain REST requests work, but reads may be out of date.").arg(redis));
 }
 
 /// Returns whether a member is down.
@@ -152,7 +158,7 @@ Verdict verdictOf(const ClusterStatus &status)
     Verdict verdict{Level::Good, tr("All is well. %1")
                                      .arg(displayCount(countUp(status.members), tr("1 node is up"),
                                                        tr("%1 nodes are up")))};
-    addOutage(verdict, partitionStatesOf(status));
+    addOutage(verdict, status);
     const bool isAnyDown = addDownMembers(verdict, status);
     const bool isMoving = status.placement.moving > 0;
     QByteArrayList explained;

@@ -24,7 +24,7 @@ tests:
         exp_alerts: &no_majority
           - exp_labels: {severity: critical, job: dynakv}
             exp_annotations:
-              summary: No node that Prometheus can scrape reaches a majority. Counters and locks fail.
+              summary: No node that Prometheus can scrape reaches a majority. Redis clients, counters and locks fail.
 
   - name: a total outage is critical, although another cluster is healthy
     interval: 15s

@@ -349,9 +349,10 @@ void Health::addLackOfDisks(MemberView &row, Time now) const
     }
     if (noMajority + noWrites == 0)
         return;
-    addProblem(row, ProblemKind::TooFewDisks,
-               QByteArray("finds too few members whose disks take values, for ") +
-                   (noWrites > 0 ? "--write-replicas" : "conditional writes and w=quorum"));
+    addProblem(
+        row, ProblemKind::TooFewDisks,
+        QByteArray("finds too few members whose disks take values, for ") +
+            (noWrites > 0 ? "--write-replicas" : "Redis writes, conditional writes and w=quorum"));
     row.problems.back().stopsWrites = noWrites > kPartitionCount / 2;
 }
 
@@ -396,9 +397,10 @@ void Health::addProblemsOfGroups(MemberView &row, Time now) const
     const int failing = std::max({noMajority, noWrites, noReads});
     if (failing == 0)
         return;
-    const char *const effect = noReads > noCopy    ? "--read-replicas"
-                               : noWrites > noCopy ? "--write-replicas"
-                                                   : "conditional writes and w=quorum";
+    const char *const effect = noReads > noCopy ? "--read-replicas"
+                               : noWrites > noCopy
+                                   ? "--write-replicas"
+                                   : "Redis clients, conditional writes and w=quorum";
     QByteArray text = row.address;
     if (placement.groups().size() == 1) {
         text += " reaches only " + QByteArray::number(reached) + " of " +

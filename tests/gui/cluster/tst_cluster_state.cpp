@@ -38,6 +38,7 @@ class ClusterStateTest final : public QObject
 private Q_SLOTS:
     void headlineNamesTheWorst_data();
     void headlineNamesTheWorst();
+    void outageNamesRedisClients();
     void eachCauseHasOneLine();
     void progressFollowsTheCopiedKeys();
     void historyListsChangesAndLeavesGaps();
@@ -72,6 +73,15 @@ void ClusterStateTest::headlineNamesTheWorst()
     QTEST(counts.join(' '), "counts");
 }
 
+void ClusterStateTest::outageNamesRedisClients()
+{
+    const auto cause = [](const char *members) { return verdictOf(statusOf(members)).causes[0]; };
+    for (const char *members : {"ud", "udd", "uudd", "uddd"})
+        QVERIFY2(cause(members).contains(u"Redis clients are not served."), members);
+    QVERIFY(cause("uuuudd").startsWith(u"Redis clients are not served for these keys."));
+    QVERIFY(!cause("uud").contains(u"Redis"));
+}
+
 void ClusterStateTest::eachCauseHasOneLine()
 {
     ClusterStatus status = statusOf("uuuuudddddd");
@@ -84,7 +94,8 @@ void ClusterStateTest::eachCauseHasOneLine()
     status.members[1].unreached = {"a"};
     status.members[3].slow = {"c"};
     QCOMPARE(verdictOf(status).causes.join(u'\n').toUtf8(),
-             "Locks, counters and conditional writes fail for another 18 %.\n"
+             "Locks, counters and conditional writes fail for another 18 %. "
+             "Redis clients are not served.\n"
              "f:1, g:1, h:1 and 3 more are down. Start them again.\n"
              "The connection is broken: a:1 ↔ b:1. Check the network.\n"
              "The connection is slow: c:1 ↔ d:1. Check the network.\n"

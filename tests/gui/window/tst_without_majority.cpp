@@ -15,6 +15,7 @@ class WithoutMajorityTest final : public DaemonsWindowTest
 private Q_SLOTS:
     void init();
     void browsingWorksButNothingIsCalledMissing();
+    void bannerAndStatusNameRedisClients();
     void backupAndExportNeedTheOption();
     void importNeedsTheOption();
     void changesOfAFolderNeedTheOption();
@@ -68,6 +69,12 @@ void WithoutMajorityTest::browsingWorksButNothingIsCalledMissing()
     QVERIFY(m_driver->waitForValue("2"));
     m_driver->filter(QStringLiteral("unknown"));
     VERIFY_SOON(showsText(u"No matches on the nodes that are up"));
+}
+
+void WithoutMajorityTest::bannerAndStatusNameRedisClients()
+{
+    VERIFY_SOON(label("clusterCauses").startsWith("Redis clients are not served."));
+    VERIFY_SOON(m_cluster->rest(0).get("/v1/cluster").body.contains("too few for Redis clients"));
 }
 
 void WithoutMajorityTest::backupAndExportNeedTheOption()
