@@ -19,9 +19,16 @@ namespace dynakv::admin {
 namespace {
 
 constexpr int kFirstNodes = 3;
-/// Not the usual port: a program that expects a real node there must not write to a sample.
-constexpr quint16 kFirstPort = 16660;
-constexpr quint16 kLastPort = 17660;
+/// These ports and their cluster ports are far from those of a default node, of run.sh and of
+/// Redis. So these can start beside a sample, and their clients never write to it.
+constexpr quint16 kFirstPort = 7660;
+constexpr quint16 kLastPort = 7759;
+constexpr quint16 kFirstRedisPort = 7379;
+
+quint16 redisPortBeside(quint16 apiPort)
+{
+    return static_cast<quint16>(kFirstRedisPort + apiPort - kFirstPort);
+}
 
 bool isFree(quint16 port)
 {
@@ -113,14 +120,17 @@ void SampleCluster::cancelStart()
 QByteArray SampleCluster::createNode()
 {
     while (m_nextPort < kLastPort &&
-           !(isFree(m_nextPort) && isFree(base::defaultClusterPort(m_nextPort))))
+           !(isFree(m_nextPort) && isFree(base::defaultClusterPort(m_nextPort)) &&
+             isFree(redisPortBeside(m_nextPort))))
         ++m_nextPort;
     const QString data = m_directory->filePath(QString::number(m_nextPort));
+    const QString redisPort = QString::number(redisPortBeside(m_nextPort));
     const QByteArray address = base::Endpoint{"127.0.0.1", m_nextPort++}.toString();
     QProcess &process = *(m_nodes[address] = std::make_unique<QProcess>());
     process.setProgram(findDaemon());
     process.setArguments({QStringLiteral("--exit-with-stdin"), QStringLiteral("--max-memory=256M"),
-                          QLatin1String("--data-dir=") + data, QString::fromUtf8(address)});
+                          QLatin1String("--data-dir=") + data,
+                          QLatin1String("--redis-port=") + redisPort, QString::fromUtf8(address)});
     process.setProcessEnvironment(plainEnvironment());
     process.setStandardOutputFile(QProcess::nullDevice());
     process.setStandardErrorFile(data + QLatin1String(".log"));

@@ -33,6 +33,7 @@ namespace dynakv::admin {
 
 constexpr int kStatusMessageMs = 5000;
 constexpr int kNodeChangeSeconds = 30;
+constexpr int kSampleAddressesSeconds = 20;
 const QString kGeometry = QStringLiteral("window/geometry");
 
 MainWindow::MainWindow(QWidget *parent)
@@ -132,6 +133,18 @@ void MainWindow::connectSample()
     });
 }
 
+void MainWindow::showSampleAddresses()
+{
+    const base::api::MemberStatus self = m_session.status().self();
+    if (!m_sample.hasNode(self.address))
+        return;
+    m_banner->showMessage(
+        Tone::Accent,
+        tr("Your programs can use this cluster at http://%1 and redis://127.0.0.1:%2")
+            .arg(QString::fromUtf8(self.address), QString::number(self.redisPort)),
+        {}, kSampleAddressesSeconds);
+}
+
 void MainWindow::restoreLayout()
 {
     const bool isRestored = restoreGeometry(QSettings().value(kGeometry).toByteArray());
@@ -225,6 +238,7 @@ void MainWindow::showState(Session::State state)
         m_stack->setCurrentWidget(m_clusterArea);
         m_browser->start(m_connection.accessFile);
         focusPage();
+        showSampleAddresses();
     } else if (state == Session::State::Connected && m_wasUnreachable) {
         m_wasUnreachable = false;
         m_banner->showMessage(Tone::Good,

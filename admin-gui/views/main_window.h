@@ -57,6 +57,7 @@ private:
     void updateActions();
     void connectSession();
     void connectSample();
+    void showSampleAddresses();
     void connectPages();
     void showUnreachable(const QString &why, int status);
     void showState(Session::State state);

@@ -7,6 +7,7 @@
 #include <QFileInfo>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QTcpSocket>
 #include <QTreeWidget>
 
 using namespace dynakv;
@@ -19,6 +20,7 @@ class SampleClusterTest final : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void dataSurvivesAKilledNode();
+    void redisIsServedAndUsualPortsStayFree();
     void missingServerIsExplained();
     void failedStartIsExplained();
     void nodeExitsWhenItsInputIsClosed();
@@ -76,6 +78,34 @@ void SampleClusterTest::dataSurvivesAKilledNode()
     driver.reset();
     for (const auto &member : members)
         QCOMPARE(RestProbe(*base::parseEndpoint(member.address)).get("/livez").status, 0);
+}
+
+void SampleClusterTest::redisIsServedAndUsualPortsStayFree()
+{
+    qputenv("PATH", QFileInfo(daemonPath()).path().toUtf8());
+    WindowDriver driver;
+    driver.press("startSample");
+    VERIFY_SOON(driver.isConnected());
+    const base::api::ClusterStatus &status = driver.window().session().status();
+    const QString ownPort = QString::number(status.self().redisPort);
+    QVERIFY(driver.banner().endsWith(QLatin1String("redis://127.0.0.1:") + ownPort));
+    VERIFY_SOON(driver.find<QLabel>("nodeTitle").text().endsWith(ownPort));
+    COMPARE_SOON(std::ranges::count(status.members, 0, &base::api::MemberStatus::redisPort), 0);
+
+    const auto members = status.members;
+    QCOMPARE(members.size(), 3U);
+    for (const base::api::MemberStatus &member : members) {
+        const auto redisPort = static_cast<quint16>(member.redisPort);
+        // run.sh starts up to 16 nodes. 16379 and 26379 are those of Redis Cluster and Sentinel.
+        for (const quint16 port : {base::parseEndpoint(member.address)->port,
+                                   base::parseEndpoint(member.clusterAddress)->port, redisPort})
+            for (const int usual : {6379, 6660, 16379, 16660, 26379})
+                QVERIFY(port < usual || port >= usual + 16);
+        QTcpSocket redis;
+        redis.connectToHost(QHostAddress::LocalHost, redisPort);
+        redis.write("HGET user:ada plan\r\n");
+        COMPARE_SOON(redis.peek(100), "$3\r\npro\r\n");
+    }
 }
 
 void SampleClusterTest::missingServerIsExplained()
