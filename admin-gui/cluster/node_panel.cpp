@@ -55,7 +55,10 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
                 tr("Remove %1 from the cluster?").arg(displayKey(m_member.address));
             confirm(parentWidget(),
                     {Tone::Bad, title, each.help, {{each.title, Question::Kind::Destructive}}},
-                    [this, each, member = m_member] { run(each.title, each.operation, member); });
+                    [this, each, member = m_member] {
+                        m_session.writes().begin();
+                        run(each.title, each.operation, member);
+                    });
         });
     }
     m_result->setAlignment(Qt::AlignRight);

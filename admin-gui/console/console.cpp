@@ -23,6 +23,17 @@ bool hasRedisCommand(const client::RedisRequest &request, const char *name)
     });
 }
 
+/// Returns false only for the usual commands that read. Any other one counts as a write.
+bool mayChangeKeys(const QByteArrayList &words)
+{
+    const QByteArray reads =
+        "DBSIZE ECHO EXISTS EXPIRETIME GET GETRANGE HEXISTS HGET HGETALL HKEYS HLEN HMGET HSCAN "
+        "HSTRLEN HVALS INFO KEYS LINDEX LLEN LPOS LRANGE MGET PEXPIRETIME PING PTTL SCAN SCARD "
+        "SDIFF SINTER SISMEMBER SMEMBERS SMISMEMBER SSCAN STRLEN SUNION TIME TTL TYPE ZCARD ZCOUNT "
+        "ZMSCORE ZRANGE ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE";
+    return !reads.split(' ').contains(words.first().toUpper());
+}
+
 } // namespace
 
 Console::Console(Session &session, QObject *parent)
@@ -129,7 +140,9 @@ void Console::send(client::RedisRequest request, bool isTransaction)
     request.isReadOnly = !m_session.mayWrite();
     m_isBusy = true;
     Q_EMIT changed();
-    const auto print = [this, isTransaction, isInfo = hasRedisCommand(request, "INFO")](
+    const bool isWrite = std::ranges::any_of(request.commands, mayChangeKeys);
+    const UserWrites::Ticket ticket = isWrite ? m_session.writes().begin() : nullptr;
+    const auto print = [this, isTransaction, ticket, isInfo = hasRedisCommand(request, "INFO")](
                            const client::Result<client::RedisReplies> &result) {
         m_isBusy = false;
         if (result.value) {

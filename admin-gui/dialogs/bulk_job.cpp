@@ -268,7 +268,8 @@ void BulkJob::write(std::vector<bulk::Change> changes)
             [=](qint64, const QByteArray &key, const QByteArray &why) {
                 addFault(key, displaySentence(why));
             });
-    connect(writer, &ChangeWriter::progressed, this, [this, writer] { showWritten(*writer); });
+    connect(writer, &ChangeWriter::progressed, this,
+            [this, writer, ticket = m_session.writes().begin()] { showWritten(*writer); });
     // A stop waits for the open requests, so that the user learns how many keys have changed.
     disconnect(m_progress, &ProgressDialog::stopRequested, this, &BulkJob::end);
     connect(m_progress, &ProgressDialog::stopRequested, writer, [this, writer] {

@@ -21,7 +21,7 @@ void setKeep(QWidget *parent, Session &session, const QByteArray &prefix, int ke
              const std::function<void()> &done)
 {
     session.client()->ask(client::keepRequest(prefix, keep), parent,
-                          [=](const client::Response &response) {
+                          [=, ticket = session.writes().begin()](const client::Response &response) {
                               if (response.status != 200)
                                   showText(parent,
                                            keep > 0 ? tr("History was not turned on")

@@ -283,6 +283,7 @@ void TokenDialog::revoke()
             security::readToken(QSettings().value(m_setting).toMap()[field->text()].toByteArray());
         const client::Request request = client::revokeRequest(
             field->text().toUtf8(), rights ? std::optional(rights->untilSeconds) : std::nullopt);
+        m_session.writes().begin();
         m_session.client()->send(request, client::readRevocation, this, [this](const auto &end) {
             if (!end.ok())
                 showText(this, tr("Revoking failed"), displaySentence(end.failure.message));

@@ -12,5 +12,6 @@ dynakv_library(dynakv_admin_session
         row_writer.h row_writer.cpp
         sample_cluster.h sample_cluster.cpp
         sample_data.h sample_data.cpp
+        user_writes.h user_writes.cpp
         value_previews.h value_previews.cpp
     LINK dynakv_admin_models dynakv_client Qt6::Network)

@@ -183,12 +183,14 @@ void KeyDocument::write(ValueEdit edit, bool isForced)
     if (!m_session.client() || m_state != State::Ready)
         return;
     edit.mine.ttlSeconds = hasExpired() ? m_ttlSeconds : secondsUntil(m_expiry);
+    const UserWrites::Ticket ticket = m_session.writes().begin();
+    m_write = *ticket;
     setState(State::Saving);
     const auto delayed = [this](const QByteArray &why) {
         Q_EMIT saveDelayed(displaySentence(why));
     };
     writeEdit(m_session, {m_key, edit, isForced, m_patienceMs, delayed}, m_watch.get(),
-              [this, edit](const EditOutcome &outcome) { finishWrite(edit, outcome); });
+              [this, edit, ticket](const EditOutcome &outcome) { finishWrite(edit, outcome); });
 }
 
 void KeyDocument::finishWrite(const ValueEdit &edit, const EditOutcome &outcome)
@@ -222,7 +224,9 @@ void KeyDocument::finishSave(const ValueEdit &edit, const EditOutcome &outcome)
     if (before && m_value.version == before->version)
         check();
     setState(State::Ready);
-    Q_EMIT changed(before ? Change{m_key, Change::Kind::Save, *before, outcome.after} : Change());
+    Q_EMIT changed(
+        before ? Change{.key = m_key, .before = *before, .after = outcome.after, .write = m_write}
+               : Change());
     Q_EMIT saved(QByteArray(m_key), isMerged); // A receiver may close the key.
 }
 
@@ -232,18 +236,19 @@ void KeyDocument::changeExpiry(qint64 seconds)
     if (!m_session.client() || !isOpen())
         return;
     // The change goes on if the user opens another key.
-    readStored(m_session, m_key, this, [this, seconds, key = m_key](const Result<Value> &found) {
+    const UserWrites::Ticket ticket = m_session.writes().begin();
+    readStored(m_session, m_key, this, [=, this, key = m_key](const Result<Value> &found) {
         if (!found.ok())
             return Q_EMIT expiryFailed(displaySentence(found.failure.message), false);
-        const Change change{
-            .key = key, .kind = Change::Kind::Expiry, .expiry = expiryOf(found.value->ttlSeconds)};
+        const QDeadlineTimer before = expiryOf(found.value->ttlSeconds);
         writeExpiry(m_session, key, seconds, this, [=, this](const Result<Receipt> &answer) {
             if (!answer.ok())
                 return Q_EMIT expiryFailed(displaySentence(answer.failure.message),
                                            answer.failure.outcomeUnknown);
             if (key == m_key)
                 startExpiry(seconds);
-            Q_EMIT changed(change);
+            Q_EMIT changed(
+                {.key = key, .kind = Change::Kind::Expiry, .expiry = before, .write = *ticket});
             Q_EMIT expiryChanged(key);
         });
     });
@@ -276,8 +281,10 @@ void KeyDocument::remove(bool isForced)
     if (!m_session.client() || m_key.isEmpty() || isBusy())
         return;
     const State before = m_state;
+    const UserWrites::Ticket ticket = m_session.writes().begin();
+    m_write = *ticket;
     setState(State::Removing);
-    fetchStored([this, before, isForced](const Result<Value> &found) {
+    fetchStored([this, before, isForced, ticket](const Result<Value> &found) {
         if (!found.ok() && !found.hasStatus(kNotFound))
             return finishRemove(before, {}, {{}, found.failure});
         // Delete the version that the user has seen, also if the node has answered with another.
@@ -288,7 +295,8 @@ void KeyDocument::remove(bool isForced)
         }
         if (!value)
             return finishRemove(before, {}, {Receipt()});
-        const auto done = [=, this, generation = m_generation](const Result<Receipt> &answer) {
+        const auto done = [this, before, value, ticket,
+                           generation = m_generation](const Result<Receipt> &answer) {
             if (generation == m_generation)
                 finishRemove(before, value, answer);
         };
@@ -314,7 +322,8 @@ void KeyDocument::finishRemove(State before, const std::optional<Value> &value,
     const QByteArray key = m_key;
     close();
     if (value && (answer.ok() || failure.outcomeUnknown))
-        Q_EMIT changed({key, Change::Kind::Deletion, *value, {}, expiryOf(value->ttlSeconds)});
+        Q_EMIT changed(
+            {key, Change::Kind::Deletion, *value, {}, expiryOf(value->ttlSeconds), m_write});
     Q_EMIT removed(key);
 }
 

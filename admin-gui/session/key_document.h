@@ -45,6 +45,7 @@ public:
         client::Value before = {};
         client::Value after = {};                       ///< Only for a save.
         QDeadlineTimer expiry{QDeadlineTimer::Forever}; ///< The expiry before the change.
+        quint64 write = 0;                              ///< Its number, see UserWrites.
     };
 
     /// Borrows the session, which must outlive the document.
@@ -117,7 +118,7 @@ Q_SIGNALS:
     void saveFailed(const QString &why, bool outcomeUnknown);
     void conflictFound(dynakv::admin::KeyDocument::Conflict conflict);
     void removed(const QByteArray &key);
-    /// The user can take back \a change. If its key is empty, the last change cannot be reversed.
+    /// The user can take back \a change. If its key is empty, it cannot be reversed.
     void changed(const dynakv::admin::KeyDocument::Change &change);
     void removeFailed(const QString &why, bool outcomeUnknown);
     /// The key was not deleted, because the user has not seen its newest value.
@@ -148,6 +149,7 @@ private:
     qint64 m_ttlSeconds = 0;
     QDeadlineTimer m_expiry{QDeadlineTimer::Forever}; ///< Expiry of the stored value.
     int m_patienceMs = kWritePatienceMs;
+    quint64 m_write = 0;      ///< The number of the last save or deletion, see UserWrites.
     quint64 m_generation = 0; ///< Changes when a key opens or closes. Older answers are ignored.
 };
 

@@ -2,11 +2,12 @@
 #pragma once
 
 #include "admin-gui/session/key_document.h"
+#include "admin-gui/session/user_writes.h"
 
 namespace dynakv::admin {
 
-/// The last change of a single key, which the user can take back. That reverses only what the
-/// change did, and keeps what other clients have changed since.
+/// The change of a single key that the user can take back, as long as it is the last write of the
+/// window. That reverses only what the change did, and keeps what other clients have changed since.
 class LastChange final : public QObject
 {
     Q_OBJECT
@@ -14,9 +15,10 @@ public:
     /// Borrows the session, which must outlive this object.
     explicit LastChange(Session &session);
 
-    /// If the key of \a change is empty, there is nothing to undo.
+    /// Ignores a \a change after which the user has begun another write.
     void set(const KeyDocument::Change &change);
-    [[nodiscard]] bool canUndo() const { return !m_change.key.isEmpty() && !m_isUndoing; }
+    /// Returns false while any write is under way.
+    [[nodiscard]] bool canUndo() const;
     /// Returns the text of the menu entry.
     [[nodiscard]] QString undoText() const;
     void undo();
@@ -32,12 +34,11 @@ Q_SIGNALS:
     void failed(const QString &text);
 
 private:
-    void write(const QByteArray &key, const ValueEdit &edit);
+    void finishUndo(KeyDocument::Change change, quint64 write, const EditOutcome &outcome);
     void report(const QByteArray &key, const EditOutcome &outcome);
 
     Session &m_session;
     KeyDocument::Change m_change;
-    bool m_isUndoing = false;
 };
 
 } // namespace dynakv::admin

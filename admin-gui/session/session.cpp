@@ -146,6 +146,7 @@ void Session::disconnectFromCluster()
     m_failedNode = {};
     m_probe.reset();
     setState(State::Idle);
+    m_writes.forget();
     setPlace({});
 }
 

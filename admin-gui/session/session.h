@@ -3,6 +3,7 @@
 
 #include "admin-gui/models/key_rows.h"
 #include "admin-gui/models/place.h"
+#include "admin-gui/session/user_writes.h"
 #include "shared/client/credentials.h"
 #include "shared/client/rest_client.h"
 
@@ -69,6 +70,7 @@ public:
     [[nodiscard]] bool isOpen() const { return m_client && m_state != State::Connecting; }
     /// Returns the client, or null while idle. Do not store it, because connectTo() replaces it.
     [[nodiscard]] client::RestClient *client() const { return m_client.get(); }
+    [[nodiscard]] UserWrites &writes() { return m_writes; }
     [[nodiscard]] base::Endpoint nodeInUse() const;
     [[nodiscard]] const base::api::ClusterStatus &status() const { return m_status; }
     [[nodiscard]] const Place &place() const { return m_place; }
@@ -117,6 +119,7 @@ private:
     void lookForBetterNode();
     void setState(State state);
 
+    UserWrites m_writes;
     std::unique_ptr<client::RestClient> m_client;
     class ValuePreviews *m_previews = nullptr; ///< Belongs to the client.
     std::shared_ptr<const security::Rights> m_rights = security::unlimitedRights();

@@ -104,7 +104,6 @@ BulkJob *BrowserPage::newBulkJob()
 {
     auto *const job = new BulkJob(this, m_session, m_clusterName);
     connect(job, &BulkJob::wrote, this, [this](const QString &summary) {
-        setLastChange({});
         refresh();
         Q_EMIT statusMessage(summary);
     });

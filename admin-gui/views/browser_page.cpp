@@ -82,7 +82,6 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     connect(m_keys, &KeyPanel::newKeyRequested, this, &BrowserPage::newKey);
     connect(m_actions, &KeyActions::statusMessage, this, &BrowserPage::statusMessage);
     connect(m_actions, &KeyActions::keysChanged, this, [this](const QByteArray &newKey) {
-        setLastChange({});
         refresh();
         if (!newKey.isEmpty())
             showNewKey(newKey);
@@ -134,7 +133,7 @@ void BrowserPage::connectTab(ValuePanel *panel)
     });
     connect(document, &KeyDocument::removed, this, refreshRow);
     connect(document, &KeyDocument::expiryChanged, this, refreshRow);
-    connect(document, &KeyDocument::changed, this, &BrowserPage::setLastChange);
+    connect(document, &KeyDocument::changed, &m_lastChange, &LastChange::set);
     connect(document, &KeyDocument::changed, m_history, &HistoryPanel::reload);
     connect(document, &KeyDocument::outdated, m_history, [=, this] {
         if (isCurrent())
@@ -264,7 +263,7 @@ void BrowserPage::start(const QString &accessFile)
 
 void BrowserPage::stop()
 {
-    setLastChange({});
+    m_session.writes().forget();
     m_tabs->clear();
     setShowsValue(true);
     m_keys->stop();
@@ -349,7 +348,8 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
 {
     if (!m_session.client())
         return dialog->showFailure(tr("The connection was closed."));
-    const auto done = [this, key, dialog](const client::Result<client::Receipt> &answer) {
+    const UserWrites::Ticket ticket = m_session.writes().begin();
+    const auto done = [this, key, dialog, ticket](const client::Result<client::Receipt> &answer) {
         if (answer.hasStatus(kPreconditionFailed) && !answer.failure.outcomeUnknown)
             return dialog->showFailure(
                 tr("“%1” already exists. Choose another name, or edit that key.")
@@ -362,8 +362,6 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
             return;
         }
         dialog->finish();
-        // A creation cannot be undone, and undo must not reverse an older change.
-        setLastChange({});
         Q_EMIT statusMessage(tr("Created “%1”").arg(displayName(key)));
         showNewKey(key);
     };

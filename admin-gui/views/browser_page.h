@@ -81,8 +81,6 @@ private:
     void showHistoryOf(const QByteArray &key);
     void showNewKey(const QByteArray &key);
     void openKey(const QByteArray &key);
-    /// Sets the change that the user can undo. If its key is empty, there is none.
-    void setLastChange(const KeyDocument::Change &change) { m_lastChange.set(change); }
     void showRestored(const QByteArray &key);
     void create(const QByteArray &key, const client::Value &value, class NewKeyDialog *dialog);
 

@@ -157,7 +157,7 @@ SelectionJob *KeyActions::newJob(const Verb &verb, const Scope &scope)
 SelectionJob *KeyActions::newChange(const Verb &verb, const Scope &scope, const QByteArray &newKey)
 {
     SelectionJob *const job = newJob(verb, scope);
-    connect(job, &SelectionJob::finished, this, [=, this] {
+    connect(job, &SelectionJob::finished, this, [=, this, ticket = m_session.writes().begin()] {
         const SelectionJob::Report &report = job->report();
         const QString done = displayKeyCount(report.done);
         if (!report.isComplete())

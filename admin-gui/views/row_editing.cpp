@@ -72,7 +72,9 @@ void RowEditing::askToDelete(const RowChange &change, const QString &objection)
 void RowEditing::write(const RowChange &change, RowDialog *dialog)
 {
     Q_EMIT statusMessage(change.entry ? tr("Saving the row…") : tr("Deleting the row…"));
-    m_writer.write(change, [this, change, source = QPointer(dialog)](const RowOutcome &outcome) {
+    const UserWrites::Ticket ticket = m_document.session().writes().begin();
+    m_writer.write(change, [this, change, ticket,
+                            source = QPointer(dialog)](const RowOutcome &outcome) {
         m_document.check();
         if (outcome.kind == RowOutcome::Kind::Refused)
             return showRefusal(change, outcome, source);

@@ -65,9 +65,8 @@ void UndoTest::remove()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
     QTRY_VERIFY(!m_cluster->find("a"));
-    // Until the answer has arrived, the button still offers to undo an earlier change.
-    QTRY_VERIFY(m_driver->find<QToolButton>("undoButton").text().contains(u"deletion of"));
-    QVERIFY(canUndo());
+    QTRY_VERIFY(canUndo());
+    QVERIFY(m_driver->find<QToolButton>("undoButton").text().contains(u"deletion of"));
 }
 
 void UndoTest::undoRestoresPreviousValue()
