@@ -21,6 +21,7 @@ dynakv_library(dynakv_admin_models
         place_keys.h place_keys.cpp
         plan_model.h plan_model.cpp
         row_change.h row_change.cpp
+        row_condition.h row_condition.cpp
         row_match.h row_match.cpp
         sorted_keys.h sorted_keys.cpp
         value_edit.h value_edit.cpp value_update.cpp

@@ -4,6 +4,7 @@
 #include "admin-gui/models/cell_text.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/place.h"
+#include "admin-gui/models/row_condition.h"
 #include "admin-gui/models/value_edit.h"
 #include "shared/text/score_text.h"
 
@@ -56,12 +57,33 @@ QByteArray unusedElementOf(const Collection &list)
     return unused;
 }
 
+/// Plans a \a command that names its row, and depends only on the \a rows with these names.
+RowPlan planCommand(const QByteArrayList &command, const Collection &stored,
+                    const QByteArrayList &rows)
+{
+    return {{command}, ifRowsUnchanged(command[1], stored, rows, {command})};
+}
+
+/// Returns RowPlan::checkedCommand for the change of the element \a old.
+QByteArrayList checkedListCommand(const RowChange &change, const Collection &list,
+                                  const QByteArray &old)
+{
+    if (std::ranges::count(list.entries, old, &Collection::Entry::name) > 1)
+        return {};
+    const QByteArray key = redisNameOf(change);
+    std::vector<QByteArrayList> commands;
+    if (change.entry)
+        commands.push_back({"LINSERT", key, "BEFORE", old, change.entry->name});
+    commands.push_back({"LREM", key, "1", old});
+    return ifRowsUnchanged(key, list, {old}, commands);
+}
+
 RowPlan planListChange(const RowChange &change, const SharedCollection &stored)
 {
     const QByteArray key = redisNameOf(change);
     if (change.row == kNoRow)
-        return {{{change.isAtHead ? "LPUSHX" : "RPUSHX", key, change.entry->name}},
-                RowPlan::Check::Added};
+        return planCommand({change.isAtHead ? "LPUSHX" : "RPUSHX", key, change.entry->name},
+                           *stored, {});
     const int row = matchRows(*change.seen, *stored)[std::size_t(change.row)];
     if (row == kNoRow)
         return {.objection = tr("Another client has changed the list. This row is gone, or cannot "
@@ -72,32 +94,32 @@ RowPlan planListChange(const RowChange &change, const SharedCollection &stored)
     if (old != *change.seenEntry())
         return rowConflict({change.key, stored, row, change.entry}, &old);
     const QByteArray index = QByteArray::number(row);
+    const QByteArrayList checked = checkedListCommand(change, *stored, old.name);
     if (change.entry)
-        return {{{"LSET", key, index, change.entry->name}}, RowPlan::Check::Position};
+        return {{{"LSET", key, index, change.entry->name}}, checked};
     // Redis removes elements only by their content.
     const QByteArray mark = unusedElementOf(*stored);
-    return {{{"LSET", key, index, mark}, {"LREM", key, "1", mark}}, RowPlan::Check::Position};
+    return {{{"LSET", key, index, mark}, {"LREM", key, "1", mark}}, checked};
 }
 
-/// Replaces the named row \a old by \a entry, or deletes it.
-RowPlan planReplacement(const RowChange &change, const Collection::Entry &old,
-                        const std::optional<Collection::Entry> &entry)
+/// Replaces the named row \a old by \a entry, or deletes it. Without \a needsOld, the user has
+/// chosen to replace whatever the row has, so that a busy counter can be set.
+RowPlan planReplacement(const RowChange &change, const Collection &stored,
+                        const Collection::Entry &old, const std::optional<Collection::Entry> &entry,
+                        bool needsOld)
 {
     const QByteArray key = redisNameOf(change);
-    const auto plan = [&](const char *read, const QByteArrayList &write) {
-        return RowPlan{{{read, key, old.name}, write},
-                       change.isForced ? RowPlan::Check::None : RowPlan::Check::Replaced,
-                       old};
+    const auto plan = [&](const QByteArrayList &command) {
+        return planCommand(command, stored, needsOld ? QByteArrayList{old.name} : QByteArrayList());
     };
     if (old == entry)
         return {};
-    if (change.seen->kind == Collection::Kind::Set)
-        return {{{"SREM", key, old.name}}};
-    if (change.seen->kind == Collection::Kind::Hash)
-        return entry ? plan("HGET", {"HSET", key, old.name, entry->value})
-                     : plan("HGET", {"HDEL", key, old.name});
-    return entry ? plan("ZSCORE", {"ZADD", key, text::scoreText(entry->score), old.name})
-                 : plan("ZSCORE", {"ZREM", key, old.name});
+    if (stored.kind == Collection::Kind::Set)
+        return plan({"SREM", key, old.name});
+    if (stored.kind == Collection::Kind::Hash)
+        return entry ? plan({"HSET", key, old.name, entry->value}) : plan({"HDEL", key, old.name});
+    return entry ? plan({"ZADD", key, text::scoreText(entry->score), old.name})
+                 : plan({"ZREM", key, old.name});
 }
 
 /// Applies the user's changes of a field that holds JSON to its \a stored value. They win where
@@ -120,7 +142,8 @@ std::optional<Collection::Entry> mergedField(const RowChange &change,
     return mine;
 }
 
-RowPlan planAddition(const RowChange &change, const Collection::Entry &entry)
+RowPlan planAddition(const RowChange &change, const Collection &stored,
+                     const Collection::Entry &entry)
 {
     const QByteArray key = redisNameOf(change);
     QByteArrayList command{"SADD", key, entry.name};
@@ -128,7 +151,7 @@ RowPlan planAddition(const RowChange &change, const Collection::Entry &entry)
         command = {"HSETNX", key, entry.name, entry.value};
     else if (change.seen->kind == Collection::Kind::SortedSet)
         command = {"ZADD", key, "NX", text::scoreText(entry.score), entry.name};
-    return {{command}, RowPlan::Check::Added};
+    return planCommand(command, stored, {entry.name});
 }
 
 } // namespace
@@ -148,14 +171,14 @@ RowPlan planRowChange(const RowChange &change, const SharedCollection &stored)
         entry = {entry->name, old->value, old->score};
     if (const auto merged =
             old && entry && *old != *seen ? mergedField(change, *old) : std::nullopt)
-        return planReplacement(change, *old, merged);
+        return planReplacement(change, *stored, *old, merged, true);
     if (old && *old != *seen && !(entry && hasSameContent(*entry, *old)) && !change.isForced)
         return rowConflict(change, old);
     if (old && (!entry || entry->name == old->name))
-        return planReplacement(change, *old, entry);
+        return planReplacement(change, *stored, *old, entry, !change.isForced);
     if (findEntry(*stored, entry->name))
         return {.objection = tr("“%1” already exists.").arg(excerptOf(entry->name))};
-    RowPlan plan = planAddition(change, *entry);
+    RowPlan plan = planAddition(change, *stored, *entry);
     if (old)
         plan.next = {change.key, stored, int(old - stored->entries.data()),
                      {},         false,  change.isForced};

@@ -33,17 +33,10 @@ struct RowChange
 /// none. Without both, the collection already is as the user wants it.
 struct RowPlan
 {
-    /// What the replies prove if the commands run on a later version.
-    enum class Check : quint8 {
-        None,
-        Position, ///< Nothing: the commands name a position, so they need exactly this version.
-        Added,    ///< The reply is 0 if the row was not added.
-        Replaced, ///< The first reply is the value or the score that the commands have replaced.
-    };
-
-    std::vector<QByteArrayList> commands = {};
-    Check check = Check::None;
-    text::Collection::Entry replaced = {}; ///< The row that Check::Replaced expects.
+    std::vector<QByteArrayList> commands = {}; ///< They need exactly that version.
+    /// The same change for any version in which the row is unchanged, see ifRowsUnchanged(). Empty
+    /// for an element that a list has twice, because only its position tells it from the other one.
+    QByteArrayList checkedCommand = {};
     /// The deletion of the old name after a renaming. It must wait for the success of `commands`,
     /// because MULTI goes on after an error.
     std::optional<RowChange> next = {};

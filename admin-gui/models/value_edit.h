@@ -30,6 +30,11 @@ struct ValueEdit
     /// user has changed. Returns nothing if there is none, for example for a new `null`.
     [[nodiscard]] std::optional<QByteArray> patchFor(const client::Value &stored,
                                                      const QByteArray &merged) const;
+    /// Returns one Redis command that runs commandsFor() unless another client has changed one of
+    /// its rows since. Returns no words if there is none.
+    [[nodiscard]] QByteArrayList checkedCommandFor(const QByteArray &name,
+                                                   const client::Value &stored,
+                                                   const QByteArray &merged) const;
 };
 
 /// Returns the Redis commands that make \a merged of the collection \a stored, whose name is

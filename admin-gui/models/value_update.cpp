@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/value_edit.h"
 
+#include "admin-gui/models/row_condition.h"
 #include "shared/text/collection.h"
 #include "shared/text/json_text.h"
 #include "shared/text/line_diff.h"
@@ -9,6 +10,9 @@
 
 #include <QHash>
 #include <QLocale>
+#include <QSet>
+
+#include <algorithm>
 
 /// Describes an edit as an update, which a node applies to the value that it has then.
 namespace dynakv::admin {
@@ -113,6 +117,19 @@ RedisCommands commandsForList(const QByteArray &name, const text::Collection &fr
     return commands;
 }
 
+/// Returns the names of the rows that differ, or that only one side has.
+QSet<QByteArray> changedRows(const text::Collection &from, const text::Collection &to)
+{
+    QHash<QByteArray, const text::Collection::Entry *> left;
+    for (const text::Collection::Entry &entry : from.entries)
+        left.insert(entry.name, &entry);
+    QSet<QByteArray> names;
+    for (const text::Collection::Entry &entry : to.entries)
+        if (const auto *const old = left.take(entry.name); !old || *old != entry)
+            names += entry.name;
+    return names + QSet<QByteArray>(left.keyBegin(), left.keyEnd());
+}
+
 } // namespace
 
 std::optional<QByteArray> ValueEdit::patchFor(const client::Value &stored,
@@ -125,6 +142,31 @@ std::optional<QByteArray> ValueEdit::patchFor(const client::Value &stored,
     // A patch replaces an array as a whole, and takes null for a removal.
     const auto patched = text::mergePatch(stored.bytes, *patch);
     return patched && patchBetween(*patched, merged) == QByteArray("{}") ? patch : std::nullopt;
+}
+
+QByteArrayList ValueEdit::checkedCommandFor(const QByteArray &name, const client::Value &stored,
+                                            const QByteArray &merged) const
+{
+    using text::Collection;
+    constexpr qsizetype wordsMax = 2002; // A script has little time, and a small stack.
+    const RedisCommands commands = commandsFor(name, stored, merged);
+    const auto isLong = [](const QByteArrayList &words) { return words.size() > wordsMax; };
+    if (commands.empty() || std::ranges::any_of(commands, isLong))
+        return {};
+    const Collection::Kind kind = *text::collectionKindOf(stored.contentType);
+    const Collection from = *Collection::fromJson(kind, stored.bytes);
+    QSet<QByteArray> rows;
+    if (kind == Collection::Kind::List) {
+        for (const QByteArrayList &words : commands)
+            if (words[0] != "RPUSH")
+                rows += words[3]; // The pivot of LINSERT, or the element of LREM.
+    } else {
+        rows = changedRows(from, *Collection::fromJson(kind, merged));
+        // Where both sides have changed a row, the user has chosen to replace whatever it has.
+        if (const auto seen = Collection::fromJson(kind, base.bytes))
+            rows -= changedRows(*seen, from);
+    }
+    return ifRowsUnchanged(name, from, rows.values(), commands);
 }
 
 std::vector<QByteArrayList> commandsFor(const QByteArray &name, const client::Value &stored,

@@ -53,6 +53,7 @@ private:
 
     void write(const QByteArray &version);
     void handleAnswer(const QByteArray &version, const Answer &answer);
+    void mergeAgain();
     void writeSoon(const QByteArray &version, const client::Failure &failure);
     void checkUnsure(const QByteArray &version, const client::Failure &failure);
     void read();
@@ -118,6 +119,11 @@ void EditWriter::handleAnswer(const QByteArray &version, const Answer &answer)
         return write(stored);
     if (stored.isEmpty() && !m_request.edit.prefersMine)
         return finish(Kind::Missing);
+    mergeAgain();
+}
+
+void EditWriter::mergeAgain()
+{
     if (m_mergeCount > kLostRacesMax && m_patience.hasExpired())
         return finish(Kind::Failed, "other clients change the key faster than it can be merged");
     read();
@@ -206,14 +212,16 @@ bool EditWriter::sendUpdate()
         request = client::putRequest(key, whole);
     } else if (const auto patch = m_request.edit.patchFor(*m_stored, m_value.bytes)) {
         request = client::mergeRequest(key, *patch);
-    } else if (auto commands = commandsFor(place.nameOf(key), *m_stored, m_value.bytes);
-               place.isDatabase() && !commands.empty()) {
-        request = client::toRequest({*place.database(), std::move(commands)});
+    } else if (const QByteArrayList command =
+                   m_request.edit.checkedCommandFor(place.nameOf(key), *m_stored, m_value.bytes);
+               place.isDatabase() && !command.isEmpty()) {
+        request = client::toRequest({*place.database(), {command}});
     } else {
         return false;
     }
-    request.ifMatch = "*"; // An update must not create a key that has just expired.
     const bool isRedis = request.method == client::Method::Post;
+    if (!isRedis)
+        request.ifMatch = "*"; // An update must not create a key that has just expired.
     m_client->ask(std::move(request), this, [this, isRedis](const client::Response &response) {
         if (response.status / 100 != 2)
             return handleUpdate(response.failure);
@@ -241,9 +249,8 @@ void EditWriter::handleReplies(const client::RedisReplies &replies)
     for (const client::RedisReply &reply : replies) {
         if (reply.isError())
             return finish(Kind::Unknown, reply.bytes);
-        if (reply.integer < 0) // LINSERT has not found its place.
-            return finish(Kind::Unknown, "another client has just removed an element that you "
-                                         "have changed, or its neighbour");
+        if (reply.type == client::RedisReply::Type::Null) // One of the rows has changed.
+            return mergeAgain();
     }
     finishAs(m_stored->version);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/session/row_writer.h"
 
-#include "admin-gui/models/cell_text.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
 
@@ -16,30 +15,6 @@ constexpr int kRowRacesMax = 100;
 RowOutcome refusedRow(const QString &why)
 {
     return {RowOutcome::Kind::Refused, why};
-}
-
-/// Returns the outcome of a write that expected the row \a expected, and has found \a reply.
-RowOutcome outcomeOfReplacing(const RowChange &change, const text::Collection::Entry &expected,
-                              const client::RedisReply &reply)
-{
-    RowChange back{change.key, change.seen, change.row, {}, false, true};
-    if (reply.type == client::RedisReply::Type::Null) {
-        if (!change.entry)
-            return {};
-        return {RowOutcome::Kind::Replaced,
-                tr("Another client deleted this row just before your change."), back};
-    }
-    back.entry = expected;
-    if (change.seen->kind == text::Collection::Kind::Hash)
-        back.entry->value = reply.bytes;
-    else
-        back.entry->score = scoreFrom(reply.bytes).value_or(expected.score);
-    if (back.entry == expected)
-        return {};
-    return {RowOutcome::Kind::Replaced,
-            tr("Another client changed this row to “%1” just before your change.")
-                .arg(excerptOf(reply.bytes)),
-            back};
 }
 
 } // namespace
@@ -89,20 +64,26 @@ void RowWriter::send(const Job &job, const RowPlan &plan, const QByteArray &vers
             finish(job, plan, *answer.value);
         else if (answer.failure.outcomeUnknown)
             job.done(refusedRow(tr("It is not known whether the row was changed. %1").arg(why)));
-        else if (!answer.hasStatus(412))
-            job.done(refusedRow(why));
-        else if (job.lostRaces < kRowRacesMax)
-            read({job.change, job.done, job.lostRaces + 1});
+        else if (answer.hasStatus(412))
+            retry(job);
         else
-            job.done(refusedRow(tr("The list changes too often to hit this row. Try again.")));
+            job.done(refusedRow(why));
     };
-    const bool needsVersion =
-        plan.check == RowPlan::Check::Position || job.lostRaces < kRowRacesWithVersion;
+    const bool needsVersion = plan.checkedCommand.isEmpty() || job.lostRaces < kRowRacesWithVersion;
+    const int database = Place::of(job.change.key).database().value_or(0);
     Q_EMIT planned(needsVersion);
     client::runRedis(*m_session.client(),
-                     {Place::of(job.change.key).database().value_or(0), plan.commands,
-                      needsVersion ? version : QByteArray()},
+                     needsVersion ? client::RedisRequest{database, plan.commands, version}
+                                  : client::RedisRequest{database, {plan.checkedCommand}},
                      this, replied);
+}
+
+void RowWriter::retry(const Job &job)
+{
+    if (job.lostRaces < kRowRacesMax)
+        read({job.change, job.done, job.lostRaces + 1});
+    else
+        job.done(refusedRow(tr("The key changes too often to write this row safely. Try again.")));
 }
 
 void RowWriter::finish(const Job &job, const RowPlan &plan, const client::RedisReplies &replies)
@@ -111,10 +92,8 @@ void RowWriter::finish(const Job &job, const RowPlan &plan, const client::RedisR
     if (error != replies.end())
         return job.done(
             refusedRow(displaySentence(error->bytes.mid(error->bytes.indexOf(' ') + 1))));
-    if (plan.check == RowPlan::Check::Added && replies.front().integer == 0)
-        return read({job.change, job.done}); // The next plan says why.
-    if (plan.check == RowPlan::Check::Replaced)
-        return job.done(outcomeOfReplacing(job.change, plan.replaced, replies.front()));
+    if (replies.front().type == client::RedisReply::Type::Null)
+        return retry(job); // The row has changed, and the next plan says how.
     if (!plan.next)
         return job.done({});
     write(*plan.next, [done = job.done](const RowOutcome &outcome) {

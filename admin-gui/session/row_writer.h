@@ -15,8 +15,7 @@ struct RowOutcome
 {
     enum class Kind : quint8 {
         Written,
-        Refused,  ///< Not written, or perhaps written. `remedy` can overrule another client.
-        Replaced, ///< Written over a change of the last moment. `remedy` brings that change back.
+        Refused, ///< Not written, or perhaps written. `remedy` can overrule another client.
     };
 
     Kind kind = Kind::Written;
@@ -25,11 +24,11 @@ struct RowOutcome
 };
 
 /// Writes single rows of collections with Redis commands, so that all other rows and the expiry
-/// stay as they are. It needs no scripts.
+/// stay as they are. Each write has a condition.
 ///
 /// Each attempt reads the collection, checks the row, and writes with If-Match. A busy writer can
-/// win that race every time. So after a few attempts, commands that name their row go without
-/// If-Match, and their replies show whether they have replaced anything new.
+/// win that race every time. So after a few attempts, the condition is only that the row itself is
+/// unchanged. That takes a script, which the cluster then stores for a day.
 class RowWriter final : public QObject
 {
     Q_OBJECT
@@ -59,6 +58,7 @@ private:
 
     void read(const Job &job);
     void send(const Job &job, const RowPlan &plan, const QByteArray &version);
+    void retry(const Job &job);
     void finish(const Job &job, const RowPlan &plan, const client::RedisReplies &replies);
 
     Session &m_session;

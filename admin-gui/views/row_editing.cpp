@@ -73,25 +73,18 @@ void RowEditing::write(const RowChange &change, RowDialog *dialog)
 {
     Q_EMIT statusMessage(change.entry ? tr("Saving the row…") : tr("Deleting the row…"));
     const UserWrites::Ticket ticket = m_document.session().writes().begin();
-    m_writer.write(change, [this, change, ticket,
-                            source = QPointer(dialog)](const RowOutcome &outcome) {
-        m_document.check();
-        if (outcome.kind == RowOutcome::Kind::Refused)
-            return showRefusal(change, outcome, source);
-        if (source)
-            source->accept();
-        m_table.selectResultOf(change);
-        Q_EMIT statusMessage(
-            (change.entry ? tr("Saved a row of “%1”") : tr("Deleted a row of “%1”"))
-                .arg(displayName(change.key)));
-        if (outcome.kind != RowOutcome::Kind::Replaced)
-            return;
-        const auto restore = [this, back = *outcome.remedy] { write(back); };
-        ask(m_panel, {Tone::Warning,
-                      tr("Your change has replaced another one"),
-                      outcome.text,
-                      {{tr("Restore theirs"), Question::Kind::Plain, restore}, {tr("Keep mine")}}});
-    });
+    m_writer.write(change,
+                   [this, change, ticket, source = QPointer(dialog)](const RowOutcome &outcome) {
+                       m_document.check();
+                       if (outcome.kind == RowOutcome::Kind::Refused)
+                           return showRefusal(change, outcome, source);
+                       if (source)
+                           source->accept();
+                       m_table.selectResultOf(change);
+                       Q_EMIT statusMessage(
+                           (change.entry ? tr("Saved a row of “%1”") : tr("Deleted a row of “%1”"))
+                               .arg(displayName(change.key)));
+                   });
 }
 
 void RowEditing::showRefusal(const RowChange &change, const RowOutcome &outcome, RowDialog *dialog)

@@ -3,6 +3,7 @@
 
 #include "daemon/http/worker.h"
 #include "daemon/redis/key_context.h"
+#include "shared/base/api/row_script.h"
 
 namespace dynakv::redis {
 namespace {
@@ -59,7 +60,9 @@ QByteArray RequestRun::refusal() const
             return unknownCommand(args);
         if (command->has(Command::Connected))
             return "ERR " + args[0].toUpper() + " needs a connection to the Redis port";
-        if (!m_session.context.runsScripts &&
+        const bool isRowScript =
+            command->name == "eval" && args.size() > 1 && args[1] == base::api::kRowScript;
+        if (!m_session.context.runsScripts && !isRowScript &&
             (command->has(Command::Script) || command->name == "script"))
             return "ERR only a node with --redis-port runs scripts";
         if (!command->fits(args))

@@ -94,7 +94,10 @@ class CollectionTableTest final : public DaemonsWindowTest
 private Q_SLOTS:
     void hashIsEditedBesideBusyWriter();
     void changedRowIsNotReplacedSilently();
-    void changeOfLastMomentIsReported();
+    void rowIsCheckedAfterLostRaces_data();
+    void rowIsCheckedAfterLostRaces();
+    void doubleElementNeedsItsVersion();
+    void otherScriptsNeedARedisPort();
     void movingListIsHitInTheRightRow();
     void sortedSetIsFilteredSortedAndEdited();
     void binaryMembersSurvive();
@@ -126,6 +129,10 @@ private:
     static void pressEnter() { QTest::keyClick(QApplication::focusWidget(), Qt::Key_Return); }
     void waitForDialog();
     void pressInNotice();
+    /// Changes a row of the stored collection. Calls \a race between each read and its write.
+    std::optional<RowOutcome> writeRow(Collection::Kind kind, int row,
+                                       const std::optional<Collection::Entry> &entry,
+                                       const std::function<void(bool hasVersion)> &race);
 };
 
 void CollectionTableTest::store(Collection::Kind kind, const QByteArray &json,
@@ -241,45 +248,106 @@ void CollectionTableTest::changedRowIsNotReplacedSilently()
     QCOMPARE(stored(), R"({"a":"newer"})");
 }
 
-/// Another client writes between each read and the write after it, at last into the same row.
-void CollectionTableTest::changeOfLastMomentIsReported()
+std::optional<RowOutcome>
+CollectionTableTest::writeRow(Collection::Kind kind, int row,
+                              const std::optional<Collection::Entry> &entry,
+                              const std::function<void(bool hasVersion)> &race)
 {
-    const QByteArray json = R"({"a":"1","hits":"0"})";
-    store(Collection::Kind::Hash, json);
-    connectWindow();
-    Session &session = m_driver->window().session();
-    RowWriter writer(session);
-    int races = 0;
-    connect(&writer, &RowWriter::planned, this, [&](bool hasVersion) {
-        races += hasVersion ? 1 : 0;
-        redis(hasVersion ? "HINCRBY k hits 1" : "HSET k a theirs");
-    });
+    RowWriter writer(m_driver->window().session());
+    connect(&writer, &RowWriter::planned, this, race);
     std::optional<RowOutcome> outcome;
-    const auto seen =
-        std::make_shared<Collection>(*Collection::fromJson(Collection::Kind::Hash, json));
-    writer.write({"redis/0/k", seen, 0, Collection::Entry{"a", "mine"}},
+    writer.write({"redis/0/k", std::make_shared<Collection>(*Collection::fromJson(kind, stored())),
+                  row, entry},
                  [&outcome](const RowOutcome &ended) { outcome = ended; });
-    VERIFY_SOON(outcome.has_value());
-    QCOMPARE(outcome->kind, RowOutcome::Kind::Replaced);
-    QCOMPARE(redis("HGET k a"), R"("mine")");
-    writer.disconnect(this);
-    writer.write(*outcome->remedy, [](const RowOutcome &) {});
-    COMPARE_SOON(stored(), R"({"a":"theirs","hits":")" + QByteArray::number(races) + "\"}");
+    return QTest::qWaitFor([&outcome] { return outcome.has_value(); }, 60'000) ? outcome
+                                                                               : std::nullopt;
+}
 
-    // A position is never written without its version, however many races are lost.
-    store(Collection::Kind::List, R"(["a","b"])");
-    races = 0;
-    connect(&writer, &RowWriter::planned, this, [&] {
-        if (++races <= 6)
-            redis("LPUSH k x");
-    });
-    outcome.reset();
-    const auto list =
-        std::make_shared<Collection>(*Collection::fromJson(Collection::Kind::List, stored()));
-    writer.write({"redis/0/k", list, 0, Collection::Entry{"mine"}},
-                 [&outcome](const RowOutcome &ended) { outcome = ended; });
-    VERIFY_SOON(outcome.has_value());
-    QCOMPARE(stored(), R"(["x","x","x","x","x","x","mine","b"])");
+void CollectionTableTest::rowIsCheckedAfterLostRaces_data()
+{
+    QTest::addColumn<int>("kind");
+    QTest::addColumn<QByteArray>("json");       // Its first row is `a`.
+    QTest::addColumn<QByteArray>("busy");       // A write of another row. # is a new number.
+    QTest::addColumn<QByteArrayList>("theirs"); // Two changes of `a`, and an addition of `new`.
+    const auto row = [](const char *name, Collection::Kind kind, const QByteArray &json,
+                        const QByteArray &busy, const QByteArray &theirs) {
+        QTest::newRow(name) << int(kind) << json << busy << theirs.split(';');
+    };
+    using enum Collection::Kind;
+    row("hash", Hash, R"({"a":"1","z":"0"})", "HSET k z #", "HSET k a 1.0;HDEL k a;HSET k new x");
+    row("set", Set, R"(["a","z"])", "SADD k z#", "SREM k a;DEL k;SADD k new");
+    row("sorted set", SortedSet, R"({"a":0.1,"z":1})", "ZADD k 9# z",
+        "ZADD k 0.2 a;ZREM k a;ZADD k 3 new");
+    row("infinite score", SortedSet, R"({"a":"-inf","z":1})", "ZADD k 9# z",
+        "ZADD k inf a;ZREM k a;ZADD k 3 new");
+    row("list", List, R"(["a","z"])", "RPUSH k z#", "LSET k 0 b;LPOP k;DEL k");
+}
+
+/// Another client wins each race for the version, and at last also writes the same row.
+void CollectionTableTest::rowIsCheckedAfterLostRaces()
+{
+    QFETCH(const int, kind);
+    QFETCH(const QByteArray, json);
+    QFETCH(const QByteArray, busy);
+    QFETCH(const QByteArrayList, theirs);
+    connectWindow();
+    const auto type = static_cast<Collection::Kind>(kind);
+    const bool hasContent = type == Collection::Kind::Hash || type == Collection::Kind::SortedSet;
+    Collection::Entry mine{hasContent ? "a" : "mine"};
+    mine.value = type == Collection::Kind::Hash ? "mine" : "";
+    mine.score = type == Collection::Kind::SortedSet ? 7 : 0;
+    int races = 0;
+    const auto rows = [&] { // A missing key has none.
+        const auto collection = Collection::fromJson(type, stored());
+        return collection ? collection->entries : std::vector<Collection::Entry>();
+    };
+    std::vector<Collection::Entry> afterRace;
+    const auto write = [&](int row, const std::optional<Collection::Entry> &entry,
+                           const QByteArray &last) {
+        store(type, json);
+        return writeRow(type, row, entry, [&](bool hasVersion) {
+            const QByteArray other = QByteArray(busy).replace('#', QByteArray::number(++races));
+            redis(hasVersion || last.isEmpty() ? other : last);
+            afterRace = rows();
+        });
+    };
+
+    QCOMPARE(write(0, mine, {}).value().kind, RowOutcome::Kind::Written);
+    QCOMPARE(std::ranges::count(rows(), mine), 1);
+    // A member of a set gets its new name in one write, and loses the old one in a second.
+    const bool isSet = type == Collection::Kind::Set;
+    QCOMPARE(rows().size(), afterRace.size() - (isSet ? 1 : 0));
+    QVERIFY(expires("redis/0/k"));
+    QCOMPARE(write(0, std::nullopt, {}).value().kind, RowOutcome::Kind::Written);
+    QCOMPARE(std::ranges::count(rows(), "a", &Collection::Entry::name), 0);
+
+    const auto edit = isSet ? std::nullopt : std::optional(mine);
+    QVERIFY(write(0, edit, theirs[0]).has_value());
+    QCOMPARE(rows(), afterRace);
+    QVERIFY(write(0, edit, theirs[1]).has_value());
+    QCOMPARE(rows(), afterRace);
+    mine.name = "new";
+    for (const QByteArray &last : {theirs[2], QByteArray("DEL k")}) {
+        QCOMPARE(write(kNoRow, mine, last).value().kind, RowOutcome::Kind::Refused);
+        QCOMPARE(rows(), afterRace);
+    }
+}
+
+void CollectionTableTest::doubleElementNeedsItsVersion()
+{
+    store(Collection::Kind::List, R"(["a","b","a"])");
+    connectWindow();
+    int races = 0;
+    QVERIFY(writeRow(Collection::Kind::List, 2, Collection::Entry{"mine"}, [&](bool) {
+                if (++races <= 6)
+                    redis("LPUSH k x");
+            }).has_value());
+    QCOMPARE(stored(), R"(["x","x","x","x","x","x","a","b","mine"])");
+}
+
+void CollectionTableTest::otherScriptsNeedARedisPort()
+{
+    QVERIFY(redis("EVAL return(1) 0").contains("only a node with --redis-port runs scripts"));
 }
 
 void CollectionTableTest::movingListIsHitInTheRightRow()

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/json_folds.h"
+#include "admin-gui/session/row_writer.h"
 #include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/value_kind_button.h"
 #include "admin-gui/values/value_viewer.h"
@@ -91,6 +92,9 @@ private Q_SLOTS:
     void objectIsSavedAndUndone();
     void collectionIsSavedAndUndone_data();
     void collectionIsSavedAndUndone();
+    void rowIsWrittenBesideThirtyClients_data() { collectionIsSavedAndUndone_data(); }
+    void rowIsWrittenBesideThirtyClients();
+    void savedJsonReplacesNoRowOfTheLastMoment();
     void linesAreMerged();
     void conflictIsAskedOnceAndKeepsOtherFields();
     void counterCanBeSet();
@@ -221,6 +225,56 @@ void BusyKeyTest::collectionIsSavedAndUndone()
                             : last.count("\"w"),
              writer.count());
     QVERIFY(expires("redis/0/k"));
+}
+
+void BusyKeyTest::rowIsWrittenBesideThirtyClients()
+{
+    QFETCH(const QByteArray, json);
+    QFETCH(const QByteArray, command);
+    const QByteArray type = QTest::currentDataTag();
+    openCollection(type, json);
+    const auto kind = *text::collectionKindOf("application/vnd.dynakv." + type + "+json");
+    const auto seen = std::make_shared<text::Collection>(*text::Collection::fromJson(kind, json));
+    text::Collection::Entry mine = seen->entries.front();
+    (type == "hash" ? mine.value : mine.name) = "new";
+    const auto write = BusyWriter::of([&command](const QByteArray &n) {
+        return client::toRequest({0, {QByteArray(command).replace('#', n).split(' ')}});
+    });
+    BusyWriter writer(otherNode(), write, 30);
+    QVERIFY(writer.waitForMore());
+    RowWriter rows(m_driver->window().session());
+    std::optional<RowOutcome> outcome;
+    rows.write({"redis/0/k", seen, 0, mine},
+               [&outcome](const RowOutcome &ended) { outcome = ended; });
+    VERIFY_SOON(outcome.has_value());
+    QVERIFY(writer.stop());
+    QCOMPARE(outcome->text, QString());
+    const QByteArray last = stored("redis/0/k");
+    QVERIFY(last.contains("\"new\"") && !last.contains("\"old\""));
+    QCOMPARE(type == "hash" ? storedObject("redis/0/k")[u"visits"].toString().toInt()
+                            : last.count("\"w"),
+             writer.count());
+}
+
+void BusyKeyTest::savedJsonReplacesNoRowOfTheLastMoment()
+{
+    const auto hash = [](const QByteArray &json) {
+        return client::Value{json, true, "application/vnd.dynakv.hash+json"};
+    };
+    const auto run = [this](const ValueEdit &edit, const client::Value &read) {
+        client::RestClient other({otherNode()});
+        bool isDone = false;
+        client::runRedis(other, {0, {edit.checkedCommandFor("k", read, edit.mine.bytes)}}, this,
+                         [&isDone](const auto &answer) { isDone = answer.ok(); });
+        return QTest::qWaitFor([&isDone] { return isDone; }, 30'000);
+    };
+    openCollection("hash", R"({"name":"theirs"})");
+    const ValueEdit edit{hash(R"({"name":"old"})"), hash(R"({"name":"mine"})")};
+    QVERIFY(run(edit, edit.base));
+    QCOMPARE(storedObject("redis/0/k")[u"name"].toString(), u"theirs");
+    // The user has chosen their side of a conflict.
+    QVERIFY(run(edit, hash(R"({"name":"conflicting"})")));
+    QCOMPARE(storedObject("redis/0/k")[u"name"].toString(), u"mine");
 }
 
 void BusyKeyTest::linesAreMerged()
