@@ -64,6 +64,7 @@ void BulkJob::revert(const QByteArray &prefix, qint64 unixMs)
                     "deleted.")
                      .arg(displayTime(unixMs)),
                  true};
+    m_preview.prefix = prefix;
     openProgress(tr("Reading the history…"));
     const auto plan = [=, this] {
         bulk::planRevert(
@@ -200,6 +201,7 @@ void BulkJob::compareFile(const QString &path, transfer::ImportFormat format,
 
 void BulkJob::compare(bulk::Source source, const bulk::Planner::Options &options)
 {
+    m_preview.prefix = options.prefix;
     auto *const planner = new bulk::Planner(*m_target->client(), options, std::move(source), this);
     planner->spare({}); // The keys that only the target has are listed also if the source is empty.
     planner->planAll(

@@ -9,11 +9,14 @@
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/limits.h"
+#include "shared/bulk/prefix_rule.h"
 
 #include <QComboBox>
 #include <QDateTime>
 #include <QLabel>
 #include <QLineEdit>
+
+#include <algorithm>
 
 namespace dynakv::admin {
 namespace {
@@ -59,6 +62,31 @@ QString objectionToName(const KeyRange &range, const QByteArray &key)
 }
 
 } // namespace
+
+void refusePartialPrefix(QWidget *parent, const QByteArray &prefix,
+                         const std::function<void()> &chosen)
+{
+    if (!bulk::isPartialPrefix(prefix))
+        return chosen();
+    const QString name = displayName(prefix);
+    confirm(parent,
+            {Tone::Bad,
+             tr("“%1” also matches longer names").arg(name),
+             tr("It ends in a letter or a digit, so keys such as “%1-old” would be deleted too. If "
+                "you mean one folder, add its delimiter, such as “/” or “:”.")
+                 .arg(name),
+             {{tr("Include longer names"), Question::Kind::Destructive}}},
+            chosen);
+}
+
+void refusePartialPrefix(QWidget *parent, const std::vector<KeyRange> &ranges,
+                         const std::function<void()> &chosen)
+{
+    const auto partial = std::ranges::find_if(ranges, [](const KeyRange &range) {
+        return range.isFolder() && bulk::isPartialPrefix(range.name);
+    });
+    refusePartialPrefix(parent, partial == ranges.end() ? QByteArray() : partial->name, chosen);
+}
 
 void askForNewName(QWidget *parent, Session &session, const QString &verb, const KeyRange &range,
                    const QByteArray &delimiter, std::function<void(const QByteArray &)> chosen)

@@ -13,6 +13,14 @@ namespace dynakv::admin {
 
 class Session;
 
+/// Calls \a chosen immediately, unless \a prefix ends in a letter or a digit. The user then has to
+/// insist. Each command that deletes keys by a prefix passes through here.
+void refusePartialPrefix(QWidget *parent, const QByteArray &prefix,
+                         const std::function<void()> &chosen);
+/// Does the same for the folders among \a ranges.
+void refusePartialPrefix(QWidget *parent, const std::vector<KeyRange> &ranges,
+                         const std::function<void()> &chosen);
+
 /// Asks for a free name in the place of \a range, and passes on its key. A folder stays a folder:
 /// its name ends with \a delimiter. \a verb names the command.
 void askForNewName(QWidget *parent, Session &session, const QString &verb, const KeyRange &range,

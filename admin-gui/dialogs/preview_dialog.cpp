@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/dialogs/preview_dialog.h"
 
+#include "admin-gui/dialogs/bulk_questions.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/values/difference_view.h"
 #include "admin-gui/widgets/parts.h"
@@ -104,7 +105,10 @@ PreviewDialog::PreviewDialog(const Content &content, bulk::Plan plan, QWidget *p
     setTabOrder(m_difference, cancel);
     setTabOrder(cancel, m_apply);
     connect(cancel, &QPushButton::clicked, this, &QDialog::reject);
-    connect(m_apply, &QPushButton::clicked, this, &QDialog::accept);
+    connect(m_apply, &QPushButton::clicked, this, [this, prefix = content.prefix] {
+        const bool deletes = m_model->count(PlanModel::Kind::Delete).chosen > 0;
+        refusePartialPrefix(this, deletes ? prefix : QByteArray(), [this] { accept(); });
+    });
     connect(filter, &QLineEdit::textChanged, m_model, &PlanModel::setFilter);
     connect(m_model, &PlanModel::dataChanged, this, &PreviewDialog::showCounts);
     connect(m_model, &PlanModel::modelReset, this, &PreviewDialog::showFirstRow);

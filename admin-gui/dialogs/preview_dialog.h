@@ -29,6 +29,7 @@ public:
         bool isReadOnly = false;     ///< The user can only look.
         bool canSwap = false; ///< It compares two clusters, and the other one can be the target.
         WhyInSteps whyInSteps = [](const auto &) { return QByteArray(); };
+        QByteArray prefix = {}; ///< The prefix by which the keys to delete were found.
     };
 
     PreviewDialog(const Content &content, bulk::Plan plan, QWidget *parent);

@@ -195,21 +195,31 @@ void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray 
 {
     const Verb verb =
         isMove ? Verb{tr("Rename"), tr("Renamed")} : Verb{tr("Duplicate"), tr("Duplicated")};
-    askForNewName(m_page, m_session, verb.title, range, delimiter, [=, this](const auto &key) {
+    const auto copy = [=, this](const QByteArray &key) {
         newChange(verb, Scope(Ranges{range}), range.isFolder() ? QByteArray() : key)
             ->copy(key, isMove);
+    };
+    refusePartialPrefix(m_page, isMove ? Ranges{range} : Ranges(), [=, this] {
+        askForNewName(m_page, m_session, verb.title, range, delimiter, copy);
     });
 }
 
 void KeyActions::changeExpiry(const Ranges &ranges)
 {
     askForExpiry(m_page, ranges, [=, this](qint64 seconds) {
-        newChange({tr("Change expiry"), tr("Changed the expiry of")}, Scope(ranges))
-            ->setExpiry(seconds);
+        refusePartialPrefix(m_page, seconds > 0 ? ranges : Ranges(), [=, this] {
+            newChange({tr("Change expiry"), tr("Changed the expiry of")}, Scope(ranges))
+                ->setExpiry(seconds);
+        });
     });
 }
 
 void KeyActions::remove(const Ranges &ranges)
+{
+    refusePartialPrefix(m_page, ranges, [=, this] { askToRemove(ranges); });
+}
+
+void KeyActions::askToRemove(const Ranges &ranges)
 {
     const Verb verb{tr("Delete"), tr("Deleted")};
     if (const auto large = std::ranges::find_if(ranges, &KeyRange::isEstimated);
@@ -217,7 +227,7 @@ void KeyActions::remove(const Ranges &ranges)
         const auto askAgain = [=, this, at = std::size_t(large - ranges.begin())](qint64 count) {
             Ranges counted = ranges;
             counted[at] = {ranges[at].name, {}, count};
-            remove(counted);
+            askToRemove(counted);
         };
         return newCount({verb.title, tr("Counted")}, Scope(Ranges{*large}), askAgain)->count();
     }
@@ -234,6 +244,13 @@ void KeyActions::remove(const Ranges &ranges)
 
 void KeyActions::removeMatches(const KeyFilter &filter, const QByteArray &delimiter,
                                const QString &cluster)
+{
+    refusePartialPrefix(m_page, filter.typedKey(),
+                        [=, this] { previewMatches(filter, delimiter, cluster); });
+}
+
+void KeyActions::previewMatches(const KeyFilter &filter, const QByteArray &delimiter,
+                                const QString &cluster)
 {
     const Verb verb{tr("Delete all matches"), tr("Deleted")};
     const auto matches = std::make_shared<bulk::Matches>(filter.place().prefix(), delimiter);

@@ -55,6 +55,9 @@ private:
     /// The keys of a command.
     struct Scope;
 
+    void askToRemove(const Ranges &ranges);
+    void previewMatches(const KeyFilter &filter, const QByteArray &delimiter,
+                        const QString &cluster);
     /// Returns a job that shows its progress.
     bulk::SelectionJob *newJob(const Verb &verb, const Scope &scope);
     /// Works like newJob(), for a job that changes keys. It shows its result.

@@ -36,6 +36,11 @@ dynakv_tests(window_tests
     LABELS gui
     TIMEOUT 240)
 dynakv_tests(key_command_tests TESTS keys/tst_key_commands LINK dynakv_window_driver LABELS gui TIMEOUT 240)
+dynakv_tests(safeguard_tests
+    TESTS keys/tst_partial_prefix values/tst_undo_last_write
+    LINK dynakv_window_driver
+    LABELS gui
+    TIMEOUT 240)
 dynakv_tests(drawer_tests TESTS window/tst_console_drawer LINK dynakv_window_driver LABELS gui TIMEOUT 240)
 dynakv_tests(editing_tests
     TESTS values/tst_busy_key values/tst_value_edit values/tst_value_tabs

@@ -234,6 +234,7 @@ void KeyCommandsTest::allMatchesAreDeletedBesideABusyWriter()
     connectWindow();
     Q_EMIT m_driver->window().findChild<KeyPanel *>()->deleteMatchesRequested(
         *KeyFilter::parse(Place::ofDatabase(0), QStringLiteral("session:a*")));
+    confirm("also matches longer names");
     QCOMPARE(matchRows(), "session: 1201,session:admin: 3,session:api: 2");
     QVERIFY(label("matchTitle").endsWith("from " + m_cluster->node(0).address().toString() + '?'));
     QCOMPARE(label("matchSearch"), "Redis database 0, with the pattern session:a*");
