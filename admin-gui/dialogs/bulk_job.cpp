@@ -237,6 +237,7 @@ void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
                             policy = m_target->client()->policy()](const auto &changes) {
         return bulk::whyInSteps(changes, status, policy);
     };
+    m_premise = plan.value->premise;
     auto *const dialog = new PreviewDialog(m_preview, *plan.value, m_page);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     connect(dialog, &QDialog::rejected, this, &BulkJob::end);
@@ -245,6 +246,10 @@ void BulkJob::showPlan(const client::Result<bulk::Plan> &plan)
         std::vector<bulk::Change> chosen = dialog->chosen();
         if (std::ranges::count(chosen, kCreate, &bulk::Change::kind) < missing)
             m_restoredPrefix.reset();
+        // A user who deletes none of the other keys does not mind new ones.
+        if (!m_preview.choosesDeletes &&
+            std::ranges::count(chosen, bulk::Change::Kind::Delete, &bulk::Change::kind) == 0)
+            m_premise.isUnforeseen = {};
         write(std::move(chosen));
     });
     dialog->open();
@@ -278,7 +283,7 @@ void BulkJob::write(std::vector<bulk::Change> changes)
         writer->stop("you stopped it");
         showWritten(*writer);
     });
-    writer->addTogether(std::move(changes));
+    writer->addTogether(std::move(changes), std::move(m_premise));
 }
 
 /// Tells the caches of the clients that all keys of the prefix are back.

@@ -64,6 +64,7 @@ private:
     QString m_sourceName;
     QByteArray m_copiedPrefix;
     PreviewDialog::Content m_preview;
+    bulk::Premise m_premise;
     QPointer<ProgressDialog> m_progress;
     bool m_isRestore = false;
     bool m_isTotalEstimated = false;

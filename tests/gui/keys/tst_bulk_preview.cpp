@@ -79,6 +79,16 @@ void BulkPreviewTest::stagingIsComparedWithProductionAndCopied()
     m_driver->press("folderCopy");
     confirm("another cluster");
     QCOMPARE(previewRows().size(), 5);
+    QVERIFY(production.rest(0).putValue("config/same", "4"));
+    m_driver->press("previewApply");
+    confirm("Nothing was changed");
+    QCOMPARE(production.rest(0).value("config/changed"), "1");
+    QVERIFY(production.rest(0).putValue("config/same", "1"));
+
+    m_driver->press("folderCopy");
+    confirm("another cluster");
+    QCOMPARE(previewRows().size(), 5);
+    QVERIFY(production.rest(0).putValue("config/later", "4")); // This copy deletes nothing.
     for (int row = 0; row < 2; ++row) {
         QTest::keyClick(&m_driver->find<QTableView>("previewTable"), Qt::Key_Down);
         QTest::keyClick(&m_driver->find<QTableView>("previewTable"), Qt::Key_Space);
