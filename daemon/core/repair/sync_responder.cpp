@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/sync_responder.h"
 
+#include "daemon/core/repair/early_purge.h"
+
 namespace dynakv::core {
 
 void SyncResponder::receive(LinkId link, Request request, const Turn &turn)
 {
-    if (const auto *fetch = std::get_if<FetchRequest>(&request); fetch && fetch->keys.size() == 1)
-        return turn.send(link, answer(*fetch, m_node.records));
+    const auto *const fetch = std::get_if<FetchRequest>(&request);
+    if ((fetch && fetch->keys.size() == 1) || purgesEarly(m_node))
+        return reply(link, request, turn);
     if (std::ranges::count(m_waiting, link, &Waiting::first) >= kWaitingMaxPerLink)
         return;
     m_waiting.emplace_back(link, std::move(request));
@@ -31,13 +34,18 @@ bool SyncResponder::resumed(const Resumed &event, const Turn &turn)
     const auto [link, request] = std::move(m_waiting.front());
     m_waiting.pop_front();
     resumeNext(turn);
+    reply(link, request, turn);
+    return true;
+}
+
+void SyncResponder::reply(LinkId link, const Request &request, const Turn &turn) const
+{
     if (const auto *stamps = std::get_if<StampsRequest>(&request))
         turn.send(link, answer(*stamps, m_node.records, m_node.state.watermark));
     else if (const auto *leaves = std::get_if<LeavesRequest>(&request))
         turn.send(link, answer(*leaves, m_node.records));
     else
         turn.send(link, answer(std::get<FetchRequest>(request), m_node.records));
-    return true;
 }
 
 void SyncResponder::dropRequests(LinkId link)

@@ -12,8 +12,9 @@ namespace dynakv::core {
 /// Answers the peers that compare their records with this node's: the other end of a SyncSession.
 ///
 /// Each answer takes up to a millisecond. They are given in order, one for each Resume, so that the
-/// driver decides how much time the peers get. Only a request for a single record is answered
-/// immediately: it is little work, and a client may be waiting.
+/// driver decides how much time the peers get. A request for a single record is answered
+/// immediately: it is little work, and a client may be waiting. So is each request during an early
+/// purge.
 class SyncResponder : Part
 {
 public:
@@ -33,6 +34,7 @@ public:
 
 private:
     void resumeNext(const Turn &turn);
+    void reply(LinkId link, const Request &request, const Turn &turn) const;
 
     Ticket m_ticket = 0; ///< The ticket of the Resume under way, or 0.
     using Waiting = std::pair<LinkId, Request>;

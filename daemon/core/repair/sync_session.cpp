@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/sync_session.h"
 
+#include "daemon/core/repair/early_purge.h"
+
 #include <algorithm>
 
 namespace dynakv::core {
@@ -88,7 +90,10 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
         if (partition.awaited == 0)
             proceed(at, turn);
     } else if (!partition.given.empty() || partition.isComparing) {
-        turn.out.push_back(Resume{await(partition, Step::Resume)});
+        if (purgesEarly(m_node))
+            doPiece(at, turn);
+        else
+            turn.out.push_back(Resume{await(partition, Step::Resume)});
     } else if (partition.hasMore) {
         turn.send(m_link, StampsRequest{await(partition, Step::Stamps), at->first, partition.leaves,
                                         partition.after, partition.isEmptyHere});
@@ -385,13 +390,18 @@ bool SyncSession::resumed(const Resumed &event, const Turn &turn)
     const auto at = take(event.ticket, Step::Resume, turn);
     if (at == m_open.end())
         return false;
+    doPiece(at, turn);
+    return true;
+}
+
+void SyncSession::doPiece(Partitions::iterator at, const Turn &turn)
+{
     Partition &partition = at->second;
     if (!partition.given.empty())
         give(partition, turn);
     else
         compareSlice(at->first, partition);
     proceed(at, turn); // There may be no record left to push.
-    return true;
 }
 
 void SyncSession::give(Partition &partition, const Turn &turn)

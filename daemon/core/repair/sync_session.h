@@ -140,6 +140,7 @@ private:
     void noteUnstored(quint8 number);
     [[nodiscard]] bool takesNewKeys() const;
     [[nodiscard]] bool isNews(quint8 number, const Record &record) const;
+    void doPiece(Partitions::iterator at, const Turn &turn);
     void give(Partition &partition, const Turn &turn);
     void renew(Partition &partition, const Turn &turn);
     void sortOwn(Partition &partition, const KeyStamp &my, bool isUnknownThere) const;
