@@ -43,6 +43,7 @@ Connection::Connection(qintptr descriptor, http::Worker &worker, Context &contex
     , Client(descriptor, worker, kNeedsTls)
     , m_context(context)
     , m_restPort(restPort)
+    , m_wasMember(context.coordinator.clusterView()->readiness != core::Readiness::Left)
     , m_openedMs(worker.nowMs())
     , m_activeMs(worker.nowMs())
 {
@@ -99,11 +100,23 @@ void Connection::pump()
         pumpLater();
 }
 
-/// A node that stops takes the commands that have arrived, and waits for no others.
+/// A node that stops or leaves takes the commands that have arrived, and waits for no others.
 bool Connection::hasTakenLastCommand() const
 {
     return m_needsInput &&
-           (m_hasInputEnded || (m_worker.isDraining() && !m_hasInput && !m_client.hasInput()));
+           (m_hasInputEnded || (isDraining() && !m_hasInput && !m_client.hasInput()));
+}
+
+bool Connection::isDraining() const
+{
+    return m_worker.isDraining() || hasBegunToLeave(m_session->store.view());
+}
+
+/// A connection to a node that has left already stays open for a while, and gets the reason.
+bool Connection::hasBegunToLeave(const core::ClusterView &view) const
+{
+    return view.readiness == core::Readiness::Leaving ||
+           (view.readiness == core::Readiness::Left && m_wasMember);
 }
 
 /// Many clients send a whole pipeline before they read. So input is still read when replies wait.
@@ -146,7 +159,7 @@ bool Connection::takeCommands()
     session.store.refresh();
     // A new connection waits for a node that is catching up, as long as a request would. After a
     // quick restart a proxy still sends clients here, and they do not repeat a refused command.
-    m_awaitsNode = session.store.view().isOutside() && !m_worker.isDraining() &&
+    m_awaitsNode = session.store.view().isOutside() && !isDraining() &&
                    m_worker.nowMs() - m_openedMs < base::limits::kRequestTimeoutMsDefault;
     session.proceed();
     if (m_awaitsNode)
@@ -210,7 +223,8 @@ bool Connection::isBackedUp() const
 void Connection::progressed()
 {
     if (m_session->isIdle() && m_needsInput && !m_hasInputEnded && !m_session->hasEnded() &&
-        !m_worker.isDraining() && m_hasInputSpace) {
+        !m_worker.isDraining() && m_hasInputSpace &&
+        !hasBegunToLeave(*m_context.coordinator.clusterView())) {
         m_session->releaseMemory();
         sendOutput();
         m_client.setReading(true);
@@ -313,7 +327,8 @@ void Connection::sweep(qint64 nowMs)
         m_session->abandon();
         return pump();
     }
-    if (m_awaitsNode || !m_hasInputSpace)
+    if (m_awaitsNode || !m_hasInputSpace ||
+        (!m_isLingering && hasBegunToLeave(*m_context.coordinator.clusterView())))
         return pump();
     const http::ServerConfig &config = m_worker.config();
     const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;

@@ -14,7 +14,7 @@ http::SecondPort makePort(quint16 port, quint16 restPort, Context &context);
 
 /// The connection of one Redis client. It passes commands from the socket to a Session, in turns,
 /// and sends the replies. It stays open while it is idle. It ends with the client's token, and when
-/// the node has lost its majority.
+/// the node leaves or has lost its majority.
 ///
 /// Thread: the worker's. It deletes itself after close().
 class Connection final : public QObject, public http::Client, private SessionHost
@@ -47,6 +47,8 @@ private:
     void readInput();
     [[nodiscard]] bool takeCommands();
     [[nodiscard]] bool hasTakenLastCommand() const;
+    [[nodiscard]] bool isDraining() const;
+    [[nodiscard]] bool hasBegunToLeave(const core::ClusterView &view) const;
     [[nodiscard]] bool isBackedUp() const;
     [[nodiscard]] qsizetype aheadBytesMax() const;
     [[nodiscard]] bool hasStalledMessages(qint64 nowMs);
@@ -61,6 +63,7 @@ private:
     std::optional<Session> m_session; ///< Nothing after close().
     Context &m_context;
     const quint16 m_restPort;
+    const bool m_wasMember; ///< The node had not left its cluster when the connection opened.
     QByteArray m_password = {};
     MajorityWait m_majorityWait = {};
     bool m_hasInput = false;       ///< The socket may have unread input.

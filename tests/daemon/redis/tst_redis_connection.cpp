@@ -107,6 +107,7 @@ private Q_SLOTS:
     void newConnectionWaitsForNodeThatCatchesUp();
     void sentinelNamesTheAddressThatTheClientHasReached();
     void nodeWithoutMajorityClosesAfterItsReplies();
+    void leavingNodeClosesAfterItsReplies();
     void plainClientIsToldToUseTls();
     void stopAnswersTheCommandsThatHaveBegun();
     void stopRepliesToTheWholePipeline();
@@ -319,6 +320,25 @@ void TestRedisConnection::nodeWithoutMajorityClosesAfterItsReplies()
     node.finish();
     // The clock stands still, and a new client has its own wait.
     QCOMPARE(RedisClient(fixture).ask("sentinel masters"), "*0");
+}
+
+void TestRedisConnection::leavingNodeClosesAfterItsReplies()
+{
+    PortFixture fixture;
+    test::SteppedNode &node = fixture.node;
+    RedisClient idle(fixture);
+    QCOMPARE(idle.ask("ping"), "+PONG");
+    RedisClient busy(fixture);
+    node.hold();
+    busy.send("incr a\r\n");
+    QTRY_COMPARE_WITH_TIMEOUT(node.waiting(), 1U, kPatienceMs);
+    core::ClusterView view = test::viewOfCluster(3, 0);
+    view.readiness = core::Readiness::Leaving;
+    node.setView(view);
+    QVERIFY(idle.isClosed());
+    node.finish();
+    QCOMPARE(busy.line(), ":1");
+    QVERIFY(busy.isClosed());
 }
 
 void TestRedisConnection::plainClientIsToldToUseTls()

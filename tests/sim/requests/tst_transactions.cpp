@@ -103,6 +103,23 @@ class TestTransactions : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void leavingNodeFinishesItsTransactionAndBeginsNoOther()
+    {
+        Bench bench;
+        bench.beginOperation(0, {OperatorRequest::Kind::Leave});
+        const auto isLeaving = [&bench] { return bench.view(0).readiness == Readiness::Leaving; };
+        // The node begins to leave while the function of one of these runs.
+        std::size_t running = 0;
+        for (int round = 0; round < 100 && !isLeaving(); ++round) {
+            running = bench.beginSlowly(settingAll(twoKeys(), QByteArray::number(round)), 900);
+            QVERIFY(bench.until([&] { return isLeaving() || bench.transactionOutcome(running); }));
+        }
+        QVERIFY(isLeaving() && !bench.transactionOutcome(running));
+        QCOMPARE(bench.statusOf(0, settingAll({"other"}, "1")), WriteStatus::NotReady);
+        QCOMPARE(bench.ended(running).written.status, WriteStatus::Done);
+        QVERIFY(bench.until([&] { return bench.view(0).readiness == Readiness::Left; }));
+    }
+
     void othersWaitLittleForKilledCoordinator_data()
     {
         QTest::addColumn<bool>("hasCommitted");

@@ -146,6 +146,10 @@ Route Router::routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) co
         (isReady && role == Role::Reader) || (origin == Origin::Peer && role >= Role::Incoming);
     if (coordinates && !write.isJudged())
         return {Route::Kind::Here};
+    // A node that leaves refuses new writes, but finishes the transactions that it has begun.
+    if (m_node.readiness == Readiness::Leaving && origin != Origin::Peer &&
+        write.is<TransactionStep>())
+        return m_homes.routeOf(partition, write.isJudged(), true);
     const bool isClockWrong = (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0;
     if (isReady ? m_gate.wasPaused(nowMs) || (isClockWrong && !coordinates) : !hasStandIn(nowMs))
         return {Route::Kind::Nowhere};

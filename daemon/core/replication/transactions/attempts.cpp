@@ -31,6 +31,8 @@ void Transactions::beginAttempt(const Transaction &open, const Turn &turn)
 {
     if (open->isEnded)
         return;
+    if (m_node.readiness == Readiness::Leaving)
+        return end(open, refusalOf(open->what, m_node.detail).written, turn);
     const auto taken = [this, open](std::optional<Attempt> attempt, const WriteOutcome &failure,
                                     const Turn &later) {
         if (open->isEnded && attempt)
