@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lets a dynakvd write the golden files of its commit: tests/golden/write_nodes.py DYNAKVD FOLDER NODES
 
-Each release adds a folder to tests/golden/nodes. Never write an existing one again.
+Each release adds a folder to tests/golden/nodes, from 0.2.0 on with write_cluster.py. Never write one again.
 tests/integration/commands/tst_stored_data.py reads them.
 """
 

@@ -18,6 +18,7 @@ from real_nodes import ADDRESSES, wait_for
 
 OLD_DAEMON = RELEASED / "build/release/daemon/dynakvd"
 OLD_COMMAND_LINE = RELEASED / "build/release/clients/cli/dynakv"
+RELEASED_LEVEL, NEW_LEVEL = 2, 3
 
 
 class Writer(threading.Thread):
@@ -73,7 +74,7 @@ class Upgrade(real_nodes.NodeTest):
             self.dynakv("status", "--wait", "1m", node=address)
 
     def begin(self):
-        """Starts three old nodes with a secret, tokens, history and a backup, all made by the old command line."""
+        """Starts three old nodes with a secret, tokens, history, a cache and a backup, by the old command line."""
         os.remove("cluster.secret")
         subprocess.check_output([OLD_COMMAND_LINE, "secret", "cluster.secret"])
         self.nodes = {}
@@ -91,6 +92,7 @@ class Upgrade(real_nodes.NodeTest):
         self.old("put", "config/logo", "--file", "logo", "--type", "image/png")
         self.old("put", "config/gone", "1")
         self.old("delete", "config/gone")
+        self.old("cache", "pages/", "--yes")
         self.old("backup", "old.backup")
         self.settings = self.read_settings()
 
@@ -103,6 +105,8 @@ class Upgrade(real_nodes.NodeTest):
     def check_settings(self):
         self.assertEqual(self.read_settings(), self.settings)
         self.assertEqual((len(self.settings[0]), self.settings[1]), (3, [2, 1]))
+        self.assertEqual([cache["prefix"] for cache in json.loads(self.dynakv("status", "--json"))["caches"]],
+                         ["pages/"])
         for file, works in {"app.access": True, "leaked.access": False}.items():
             run = subprocess.run(["dynakv", "put", "load/token", "1", "--access-file", file], capture_output=True)
             self.assertEqual(run.returncode == 0, works, run)
@@ -122,21 +126,21 @@ class Upgrade(real_nodes.NodeTest):
             self.check_settings()
 
     def levels(self):
-        """Returns the level of the cluster, and the highest one that a member knows. Nodes of level 1 name none."""
+        """Returns the level of the cluster, and the highest one that a member knows."""
         status = json.loads(self.dynakv("status", "--json"))
-        return status.get("feature_level", 1), max(member.get("known_level", 1) for member in status["members"])
+        return status["feature_level"], max(member["known_level"] for member in status["members"])
 
     def test_rolling_upgrade_loses_nothing(self):
         self.begin()
         writers = [Writer(number) for number in range(3)]
         for writer in writers:
             writer.start()
-        released_level, _ = self.levels()
+        wait_for(self.levels, (RELEASED_LEVEL, RELEASED_LEVEL))
         self.replace("dynakvd", ADDRESSES[:2], writers)
-        self.assertEqual(self.levels()[0], released_level)
+        self.assertEqual(self.levels(), (RELEASED_LEVEL, NEW_LEVEL))
         self.replace(OLD_DAEMON, ADDRESSES[:2], writers)  # Going back works until the last node is upgraded.
         self.replace("dynakvd", ADDRESSES, writers)
-        wait_for(lambda: len(set(self.levels())), 1)
+        wait_for(self.levels, (NEW_LEVEL, NEW_LEVEL))
         for writer in writers:
             writer.is_over = True
             writer.join()
@@ -146,11 +150,10 @@ class Upgrade(real_nodes.NodeTest):
             self.assertIn(writer.read(writer.prefix + "counter") - writer.added, range(writer.unknown_additions + 1))
         print(f"{sum(writer.rounds for writer in writers)} rounds without an error ... ", end="", flush=True)
 
-        has_risen = self.levels()[0] > released_level
         self.nodes[ADDRESSES[0]].terminate()
         self.nodes[ADDRESSES[0]].wait()
         opened = subprocess.run([OLD_DAEMON, "verify", f"{ADDRESSES[0]}/storage.db"], capture_output=True)
-        self.assertEqual(opened.returncode, 65 if has_risen else 0, opened)
+        self.assertEqual(opened.returncode, 65, opened)
 
     def test_old_backup_fills_a_new_cluster(self):
         self.begin()
