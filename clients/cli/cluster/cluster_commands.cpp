@@ -13,6 +13,7 @@
 #include <QElapsedTimer>
 #include <QThread>
 
+#include <algorithm>
 #include <memory>
 
 namespace dynakv::cli {
@@ -44,14 +45,45 @@ ExitCode showCluster(Session &session, bool isJson, Report report, bool &isHealt
     return ExitCode::Done;
 }
 
-/// Waits until every key has all its copies, at most \a seconds. Then prints the overview.
-ExitCode waitForCopies(Session &session, bool isJson, qint64 seconds)
+/// Returns why partitions move or still have to move. Empty if all are where they should be.
+QByteArray whyMovesGoOn(const base::api::ClusterStatus &status)
+{
+    if (QByteArray text = base::api::movesText(status); !text.isEmpty())
+        return text;
+    // The layout follows a moment after a change of the members or of the number of copies.
+    qint64 nodes = 0;
+    qint64 places = 0;
+    for (const base::api::MemberStatus &member : status.members) {
+        if (member.state == "left")
+            continue;
+        if (member.state == "joining")
+            return safe(member.address) + " is still joining.";
+        if (member.isGivingAway || member.state == "leaving")
+            return safe(member.address) + " is still leaving.";
+        ++nodes;
+        places += member.partitions;
+    }
+    const bool arePlaced =
+        places == base::api::kPartitions * std::min(status.placement.copies, nodes);
+    return arePlaced ? QByteArray() : QByteArray("The number of copies is about to change.");
+}
+
+/// What `dynakv status` was asked for.
+struct StatusOptions
+{
+    bool isJson = false;
+    qint64 waitSeconds = 0;
+    bool awaitsMoves = false;
+};
+
+/// Waits until every key has all its copies, or the time is up. Then prints the overview.
+ExitCode waitForCopies(Session &session, const StatusOptions &options)
 {
     QElapsedTimer elapsed;
     elapsed.start();
     for (;; QThread::msleep(kWaitPauseMs)) {
         const Response response = session.askCluster();
-        const bool hasTime = elapsed.elapsed() < seconds * 1000;
+        const bool hasTime = elapsed.elapsed() < options.waitSeconds * 1000;
         if (mayChange(response) && hasTime)
             continue;
         if (!isDone(response))
@@ -60,9 +92,12 @@ ExitCode waitForCopies(Session &session, bool isJson, qint64 seconds)
         if (!status)
             return failToRead(response, status.error());
         const QByteArray why = base::api::whyCopiesAreMissing(*status);
-        if (!why.isEmpty() && hasTime)
+        const QByteArray moves = options.awaitsMoves ? whyMovesGoOn(*status) : QByteArray();
+        if (!(why.isEmpty() && moves.isEmpty()) && hasTime)
             continue;
-        print(isJson ? response.body + '\n' : overview(*status));
+        print(options.isJson ? response.body + '\n' : overview(*status));
+        if (!moves.isEmpty())
+            return fail(ExitCode::NotReady, "the move has not ended. " + moves);
         return why.isEmpty() ? ExitCode::Done
                              : fail(ExitCode::NotReady, "do not stop another node yet. " + why);
     }
@@ -173,26 +208,30 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
 
 Command statusCommand()
 {
-    const auto isJson = std::make_shared<bool>(false);
-    const auto waitSeconds = std::make_shared<qint64>(0);
+    const auto options = std::make_shared<StatusOptions>();
     return {.name = "status",
             .topic = Topic::Cluster,
             .summary = "show whether the cluster is healthy, and what needs attention",
             .details = "The exit code is 1 if something needs attention. A dead node is noticed "
                        "after some seconds.\nWith --wait, it is 0 as soon as every key has all its "
                        "copies. Then you may stop the next node.",
-            .options = {toggle("json", *isJson, "print the answer of the node"),
-                        option("wait", "TIME", into(*waitSeconds, parseDuration),
-                               "wait until every key has all its copies, at most so long")},
+            .options = {toggle("json", options->isJson, "print the answer of the node"),
+                        option("wait", "TIME", into(options->waitSeconds, parseDuration),
+                               "wait until every key has all its copies, at most so long"),
+                        toggle("moves", options->awaitsMoves,
+                               "with --wait: also wait until no partition has to move")},
             .examples = {{"status", "an overview"},
                          {"status --wait 5m", "between the restarts of two nodes"},
+                         {"status --wait 1h --moves", "after you have added a node"},
                          {"members", "the details of each node"}},
             .synonyms = {"info", "overview", "check", "stats", "cluster"},
-            .run = [isJson, waitSeconds](Session &session) {
-                if (*waitSeconds > 0)
-                    return waitForCopies(session, *isJson, *waitSeconds);
+            .run = [options](Session &session) {
+                if (options->waitSeconds > 0)
+                    return waitForCopies(session, *options);
+                if (options->awaitsMoves)
+                    return fail(ExitCode::Usage, "--moves needs --wait TIME");
                 bool isHealthy = true;
-                const ExitCode code = showCluster(session, *isJson, overview, isHealthy);
+                const ExitCode code = showCluster(session, options->isJson, overview, isHealthy);
                 return code == ExitCode::Done && !isHealthy ? ExitCode::NotReady : code;
             }};
 }
