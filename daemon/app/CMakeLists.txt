@@ -14,6 +14,7 @@ dynakv_library(dynakv_app
         daemon_app.h daemon_app.cpp
         doubtful_keys.h doubtful_keys.cpp
         file_commands.h file_commands.cpp
+        file_erasure.h file_erasure.cpp
         file_export.cpp
         key_import.h key_import.cpp
         log_rules.h log_rules.cpp

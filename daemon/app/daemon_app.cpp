@@ -4,6 +4,7 @@
 #include "daemon/app/addresses.h"
 #include "daemon/app/doubtful_keys.h"
 #include "daemon/app/file_commands.h"
+#include "daemon/app/file_erasure.h"
 #include "daemon/app/logging.h"
 #include "daemon/app/origin_rule.h"
 #include "daemon/app/service.h"
@@ -247,7 +248,12 @@ std::optional<StartFailure> DaemonApp::startNode()
                               redis::mainRefusals()};
     };
     config.saveDoubtful = [this](const std::vector<core::Record> &records) {
+        const std::scoped_lock lock(m_doubtfulMutex);
         return saveDoubtfulKeys(base::realFileSystem(), m_options.dataDir, records);
+    };
+    config.eraseFromOtherFiles = [this](const core::ErasedKeys &keys) {
+        return eraseFromOtherFiles(base::realFileSystem(), m_options.dataDir, keys,
+                                   m_doubtfulMutex);
     };
     config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;

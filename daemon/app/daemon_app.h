@@ -77,6 +77,7 @@ private:
     std::atomic<qint64> m_apiFullUntilMs = 0; ///< See core::ApiState::wasFull.
     std::atomic<quint32> m_requestsPerSecond = 0;
     std::atomic<quint32> m_meanLatencyUs = 0;
+    std::mutex m_doubtfulMutex; ///< Held while the file of doubtful keys is written.
     std::mutex m_tokenMutex;
     QByteArray m_tokenWarning;          ///< See core::ApiState. m_tokenMutex guards it.
     QByteArray m_doubtfulFile;          ///< See core::ApiState. The same mutex guards it.

@@ -4,6 +4,7 @@
 #include "daemon/app/file_commands.h"
 
 #include <QDir>
+#include <QFile>
 
 #include <algorithm>
 
@@ -26,6 +27,35 @@ base::Result<qint64> completeBytesOf(base::File &file)
             return begin + at + 1;
     }
     return qint64{0};
+}
+
+/// Copies the records of the file at \a path that stay. Returns their size.
+base::Result<qint64> copyDoubtfulKeys(const QString &path, base::File &to,
+                                      const DoubtfulFilter &isRemoved)
+{
+    QFile from(path);
+    if (!from.open(QIODevice::ReadOnly))
+        return {base::ErrorCode::Io, from.errorString().toUtf8()};
+    qint64 bytes = 0;
+    for (qint64 number = 1; !from.atEnd(); ++number) {
+        const QByteArray read = from.readLine();
+        if (from.error() != QFileDevice::NoError)
+            return {base::ErrorCode::Io, from.errorString().toUtf8()};
+        QByteArray line = read.trimmed();
+        const auto parsed = transfer::parseExportLine(line);
+        const auto *const record = parsed ? std::get_if<transfer::ExportRecord>(&*parsed) : nullptr;
+        // The message of the parser could quote a value.
+        if (record == nullptr && !line.isEmpty() && read.endsWith('\n'))
+            return {base::ErrorCode::Corrupt,
+                    "line " + QByteArray::number(number) + " is not a record"};
+        if (record == nullptr || isRemoved(*record))
+            continue;
+        line += '\n';
+        if (const base::Written written = to.writeAt(bytes, line); written.error)
+            return *written.error;
+        bytes += line.size();
+    }
+    return bytes;
 }
 
 } // namespace
@@ -54,6 +84,26 @@ base::Result<void> saveDoubtfulKeys(base::FileSystem &files, const QString &dire
         return *written.error;
     const auto synced = (*file)->sync();
     return synced ? files.syncDirectory(absolute) : synced;
+}
+
+base::Result<void> removeDoubtfulKeys(base::FileSystem &files, const QString &directory,
+                                      const DoubtfulFilter &isRemoved)
+{
+    const QString path = doubtfulKeysPath(directory);
+    const QString unfinished = path + QStringLiteral(".new");
+    (void)files.remove(unfinished).ok(); // A crash may have left it, with such records.
+    if (!QFile::exists(path))
+        return {};
+    auto file = files.open(unfinished, base::FileSystem::OpenMode::New);
+    if (!file)
+        return file.error();
+    const auto bytes = copyDoubtfulKeys(path, **file, isRemoved);
+    if (bytes && *bytes > 0)
+        return base::publish(files, *std::move(file), unfinished, path);
+    file->reset();
+    (void)files.remove(unfinished).ok();
+    const auto removed = bytes ? files.remove(path) : bytes.error();
+    return removed ? files.syncDirectory(QDir(directory).absolutePath()) : removed;
 }
 
 } // namespace dynakv::app

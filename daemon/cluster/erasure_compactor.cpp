@@ -5,7 +5,23 @@
 
 namespace dynakv::cluster {
 
-core::CompactionReply ErasureCompactor::proceed(quint64 erasure)
+core::CompactionReply ErasureCompactor::proceed(const core::CompactionRequest &request)
+{
+    constexpr std::size_t kEndedMax = 64;
+    const auto ended = std::ranges::find(m_ended, request.erasure, &core::CompactionReply::erasure);
+    if (ended != m_ended.end())
+        return *ended;
+    core::CompactionReply reply = compact(request.erasure);
+    if (!reply.hasEnded || !reply.fault.isEmpty() || request.keys.isEmpty())
+        return reply;
+    if (const auto erased = m_eraseFromOtherFiles(request.keys); !erased)
+        reply.fault = erased.error().message.left(core::CompactionReply::kFaultBytesMax);
+    if (m_ended.size() == kEndedMax)
+        m_ended.pop_front();
+    return m_ended.emplace_back(std::move(reply));
+}
+
+core::CompactionReply ErasureCompactor::compact(quint64 erasure)
 {
     if (m_file == nullptr)
         return {erasure, true};

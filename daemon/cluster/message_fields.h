@@ -427,6 +427,9 @@ void describe(Of<core::RevokedTokensKept> auto &m, auto &&visit)
 void describe(Of<core::CompactionRequest> auto &m, auto &&visit)
 {
     visit(1, m.erasure);
+    const auto added = asAdded(visit);
+    added(2, Bytes{m.keys.name, base::limits::kKeyBytesMax});
+    added(3, m.keys.isPrefix);
 }
 
 void describe(Of<core::CompactionReply> auto &m, auto &&visit)

@@ -62,7 +62,8 @@ NodeDriver::NodeDriver(NodeServiceConfig config, table::Table &table,
                   std::move(config.linkKeys), config.backlogPool)
     , m_background(inbox)
     , m_listingWorker(table)
-    , m_compactor(m_config.durability == core::Durability::Memory ? nullptr : &storage.keeper())
+    , m_compactor(m_config.durability == core::Durability::Memory ? nullptr : &storage.keeper(),
+                  std::move(config.eraseFromOtherFiles))
     , m_source(table.changes(), [this](core::LinkId link,
                                        const core::Message &sent) { m_transport.send(link, sent); })
     , m_follower(
@@ -327,7 +328,7 @@ void NodeDriver::apply(core::AnswerCompaction &effect)
 {
     constexpr std::size_t kWaitingMax = 64; // The member asks again.
     const auto task = [this, effect] {
-        m_inbox.post([this, link = effect.link, reply = m_compactor.proceed(effect.erasure)] {
+        m_inbox.post([this, link = effect.link, reply = m_compactor.proceed(effect.request)] {
             --m_pendingCompletions;
             replyOn(link, reply);
             continueStop();

@@ -32,6 +32,7 @@ class NodeDriver;
 quint64 randomId();
 
 using SaveDoubtful = std::function<base::Result<void>(const std::vector<core::Record> &)>;
+using EraseFromOtherFiles = std::function<base::Result<void>(const core::ErasedKeys &)>;
 
 struct NodeServiceConfig
 {
@@ -47,6 +48,8 @@ struct NodeServiceConfig
     SaveDoubtful saveDoubtful = [](const auto &) {
         return base::Error{base::ErrorCode::Unsupported, "there is no file for doubtful keys"};
     };
+    /// Removes erased keys from the files beside the data file. ErasureCompactor calls it.
+    EraseFromOtherFiles eraseFromOtherFiles = [](const auto &) { return base::Result<void>(); };
 };
 
 /// Runs core::Node on its own thread ("node"), with TCP links, a timer and the storage worker. The

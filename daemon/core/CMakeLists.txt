@@ -8,6 +8,7 @@ dynakv_library(dynakv_core
         data/cluster_counts.h
         data/cluster_view.h data/cluster_view.cpp
         data/effect.h data/effect.cpp
+        data/erased_keys.h
         data/event.h
         data/feature_level.h
         data/history.h data/history.cpp

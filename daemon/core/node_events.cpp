@@ -168,7 +168,7 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         [&](const FetchReply &reply) { toSyncResult(reply); },
         // Erasing
         [&](const CompactionRequest &request) {
-            m_parts.compactions.asked(link.id, request.erasure, turn());
+            m_parts.compactions.asked(link.id, request, turn());
         },
         [&](const CompactionReply &reply) {
             m_parts.compactions.answered(link.theirs->node, reply, turn());

@@ -20,6 +20,7 @@ dynakv_library(dynakv_storage
         recovery/base_loader.h recovery/base_loader.cpp
         recovery/file_walk.h recovery/file_walk.cpp
         recovery/merged_files.h recovery/merged_files.cpp
+        recovery/record_removal.h recovery/record_removal.cpp
         recovery/recovery.h recovery/recovery.cpp
         recovery/rescue.h recovery/rescue.cpp
     LINK dynakv_table dynakv_core dynakv_base Qt6::Core Threads::Threads)

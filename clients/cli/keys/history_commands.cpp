@@ -101,12 +101,20 @@ ExitCode setRule(Session &session, const QByteArray &prefix, const HistoryOption
                  countText(keep, "version") + ".\n");
 }
 
-/// Returns whether all members are new enough to compact their files after an erasure.
-bool isCompactedByItself(Session &session)
+/// Says which files of the members are clean after an erasure. Older members do less.
+QByteArray erasedFilesText(Session &session)
 {
     const auto status = client::readCluster(session.askCluster());
-    return status && std::ranges::all_of(status->members,
-                                         [](const auto &member) { return member.knownLevel > 1; });
+    const auto allKnow = [&status](qint64 level) {
+        return status && std::ranges::all_of(status->members, [level](const auto &member) {
+                   return member.knownLevel >= level;
+               });
+    };
+    if (!allKnow(2))
+        return "Older nodes have the bytes until you run `dynakv compact` for each node.";
+    return QByteArray("All members have compacted their data files") +
+           (allKnow(3) ? ", and cleaned their files of doubtful and set-aside keys."
+                       : ". Older nodes keep the bytes in files of doubtful and set-aside keys.");
 }
 
 ExitCode eraseHistory(Session &session, client::HistoryQuery query, const HistoryOptions &options)
@@ -114,7 +122,9 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
     if (const auto refused = failIfPartial(query.name, options.allowsPartial || !query.isPrefix))
         return *refused;
     const QByteArray keys = query.isPrefix ? keysOfPrefix(query.name) : safe(query.name);
-    if (!isConfirmed(Effect::Loss, "Erase all earlier versions of " + keys + " permanently?",
+    if (!isConfirmed(Effect::Loss,
+                     "Erase all earlier, doubtful and set-aside versions of " + keys +
+                         " permanently?",
                      options.isConfirmed))
         return ExitCode::Usage;
     qint64 erased = 0;
@@ -140,11 +150,7 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
     print(erased + expired == 0
               ? QByteArray("There is no earlier version of " + keys + ", so nothing was erased.\n")
               : "Erased " + amount() + " of " + keys + ". Current values stay.\n");
-    return print(
-        (isCompactedByItself(session)
-             ? "All members have compacted their data files."
-             : "Older nodes have the bytes until you run `dynakv compact` for each node.") +
-        QByteArray(" Older backups keep the bytes.\n"));
+    return print(erasedFilesText(session) + " Older backups keep the bytes.\n");
 }
 
 QByteArray changeTable(const std::vector<HistoryEntry> &entries)
@@ -342,40 +348,41 @@ Command historyCommand()
     const auto intoName = [](std::optional<QByteArray> &name) {
         return into(name, console::asBytes);
     };
-    return {
-        .name = "history",
-        .summary = "show the earlier versions of a key, and who wrote them",
-        .details = "History is off until --keep turns it on for a prefix. It needs memory for each "
-                   "version, so leave\nout sessions, locks and counters. Without arguments, the "
-                   "command lists the settings.",
-        .options = {{.name = "key",
-                     .form = Option::Word,
-                     .store = intoName(options->key),
-                     .canBeEmpty = true,
-                     .help = "a key, or a folder such as config/. With --keep, a prefix"},
-                    {.name = "prefix",
-                     .store = intoName(options->prefix),
-                     .canBeEmpty = true,
-                     .value = "PREFIX",
-                     .help = "all keys that begin with PREFIX, also deleted ones"},
-                    option("keep", "N", into(options->keep, parseKeep),
-                           "keep the last N versions of each key, at most 100. 0 turns history "
-                           "off. The longest prefix with a setting decides"),
-                    option("limit", "N", into(options->limit, parseCount),
-                           "show only the newest N versions"),
-                    toggle("erase", options->erases,
-                           "remove all versions except the current value, and expired values, "
-                           "from all members, and wait until they have compacted their data files"),
-                    partialPrefixOption(options->allowsPartial),
-                    toggle("yes", options->isConfirmed,
-                           "erase without a question; scripts need this"),
-                    toggle("json", options->isJson, "print one line of JSON for each version")},
-        .examples = {{"history --keep 10 config/", "turn history on"},
-                     {"history config/shop", "show each change of a key"},
-                     {"history config/ --limit 20", "list the last changes in a folder"},
-                     {"history config/shop --erase", "remove a secret that you have replaced"}},
-        .synonyms = {"versions", "diff", "blame"},
-        .run = [options](Session &session) { return runHistory(session, *options); }};
+    return {.name = "history",
+            .summary = "show the earlier versions of a key, and who wrote them",
+            .details =
+                "History is off until --keep turns it on for a prefix. It needs memory for each "
+                "version, so leave\nout sessions, locks and counters. Without arguments, the "
+                "command lists the settings.",
+            .options =
+                {{.name = "key",
+                  .form = Option::Word,
+                  .store = intoName(options->key),
+                  .canBeEmpty = true,
+                  .help = "a key, or a folder such as config/. With --keep, a prefix"},
+                 {.name = "prefix",
+                  .store = intoName(options->prefix),
+                  .canBeEmpty = true,
+                  .value = "PREFIX",
+                  .help = "all keys that begin with PREFIX, also deleted ones"},
+                 option("keep", "N", into(options->keep, parseKeep),
+                        "keep the last N versions of each key, at most 100. 0 turns history "
+                        "off. The longest prefix with a setting decides"),
+                 option("limit", "N", into(options->limit, parseCount),
+                        "show only the newest N versions"),
+                 toggle("erase", options->erases,
+                        "remove all versions except the current value, and expired values, "
+                        "from all members, also from their files of doubtful and set-aside keys, "
+                        "and wait until they have compacted their data files"),
+                 partialPrefixOption(options->allowsPartial),
+                 toggle("yes", options->isConfirmed, "erase without a question; scripts need this"),
+                 toggle("json", options->isJson, "print one line of JSON for each version")},
+            .examples = {{"history --keep 10 config/", "turn history on"},
+                         {"history config/shop", "show each change of a key"},
+                         {"history config/ --limit 20", "list the last changes in a folder"},
+                         {"history config/shop --erase", "remove a secret that you have replaced"}},
+            .synonyms = {"versions", "diff", "blame"},
+            .run = [options](Session &session) { return runHistory(session, *options); }};
 }
 
 Command revertCommand()

@@ -100,7 +100,7 @@ struct AnswerListing
 struct AnswerCompaction
 {
     LinkId link = 0;
-    quint64 erasure = 0;
+    CompactionRequest request = {};
 };
 
 /// Publishes Node::view(), which has changed.

@@ -509,6 +509,7 @@ struct ChangesReply
 struct CompactionRequest
 {
     quint64 erasure = 0;
+    ErasedKeys keys = {}; ///< The receiver removes these from its other files too.
     bool operator==(const CompactionRequest &) const = default;
 };
 struct CompactionReply

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/cluster_view.h"
+#include "daemon/core/data/erased_keys.h"
 #include "daemon/core/data/listing.h"
 #include "daemon/core/data/record.h"
 #include "shared/base/memory_budget.h"
@@ -374,7 +375,8 @@ struct OperatorRequest
     HistoryRule history = {}; ///< The new rule, without a clock.
     quint64 erasure = 0;      ///< Compact: a random number for the erasure.
     int timeoutMs = 0; ///< Compact: the answer is NotInTime after so long, and the members go on.
-    CacheRule cache = {}; ///< The new rule, without a clock.
+    CacheRule cache = {};   ///< The new rule, without a clock.
+    ErasedKeys erased = {}; ///< Compact: the members remove these from their other files.
     bool operator==(const OperatorRequest &) const = default;
 };
 

@@ -266,7 +266,8 @@ HandlerResult compactAll(const Erased &erased, quint64 erasure)
     };
     return Pending<core::OperatorRequest>{{.kind = core::OperatorRequest::Kind::Compact,
                                            .erasure = erasure,
-                                           .timeoutMs = erased.timeoutMs},
+                                           .timeoutMs = erased.timeoutMs,
+                                           .erased = {erased.range.name, !erased.range.isOneKey}},
                                           toResponse};
 }
 

@@ -389,7 +389,7 @@ core::Message RandomMessages::message(std::size_t index)
         return core::PrepareReply{std::vector(m_random.bounded(4U), promise), number()};
     }
     case 33:
-        return core::CompactionRequest{number()};
+        return core::CompactionRequest{number(), {"config/", number() % 2 == 0}};
     case 34:
         return core::CompactionReply{number(), coin(), bytes(0, 512)};
     case 35:

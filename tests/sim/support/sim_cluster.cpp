@@ -509,7 +509,8 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
                     deliver(node, boot, core::Received{core::kOwnLink, page});
                 });
         } else if (auto *compaction = std::get_if<core::AnswerCompaction>(&effect)) {
-            const core::CompactionReply progress = compactionAt(machine.index, compaction->erasure);
+            const core::CompactionReply progress =
+                compactionAt(machine.index, compaction->request.erasure);
             if (compaction->link != core::kOwnLink)
                 transmit(machine, compaction->link, progress);
             else

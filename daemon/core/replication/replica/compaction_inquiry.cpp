@@ -7,7 +7,9 @@ namespace dynakv::core {
 
 void CompactionInquiry::ask(const Requested<OperatorRequest> &client, const Turn &turn)
 {
-    Open open{client.request, client.what.erasure, turn.now.monoMs + client.what.timeoutMs};
+    Open open{client.request,
+              {client.what.erasure, client.what.erased},
+              turn.now.monoMs + client.what.timeoutMs};
     for (const auto &[id, member] : m_node.members.all()) {
         const Link *const link = m_node.links.to(id);
         if (link != nullptr && link->theirs->knownLevel < kCompactionLevel)
@@ -29,18 +31,20 @@ std::set<Attempt> CompactionInquiry::commitsInSlots() const
     return commits;
 }
 
-void CompactionInquiry::asked(LinkId link, quint64 erasure, const Turn &turn)
+void CompactionInquiry::asked(LinkId link, const CompactionRequest &request, const Turn &turn)
 {
     if (std::set<Attempt> commits = commitsInSlots(); commits.empty())
-        turn.out.emplace_back(AnswerCompaction{link, erasure});
+        turn.out.emplace_back(AnswerCompaction{link, request});
     else
-        m_delayed.try_emplace({link, erasure}, std::move(commits));
+        m_delayed.try_emplace({link, request.erasure},
+                              Delayed{{link, request}, std::move(commits)});
 }
 
 void CompactionInquiry::answered(NodeId member, const CompactionReply &reply, const Turn &turn)
 {
     std::erase_if(m_open, [&](Open &open) {
-        if (open.erasure != reply.erasure || !open.awaited.contains(member) || !reply.hasEnded)
+        if (open.compaction.erasure != reply.erasure || !open.awaited.contains(member) ||
+            !reply.hasEnded)
             return false;
         if (!reply.fault.isEmpty())
             return fail(open, member, reply.fault, turn);
@@ -54,10 +58,12 @@ void CompactionInquiry::answered(NodeId member, const CompactionReply &reply, co
 void CompactionInquiry::tick(const Turn &turn)
 {
     std::erase_if(m_delayed, [&](const auto &each) {
-        const auto isAwaited = [&each](const Attempt &held) { return each.second.contains(held); };
+        const auto isAwaited = [&each](const Attempt &held) {
+            return each.second.commits.contains(held);
+        };
         if (std::ranges::any_of(commitsInSlots(), isAwaited))
             return false;
-        turn.out.emplace_back(AnswerCompaction{each.first.first, each.first.second});
+        turn.out.emplace_back(each.second.answer);
         return true;
     });
     std::erase_if(m_open, [&](Open &open) { return poll(open, turn); });
@@ -67,9 +73,9 @@ bool CompactionInquiry::poll(Open &open, const Turn &turn)
 {
     for (const auto &[id, address] : open.awaited) {
         if (id == m_node.state.node)
-            asked(kOwnLink, open.erasure, turn);
+            asked(kOwnLink, open.compaction, turn);
         else if (const Link *const link = m_node.links.to(id))
-            turn.send(link->id, CompactionRequest{open.erasure});
+            turn.send(link->id, open.compaction);
         else
             return fail(open, id, "there is no connection with it", turn);
     }

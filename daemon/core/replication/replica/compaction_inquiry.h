@@ -21,7 +21,7 @@ public:
     /// Begins an OperatorRequest::Kind::Compact.
     void ask(const Requested<OperatorRequest> &client, const Turn &turn);
     /// Lets this node compact, once the commits that its slots hold now are gone. They have values.
-    void asked(LinkId link, quint64 erasure, const Turn &turn);
+    void asked(LinkId link, const CompactionRequest &request, const Turn &turn);
     void answered(NodeId member, const CompactionReply &reply, const Turn &turn);
     /// Asks again, and ends the requests whose time is up or that have lost a member.
     void tick(const Turn &turn);
@@ -30,10 +30,16 @@ private:
     struct Open
     {
         RequestId request = 0;
-        quint64 erasure = 0;
+        CompactionRequest compaction = {};
         qint64 deadlineMs = 0;
         std::map<NodeId, QByteArray> awaited = {}; ///< The API address of each member.
         OperatorOutcome outcome = {};
+    };
+
+    struct Delayed
+    {
+        AnswerCompaction answer = {};
+        std::set<Attempt> commits = {}; ///< The answer waits until these are gone.
     };
 
     /// These return whether they have answered the request.
@@ -43,8 +49,7 @@ private:
     [[nodiscard]] std::set<Attempt> commitsInSlots() const;
 
     std::vector<Open> m_open = {};
-    /// The commits that each link and erasure waits for.
-    std::map<std::pair<LinkId, quint64>, std::set<Attempt>> m_delayed = {};
+    std::map<std::pair<LinkId, quint64>, Delayed> m_delayed = {}; ///< By link and erasure.
 };
 
 } // namespace dynakv::core
