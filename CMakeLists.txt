@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(DynaKV VERSION 0.2.0 LANGUAGES CXX)
+project(DynaKV VERSION 0.3.0 LANGUAGES CXX)
 
 # The installer for Windows is the exception: Debian's MinGW, which builds it, is older.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT MINGW)

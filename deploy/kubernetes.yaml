@@ -58,7 +58,7 @@ spec:
           labelSelector: {matchLabels: {app: dynakv}}
       containers:
         - name: dynakv
-          image: registry.example.org/dynakv:0.2.0
+          image: registry.example.org/dynakv:0.3.0
           args:
             - 0.0.0.0:6660
             - dynakv-0.dynakv-nodes:6660

@@ -24,6 +24,7 @@
   </provides>
   <content_rating type="oars-1.1"/>
   <releases>
+    <release version="0.3.0" type="development" date="2027-01-09"/>
     <release version="0.2.0" type="development" date="2027-01-06"/>
     <release version="0.1.0" type="development" date="2026-11-22"/>
   </releases>
