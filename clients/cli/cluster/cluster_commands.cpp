@@ -154,11 +154,10 @@ ExitCode runCopies(Session &session, int copies)
     if (!isDone(response))
         return fail(response);
     if (copies != 0)
-        return print(
-            keeps(copies) + " from now on. `dynakv status` shows the progress.\n" +
-            (copies == 2
-                 ? "While a node is down, conditional writes and w=quorum fail for its keys.\n"
-                 : ""));
+        return print(keeps(copies) + " from now on. `dynakv status` shows the progress.\n" +
+                     (copies == 2 ? "While a node is down, Redis commands, conditional writes and "
+                                    "w=quorum fail for its keys.\n"
+                                  : ""));
     const auto status = client::readCluster(response);
     if (!status)
         return failToRead(response, status.error());
@@ -281,7 +280,7 @@ Command copiesCommand()
             .summary = "show or change how many nodes keep each key",
             .details =
                 "The default is 3. In a cluster with fewer nodes, every node has every key. With\n"
-                "2 copies, conditional writes and w=quorum need both of them.",
+                "2 copies, Redis commands, conditional writes and w=quorum need both of them.",
             .options = {{.name = "number",
                          .form = Option::Word,
                          .store = into(*copies, parseCopies),
