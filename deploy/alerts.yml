@@ -30,6 +30,12 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations: {summary: "{{ $value | humanizePercentage }} of the Redis commands fail."}
+      # Such writes can be few among all requests, and still be every new order. One burst does not fire.
+      - alert: DynaKVWritesBeyondLimit
+        expr: sum by (job) (increase(dynakv_writes_beyond_limit_total[5m])) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations: {summary: "Writes keep failing, because a value, a key or a transaction is too large."}
       - alert: DynaKVNodeDown
         expr: up{job="dynakv"} == 0
         for: 1m
@@ -40,9 +46,9 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} refuses writes. `dynakv status` says why."}
-      # An expiring token has its own alert, which names the token.
+      # An expiring token and writes beyond a limit have their own alerts.
       - alert: DynaKVNeedsAttention
-        expr: max by (job, code) (dynakv_cluster_problems{code!="token_expiring"}) > 0
+        expr: max by (job, code) (dynakv_cluster_problems{code!~"token_expiring|writes_beyond_limit"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The cluster reports {{ $labels.code }}. `dynakv status` names the node."}

@@ -19,6 +19,7 @@
 #include "shared/base/api/amount_text.h"
 #include "shared/base/monotonic_clock.h"
 #include "shared/base/task_thread.h"
+#include "shared/base/writes_beyond_limit.h"
 
 #include <QCoreApplication>
 #include <QDateTime>
@@ -245,7 +246,8 @@ std::optional<StartFailure> DaemonApp::startNode()
                               m_options.redisPort,
                               m_tokenWarning,
                               m_doubtfulFile,
-                              redis::mainRefusals()};
+                              redis::mainRefusals(),
+                              base::WritesBeyondLimit::ofProcess().warning()};
     };
     config.saveDoubtful = [this](const std::vector<core::Record> &records) {
         const std::scoped_lock lock(m_doubtfulMutex);
@@ -274,8 +276,9 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
     config.node.mayRetire = !m_options.neverRetires;
     config.node.functions = updates::functions();
+    m_audience = std::make_shared<redis::Audience>();
     // Also without the Redis port: this node is the home of keys that clients of other nodes write.
-    config.node.functions[redis::kUpdateFunction] = redis::updateFunction(m_budget);
+    config.node.functions[redis::kUpdateFunction] = redis::updateFunction(m_budget, m_audience);
     config.node.programVersion = DYNAKV_VERSION;
     m_node = std::make_unique<cluster::NodeService>(std::move(config), *m_table, *m_storage);
     if (const auto started = m_node->start(); !started) {
@@ -382,11 +385,12 @@ std::optional<StartFailure> DaemonApp::startApi()
         config.api.process.redisCommands.append(command.name.toByteArray());
     config.api.process.missingRedisSubcommands = redis::unsupportedSubcommands();
     addRedisCommands(config);
-    if (m_options.redisPort != 0) {
+    if (m_options.redisPort != 0)
         addRedisPort(config);
-        if (const auto started = m_redis->channels.start(); !started)
-            return StartFailure{ExitCode::Unavailable, started.error().message};
-    }
+    // Also without the Redis port: scripts run here, and need to know the subscribers.
+    if (const auto started = m_redis->channels.start(); !started)
+        return StartFailure{ExitCode::Unavailable, started.error().message};
+    m_node->listen(std::bind_front(&redis::Channels::hear, &m_redis->channels));
     m_rest = std::make_unique<rest::RestServer>(config, *m_table, *m_node, m_storage->keeper());
     if (const auto started = m_rest->start(); !started)
         return StartFailure{ExitCode::Unavailable, started.error().message};
@@ -395,7 +399,8 @@ std::optional<StartFailure> DaemonApp::startApi()
 
 void DaemonApp::addRedisCommands(rest::RestServerConfig &config)
 {
-    m_redis = std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node));
+    m_redis =
+        std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node), m_audience);
     m_redis->valueBytesMax = m_options.valueBytesMax;
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
@@ -415,7 +420,6 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
                          !named.isEmpty()};
     m_redis->channels.subscriptions.bytesMax =
         std::max(m_bufferBytesMax / 4, 3 * m_options.valueBytesMax);
-    m_node->listen(std::bind_front(&redis::Channels::hear, &m_redis->channels));
     const quint16 restPort =
         m_options.advertise.port != 0 ? m_options.advertise.port : m_listen.port;
     config.server.secondPort = redis::makePort(m_options.redisPort, restPort, *m_redis);
@@ -475,6 +479,11 @@ int DaemonApp::serve()
     m_memoryTimer.start(kMemoryMs);
     QObject::connect(&m_joinTimer, &QTimer::timeout, &m_joinTimer, [this] { followJoin(); });
     m_joinTimer.start(core::kTickMs);
+    QObject::connect(&m_channelsTimer, &QTimer::timeout, &m_channelsTimer, [this] {
+        if (m_redis)
+            m_redis->channels.tick();
+    });
+    m_channelsTimer.start(redis::Channels::kTickMs);
     notifyServiceManager("READY=1");
     reportStatus();
     const int code = QCoreApplication::exec();

@@ -92,6 +92,7 @@ private:
     qsizetype m_bufferBytesMax = 0;
     std::shared_ptr<base::MemoryBudget> m_budget;
     std::unique_ptr<storage::StorageWorker> m_storage;
+    std::shared_ptr<redis::Audience> m_audience;
     std::unique_ptr<redis::Context> m_redis; ///< Outlives the requests that the node still answers.
     std::unique_ptr<cluster::NodeService> m_node;
     std::unique_ptr<rest::RestServer> m_rest;
@@ -99,6 +100,7 @@ private:
     QTimer m_joinTimer;
     QTimer m_statusTimer;
     QTimer m_memoryTimer;
+    QTimer m_channelsTimer;
     bool m_hasListenAddress = true;
     QByteArray m_status;
 };

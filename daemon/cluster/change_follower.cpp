@@ -148,14 +148,16 @@ void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &repl
         return ask(member, stream, false);
     }
     std::vector<table::KeyChange> changes;
-    for (const core::ChangedKey &each : reply.changes) {
+    for (qsizetype index = 0; const core::ChangedKey &each : reply.changes) {
+        const char effect = index < reply.effects.size() ? reply.effects.at(index++) : '\0';
         const table::KeyChange change{static_cast<table::ChangeKind>(each.kind),
                                       each.version,
                                       each.valueBytes,
                                       each.key,
                                       each.laterS,
                                       each.aheadS,
-                                      true};
+                                      true,
+                                      static_cast<quint8>(effect)};
         if (isNew(change, stream.number))
             changes.push_back(change);
     }

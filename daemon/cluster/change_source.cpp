@@ -62,6 +62,7 @@ void ChangeSource::read(core::ChangesRequest &request, core::ChangesReply &reply
         reply.changes.push_back({change.key.toByteArray(), change.version,
                                  static_cast<quint8>(change.kind), change.valueBytes, change.laterS,
                                  change.aheadS});
+        reply.effects += static_cast<char>(change.effect);
         bytes += change.key.size();
         return std::ssize(reply.changes) < core::kChangesMax && bytes < core::kPushBytesTarget;
     };

@@ -155,6 +155,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     added(47, Text{m.api.doubtfulFile, kReasonTextMax});
     added(48, List{m.api.redisRefusals, base::api::kRedisRefusalKindsMax});
     added(49, m.repair.wantsEarlyPurge);
+    added(50, Text{m.api.limitWarning, kReasonTextMax});
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)
@@ -463,6 +464,7 @@ void describe(Of<core::ChangesReply> auto &m, auto &&visit)
     visit(5, m.changes);
     visit(6, m.hasMore);
     visit(7, m.isLost);
+    asAdded(visit)(8, Bytes{m.effects, core::kChangesMax});
 }
 
 void describe(Of<core::Opaque> auto &m, auto &&visit)

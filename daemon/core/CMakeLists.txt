@@ -30,6 +30,7 @@ dynakv_library(dynakv_core
         data/request_memory.h
         data/requests.h data/requests.cpp
         data/time.h
+        data/tombstone_marks.h
         data/transaction.h
         data/turn.h
         data/update.h

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/request_reader.h"
+#include "shared/base/writes_beyond_limit.h"
 #include "shared/text/field_text.h"
 
 #include <algorithm>
@@ -105,6 +106,7 @@ const BodyLimit &bodyLimitOf(QByteArrayView path, const ServerConfig &config)
 /// \a limit must outlive the result.
 Refusal bodyTooLarge(const BodyLimit &limit)
 {
+    base::WritesBeyondLimit::ofProcess().add("a REST request, because its body is too large");
     return {413, "too_large", limit.excess.constData()};
 }
 

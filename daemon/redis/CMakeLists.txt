@@ -5,6 +5,7 @@ find_path(LUA51_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 lua-5.1 REQUIRED)
 find_library(LUA51_LIBRARY NAMES lua5.1 lua-5.1 lua NAMES_PER_DIR REQUIRED)
 dynakv_library(dynakv_redis
     SOURCES
+        audience.h audience.cpp
         channel_names.h channel_names.cpp
         channels.h channels.cpp
         collection_commands.h collection_commands.cpp
@@ -55,7 +56,9 @@ dynakv_library(dynakv_redis
         split_commands.h split_commands.cpp
         store.h store.cpp
         subscribe_commands.cpp
+        subscriber_reports.h subscriber_reports.cpp
         subscriptions.h subscriptions.cpp
+        task_gate.h
         transaction_commands.cpp
         transaction.h transaction.cpp
         unsupported_commands.h unsupported_commands.cpp

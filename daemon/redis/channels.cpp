@@ -51,12 +51,20 @@ std::optional<std::set<QByteArray>> namesIn(const std::vector<QByteArray> &answe
 } // namespace
 
 Channels::Channels(const table::Table &table, core::Coordinator &node,
-                   std::function<qint64()> wallMs)
-    : m_node(node)
-    , m_notifications(table, node, std::move(wallMs), subscriptions,
-                      [this](const std::function<void()> &task) { run(task); })
+                   std::function<qint64()> wallMs, std::shared_ptr<Audience> all)
+    : audience(std::move(all))
+    , m_node(node)
+    , m_notifications(table, node, std::move(wallMs), subscriptions, m_gate)
 {
     subscriptions.onNotifications = [this](bool areWanted) { m_notifications.want(areWanted); };
+    subscriptions.onChange = std::bind_front(&SubscriberReports::changed, &m_reports);
+}
+
+void Channels::tick()
+{
+    m_notifications.tick();
+    m_reports.tick();
+    audience->forgetSilentNodes();
 }
 
 void Channels::run(const std::function<void()> &task)
@@ -83,6 +91,9 @@ QByteArray Channels::answer(const QByteArray &body)
         std::erase_if(words, [&](const auto &each) { return !matchesGlob(request[1], each); });
     } else if (kind == "patterns") {
         words = subscriptions.names(true);
+    } else if (kind == SubscriberReports::kNote) {
+        if (!audience->takeReport(std::span(request).subspan(1)))
+            words = {SubscriberReports::kMissed};
     }
     QByteArray text;
     if (bytesOf(words) < core::Broadcaster::kAnswerBytesMax)

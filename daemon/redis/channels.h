@@ -2,9 +2,11 @@
 #pragma once
 
 #include "daemon/core/broadcaster.h"
+#include "daemon/redis/audience.h"
 #include "daemon/redis/notifications.h"
 #include "daemon/redis/publication.h"
 #include "daemon/redis/resp.h"
+#include "daemon/redis/subscriber_reports.h"
 #include "shared/base/task_thread.h"
 
 #include <deque>
@@ -19,19 +21,24 @@ namespace dynakv::redis {
 class Channels
 {
 public:
+    static constexpr int kTickMs = 250;
+
     using Counts = std::function<void(std::vector<qint64> counts)>;
     /// Gets nothing if there are too many names.
     using Names = std::function<void(std::optional<std::set<QByteArray>> names)>;
 
     /// The references must be valid until stop().
-    Channels(const table::Table &table, core::Coordinator &node, std::function<qint64()> wallMs);
+    Channels(const table::Table &table, core::Coordinator &node, std::function<qint64()> wallMs,
+             std::shared_ptr<Audience> all);
     ~Channels() { stop(); }
     Q_DISABLE_COPY_MOVE(Channels)
 
     /// Starts the thread. Otherwise the first request does, but could not report a failure.
     base::Result<void> start() { return m_thread.start(); }
     /// Call it when the last subscriber has ended. Notes are still answered.
-    void stop() { m_notifications.stop(); }
+    void stop() { m_gate.close(); }
+    /// Call it every kTickMs.
+    void tick();
 
     /// Gives the number of receivers of each message.
     void publish(std::span<const Publication> messages, Counts then);
@@ -43,7 +50,8 @@ public:
     void hear(core::HeardNotes notes, const core::Broadcaster::TakeAnswers &reply);
 
     core::Broadcaster *members = nullptr; ///< Null: there are no other nodes.
-    Subscriptions subscriptions = {};
+    const std::shared_ptr<Audience> audience;
+    Subscriptions &subscriptions = audience->here;
 
 private:
     void askAll(const Args &request, std::vector<QByteArray> topics,
@@ -55,7 +63,9 @@ private:
     void run(const std::function<void()> &task);
 
     core::Coordinator &m_node;
+    TaskGate m_gate{[this](const TaskGate::Task &task) { run(task); }};
     Notifications m_notifications;
+    SubscriberReports m_reports{subscriptions, members, m_gate};
     std::deque<std::pair<Args, Names>> m_questions; ///< See list(). Only m_thread uses it.
     base::TaskThread m_thread = {}; ///< The last member, because its tasks use the others.
 };

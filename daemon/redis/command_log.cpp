@@ -43,6 +43,7 @@ void CommandLog::arrived(const Command *command, const Args *keyed, const QByteA
     const auto index = command ? command - commands().data() : std::ssize(m_context.calls) - 1;
     m_context.calls[static_cast<std::size_t>(index)].fetch_add(1, std::memory_order_relaxed);
     trace.command = command;
+    trace.isWrite = command != nullptr && command->has(Command::Writes);
     trace.waitsSinceUs = 0;
     trace.keys.count = 0;
     qsizetype count = 0;
@@ -68,7 +69,7 @@ void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply)
     m_activity.addResponse(http::Port::Second, tookUs, isError);
     if (isError)
         countError(reply);
-    countRefusalsIn(reply, trace.command);
+    countRefusalsIn(reply, trace.command, trace.isWrite);
     if (!m_accessLog.wants(tookUs))
         return;
     // The name of an unknown command can be anything, such as a password.

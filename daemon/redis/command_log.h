@@ -15,6 +15,7 @@ struct CommandTrace
     /// each command would be a tenth of a GET.
     qint64 waitsSinceUs = 0;
     http::AccessLog::Keys keys = {};
+    bool isWrite = false; ///< For EXEC: one of its commands is.
 
     void beginWaiting();
 };

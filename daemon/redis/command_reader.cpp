@@ -95,6 +95,7 @@ bool CommandReader::takeWord(qsizetype bytesMax)
         }
         m_wordBytes = toInteger(line->sliced(1)).value_or(-1);
         if (m_wordBytes < 0 || m_wordBytes > bytesMax - m_argsBytes - kWordOverheadBytes) {
+            m_isBeyondLimit = m_wordBytes >= 0 && m_wordBytes <= kRedisStringBytesMax;
             fail("invalid bulk length");
             return false;
         }

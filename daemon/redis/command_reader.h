@@ -16,6 +16,8 @@ public:
     /// The same for a client that has not sent a valid token.
     static constexpr qsizetype kUnauthenticatedBytesMax = 16 * 1024;
     static constexpr qsizetype kLineBytesMax = 64 * 1024;
+    /// The limit of Redis for a word or a string.
+    static constexpr qint64 kRedisStringBytesMax = qint64{512} << 20;
 
     explicit CommandReader(QByteArray input = {})
         : m_input(std::move(input))
@@ -28,6 +30,8 @@ public:
     std::optional<Args> next(qsizetype bytesMax = kCommandBytesMax);
     /// Returns why the input is invalid, or nothing. A fault is final.
     [[nodiscard]] const QByteArray &fault() const { return m_fault; }
+    /// Whether the fault is a word that Redis would take.
+    [[nodiscard]] bool isBeyondLimit() const { return m_isBeyondLimit; }
     /// Returns the bytes of the input that next() has not returned yet.
     [[nodiscard]] qsizetype heldBytes() const { return m_input.size() - m_at + m_argsBytes; }
 
@@ -44,6 +48,7 @@ private:
     qint64 m_wordsLeft = 0;
     qint64 m_wordBytes = -1; ///< The announced size of the next word. -1: not read yet.
     QByteArray m_fault = {};
+    bool m_isBeyondLimit = false;
 };
 
 } // namespace dynakv::redis

@@ -2,6 +2,7 @@
 #include "daemon/redis/connection.h"
 
 #include "daemon/http/worker.h"
+#include "shared/base/writes_beyond_limit.h"
 
 #include <limits>
 
@@ -180,6 +181,9 @@ bool Connection::takeCommands()
         auto args =
             m_rights ? m_reader.next() : m_reader.next(CommandReader::kUnauthenticatedBytesMax);
         m_needsInput = !args || m_reader.heldBytes() == 0;
+        if (m_rights && m_reader.isBeyondLimit())
+            base::WritesBeyondLimit::ofProcess().add(
+                "a command of a Redis client, because it has more than 16 MiB");
         if (!m_reader.fault().isEmpty())
             session.end(m_reader.fault());
         else if (args && isRequestLine(*args))

@@ -19,10 +19,13 @@ namespace dynakv::redis {
 /// What all Redis connections of a node share. Any thread may use it.
 struct Context
 {
-    Context(const table::Table &records, core::Coordinator &node, std::function<qint64()> clock)
+    /// The update function of \a node needs the \a audience too, see runAsUpdate().
+    Context(const table::Table &records, core::Coordinator &node, std::function<qint64()> clock,
+            std::shared_ptr<Audience> audience = std::make_shared<Audience>())
         : table(records)
         , coordinator(node)
         , wallMs(std::move(clock))
+        , channels(table, coordinator, wallMs, std::move(audience))
     {
     }
 
@@ -37,7 +40,7 @@ struct Context
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     NewScripts newScripts = {};
     SentinelConfig sentinel = {};
-    Channels channels{table, coordinator, wallMs};
+    Channels channels;
 
     std::atomic<qint64> lastClientId = 0;
     std::atomic<int> clients = 0; ///< Connections that may send commands now.

@@ -12,6 +12,7 @@
 
 namespace dynakv::redis {
 
+class Audience;
 struct Command;
 using text::Collection;
 using text::CollectionText;
@@ -126,7 +127,8 @@ public:
     bool needsMoreEffort = false;
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
-    QByteArray channelGrant = {}; ///< See Program.
+    QByteArray channelGrant = {};       ///< See Program.
+    const Audience *audience = nullptr; ///< See Program.
     std::vector<Publication> published = {};
     qsizetype publishedBytes = 0;
     ScriptBudget budget;            ///< All scripts that run in this context share this budget.

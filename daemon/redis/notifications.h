@@ -3,6 +3,7 @@
 
 #include "daemon/core/coordinator.h"
 #include "daemon/redis/subscriptions.h"
+#include "daemon/redis/task_gate.h"
 #include "daemon/table/change_ring.h"
 
 #include <QHash>
@@ -13,63 +14,53 @@ class Table;
 
 namespace dynakv::redis {
 
-/// Turns the changes of the cluster into the keyspace notifications `del` and `expired`, for the
-/// subscribers of this node. It reads them as a watch does, and only while somebody listens. It
-/// reads the setting after the changes, so it never drops a change that has followed CONFIG SET.
+/// Turns the changes of the cluster into keyspace notifications, for the subscribers of this node.
+/// It reads them as a watch does, and only while somebody listens and the setting is on. It reads
+/// the setting after the changes have arrived, so it never drops one that has followed CONFIG SET.
 ///
-/// Thread: want() and stop() any. The rest runs in the tasks of `post`.
+/// Thread: want() and tick() any. The rest runs in the tasks of the gate.
 class Notifications
 {
 public:
-    using Post = std::function<void(const std::function<void()> &task)>;
-
+    /// The references must be valid until \a gate is closed.
     Notifications(const table::Table &table, core::Coordinator &node,
-                  std::function<qint64()> wallMs, Subscriptions &subscriptions, Post post);
+                  std::function<qint64()> wallMs, Subscriptions &subscriptions, TaskGate gate);
 
     /// Begins with the next change, or ends.
     void want(bool areWanted);
-    /// After this, no task uses the table, the node or `post`.
-    void stop();
+    /// See Channels::tick().
+    void tick();
 
 private:
-    struct Event
+    /// The last change of a key.
+    struct Seen
     {
-        QByteArray key = {};
-        bool isExpiry = false;
-    };
-    struct Batch
-    {
-        std::vector<Event> events = {};
-        bool hasGap = false;
-    };
-    /// Lets callbacks outlive this object. The table calls one under its lock, so a task that
-    /// reads the table must not hold the mutex that a callback needs.
-    struct Gate
-    {
-        std::mutex postMutex = {};
-        std::mutex taskMutex = {};
-        Post post = {}; ///< Empty after stop(). A change needs both mutexes.
+        core::Version version = {};
+        bool isGone = false; ///< The key was deleted, or has expired.
     };
 
-    [[nodiscard]] Post poster() const;
-    void proceed();
-    [[nodiscard]] Batch readBatch();
-    [[nodiscard]] bool isNew(const table::KeyChange &change);
+    void awaitChanges();
+    void readSetting();
     void takeSetting(const std::optional<core::Record> &record);
-    void publish(const Batch &batch);
+    [[nodiscard]] bool isOn() const;
+    void readUpTo(quint64 seq);
+    [[nodiscard]] Seen &lastOf(QByteArrayView key);
+    void notify(const table::KeyChange &change);
+    void notifyPut(const table::KeyChange &change, Seen &last);
+    void publish(char eventClass, const QByteArray &event, QByteArrayView key);
 
     const table::Table &m_table;
     core::Coordinator &m_node;
     std::function<qint64()> m_wallMs;
     Subscriptions &m_subscriptions;
-    std::shared_ptr<Gate> m_gate = std::make_shared<Gate>();
+    TaskGate m_gate;
 
     std::optional<table::ChangeCursor> m_cursor = {}; ///< Nothing while nobody listens.
-    bool m_isWaiting = false; ///< A callback of the table or the node will call proceed().
-    QByteArray m_flags = {};  ///< The setting as it was read last.
-    /// The last versions that had an event, by the hash of their key, in two generations.
-    QHash<std::size_t, core::Version> m_told = {};
-    QHash<std::size_t, core::Version> m_toldBefore = {};
+    bool m_isWaiting = false; ///< A callback of the table or the node will go on.
+    QByteArray m_flags = {};  ///< The setting as it was read last, without `A`.
+    /// By the hash of the key, in two generations.
+    QHash<std::size_t, Seen> m_seen = {};
+    QHash<std::size_t, Seen> m_seenBefore = {};
 };
 
 } // namespace dynakv::redis

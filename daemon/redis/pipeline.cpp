@@ -89,6 +89,7 @@ void Pipeline::add(std::span<Task> tasks, Join join, const CommandTrace &trace)
                          .hasWrite = std::ranges::any_of(tasks, &Task::isWrite),
                          .trace = trace});
     m_answers.back().trace->beginWaiting();
+    m_answers.back().trace->isWrite = m_answers.back().hasWrite;
     countWaiting(m_answers.back());
     enter(m_answers.back(), tasks, false);
 }

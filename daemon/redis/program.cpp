@@ -85,6 +85,7 @@ QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWat
     QByteArray replies;
     Reply reply(replies, program.isResp3);
     keyContext.channelGrant = program.channelGrant;
+    keyContext.audience = program.audience;
     if (!isWatchedSame) {
         appendSized(replies, [&] { reply.nullArray(); });
     } else if (program.isTransaction) {
@@ -190,7 +191,8 @@ core::WriteRequest toUpdate(const Program &program)
 }
 
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
-                         quint64 tagClock, const std::shared_ptr<base::MemoryBudget> &memory)
+                         quint64 tagClock, const std::shared_ptr<base::MemoryBudget> &memory,
+                         const Audience *audience)
 {
     if (write.arguments.size() != 4 && write.arguments.size() != 5)
         return {.reply = onlyError("ERR the update has the wrong number of arguments")};
@@ -205,18 +207,21 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                           write.contentType,
                           write.effort,
                           std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax),
-                          write.value.left(grantBytes)};
+                          write.value.left(grantBytes),
+                          audience};
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
     keyContext.reserveIn(memory);
     QByteArray replies = runOnKey(program, keyContext, live, tagClock);
     return changeOf(program, keyContext, std::move(replies));
 }
 
-core::UpdateFunction updateFunction(std::shared_ptr<base::MemoryBudget> memory)
+core::UpdateFunction updateFunction(std::shared_ptr<base::MemoryBudget> memory,
+                                    std::shared_ptr<const Audience> audience)
 {
-    return [memory = std::move(memory)](const core::WriteRequest &write, const core::Record *live,
-                                        qint64 wallMs, quint64 tagClock) {
-        return runAsUpdate(write, live, wallMs, tagClock, memory);
+    return [memory = std::move(memory), audience = std::move(audience)](
+               const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
+               quint64 tagClock) {
+        return runAsUpdate(write, live, wallMs, tagClock, memory, audience.get());
     };
 }
 

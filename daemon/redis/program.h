@@ -8,6 +8,7 @@
 
 namespace dynakv::redis {
 
+class Audience;
 class KeyContext;
 struct Command;
 
@@ -33,6 +34,8 @@ struct Program
     /// What a script or a transaction may publish, see channelGrantOf(). Empty: nothing, because
     /// a member is not upgraded yet.
     QByteArray channelGrant = {};
+    /// That of the node on which it runs. Null: its messages have no receivers.
+    const Audience *audience = nullptr;
 };
 
 /// The result of a program.
@@ -56,9 +59,11 @@ core::Change runPlainWrite(const Program &program, const Args &args, qint64 wall
 /// Runs what toUpdate() has made. See core::UpdateFunction.
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
                          quint64 tagClock = 0,
-                         const std::shared_ptr<base::MemoryBudget> &memory = {});
+                         const std::shared_ptr<base::MemoryBudget> &memory = {},
+                         const Audience *audience = nullptr);
 /// Returns runAsUpdate() for a node with \a memory. See KeyContext::reserveIn().
-core::UpdateFunction updateFunction(std::shared_ptr<base::MemoryBudget> memory);
+core::UpdateFunction updateFunction(std::shared_ptr<base::MemoryBudget> memory,
+                                    std::shared_ptr<const Audience> audience = {});
 /// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.
 /// Returns nothing if the program is too long for the thread of a connection.
 std::optional<Replies> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,

@@ -3,6 +3,7 @@
 
 #include "daemon/redis/commands.h"
 #include "daemon/redis/unsupported_commands.h"
+#include "shared/base/writes_beyond_limit.h"
 
 #include <QLoggingCategory>
 
@@ -21,6 +22,7 @@ struct RefusalKind
     const char *reason = nullptr; ///< A clause for the log. The error itself can have a value.
     /// An error has this kind if it contains one of these. One with `-` matches only at the start.
     std::array<QByteArrayView, 9> marks = {};
+    bool isLimit = false; ///< The same command would fail again. See base::WritesBeyondLimit.
 };
 
 /// Also the kind of each other `ERR` that names DynaKV.
@@ -35,20 +37,24 @@ constexpr RefusalKind kRefusalKinds[] = {
      {"-CROSSSLOT ", "changed during RENAME"}},
     {"script_limit",
      "the script has passed a limit",
-     {"the script was stopped", "a script has at most"}},
+     {"the script was stopped", "a script has at most"},
+     true},
     {"not_in_script", "it is not allowed in a script", {"not allowed from script"}},
     {"transaction_limit",
      "the transaction is too large",
-     {"a transaction has at most", "the transaction handles more", "held memory for too long"}},
+     {"a transaction has at most", "the transaction handles more", "held memory for too long"},
+     true},
     {"not_in_transaction", "it is not allowed in a transaction", {"allowed inside a transaction"}},
-    {"key_size", "its key is too long", {"this key can have at most"}},
-    {"value_size", "the value would exceed --max-value-bytes", {"(--max-value-bytes)"}},
-    {"reply_size", "its reply would be too large", {"the reply would be too large"}},
+    {"key_size", "its key is too long", {"this key can have at most"}, true},
+    {"value_size", "the value would exceed --max-value-bytes", {"(--max-value-bytes)"}, true},
+    {"reply_size", "its reply would be too large", {"the reply would be too large"}, true},
+    {"expiry_limit", "its expiry is after the year 9999", {"ends with the year 9999"}, true},
     {"request_size",
      "it is too large",
      {"a command has at most", "the command has more than", "EXISTS takes at most",
       "pattern is too long", "invalid bulk length", "invalid multibulk length",
-      "a channel has at most", "a token have at most", "publishes at most"}},
+      "a channel has at most", "a token have at most", "publishes at most"},
+     true},
     {"connections", "there are more clients than --max-connections allows", {"max number of"}},
     {"missed_message", "it has missed a message and was closed", {"subscriber has missed"}},
     {"notifications", "it asks for a class that is never sent", {"sends no notifications"}},
@@ -113,9 +119,14 @@ struct RefusalCounts
     }
 };
 
-/// \a subject says what was refused, for the log.
-void countRefusal(const QByteArray &kind, qint64 count, const QByteArray &subject)
+/// \a subject says what was refused, for people.
+void countRefusal(const QByteArray &kind, qint64 count, const QByteArray &subject, bool isWrite)
 {
+    const auto *const known = std::ranges::find_if(
+        kRefusalKinds, [&kind](const RefusalKind &each) { return kind == each.name; });
+    if (isWrite && known != std::end(kRefusalKinds) && known->isLimit)
+        base::WritesBeyondLimit::ofProcess().add(subject + " of a Redis client, because " +
+                                                 known->reason);
     RefusalCounts &counts = RefusalCounts::ofProcess();
     std::unique_lock lock(counts.mutex);
     qint64 &total = counts.byKind[kind];
@@ -123,8 +134,6 @@ void countRefusal(const QByteArray &kind, qint64 count, const QByteArray &subjec
     if (total > count)
         return;
     lock.unlock();
-    const auto *const known = std::ranges::find_if(
-        kRefusalKinds, [&kind](const RefusalKind &each) { return kind == each.name; });
     const QByteArray reason = known != std::end(kRefusalKinds) ? QByteArray(known->reason)
                                                                : QByteArray("DynaKV lacks " + kind);
     qCWarning(lcRefusals,
@@ -135,13 +144,14 @@ void countRefusal(const QByteArray &kind, qint64 count, const QByteArray &subjec
 
 } // namespace
 
-void countRefusalsIn(QByteArrayView reply, const Command *command)
+void countRefusalsIn(QByteArrayView reply, const Command *command, bool isWrite)
 {
     const bool isExec = command != nullptr && command->name == "exec";
     if (!isExec && !reply.startsWith('-'))
         return;
-    visitRefusals(reply, isExec, [command](const QByteArray &kind) {
-        countRefusal(kind, 1, command ? command->name.toByteArray().toUpper() : "a command");
+    visitRefusals(reply, isExec, [command, isWrite](const QByteArray &kind) {
+        countRefusal(kind, 1, command ? command->name.toByteArray().toUpper() : "a command",
+                     isWrite);
     });
 }
 
@@ -190,8 +200,8 @@ void CallRefusals::countHidden(std::span<const QByteArrayView> replies, bool isT
     for (const QByteArrayView reply : replies)
         visitRefusals(reply, isTransaction, [&hidden](const QByteArray &kind) { --hidden[kind]; });
     for (const auto &[kind, count] : hidden) {
-        if (count > 0)
-            countRefusal(kind, count, "a command in a script");
+        if (count > 0) // Only a write can make a value too large.
+            countRefusal(kind, count, "a command in a script", kind == "value_size");
     }
 }
 

@@ -20,7 +20,7 @@ struct Command;
 
 /// Counts the refusal that \a reply is. For EXEC, it counts those among the elements. \a command
 /// is null if it is not known.
-void countRefusalsIn(QByteArrayView reply, const Command *command);
+void countRefusalsIn(QByteArrayView reply, const Command *command, bool isWrite = false);
 /// Counts in \a count that the command \a name goes key by key, and logs the first time.
 void countKeyByKey(std::atomic<qint64> &count, QByteArrayView name);
 /// Returns the counts of all kinds that have occurred, the largest first.

@@ -259,7 +259,9 @@ void Session::dispatch(const Command &command, Args &args)
 
 Pipeline::Task Session::taskFor(const QByteArray &key, bool isWrite) const
 {
-    return {{key, {}, state.isResp3, context.valueBytesMax}, isWrite};
+    Pipeline::Task task{{key, {}, state.isResp3, context.valueBytesMax}, isWrite};
+    task.program.audience = context.channels.audience.get();
+    return task;
 }
 
 Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,

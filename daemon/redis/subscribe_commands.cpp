@@ -188,7 +188,7 @@ void handlers::publish(Args &args, Session &session)
         session.publish(args[1], args[2]);
 }
 
-/// In a script or a transaction. The pipeline corrects the number of receivers where it can.
+/// In a script or a transaction. For the latter, the pipeline corrects the number of receivers.
 void handlers::publishLater(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const QByteArray fault =
@@ -201,7 +201,7 @@ void handlers::publishLater(const Args &args, KeyContext &keyContext, Reply &rep
             "ERR a script or a transaction publishes at most 16 MiB; nothing was changed";
     else
         keyContext.published.push_back({args[1], args[2]});
-    reply.integer(0);
+    reply.integer(keyContext.audience ? keyContext.audience->receiversOf(args[1]) : 0);
 }
 
 void handlers::pubsub(Args &args, Session &session)

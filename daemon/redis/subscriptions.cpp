@@ -43,7 +43,7 @@ QByteArray encodeMessages(const QByteArray *pattern, const QByteArray &channel,
 } // namespace
 
 /// A pattern can be slow, and the threads of the connections must not wait for it.
-std::vector<QByteArray> Subscriptions::patternsOf(const QByteArray &channel)
+std::vector<QByteArray> Subscriptions::patternsOf(const QByteArray &channel) const
 {
     std::unique_lock lock(m_mutex);
     if (!m_patternNames) {
@@ -150,6 +150,24 @@ std::vector<QByteArray> Subscriptions::names(bool ofPatterns) const
     return all;
 }
 
+bool Subscriptions::isEmpty() const
+{
+    const std::scoped_lock lock(m_mutex);
+    return m_channels.empty() && m_patterns.empty();
+}
+
+void Subscriptions::visitSubscribers(
+    const QByteArray &name, bool isPattern,
+    const std::function<void(const security::Rights &)> &visit) const
+{
+    const std::scoped_lock lock(m_mutex);
+    const Listeners &all = isPattern ? m_patterns : m_channels;
+    if (const auto found = all.find(name); found != all.end()) {
+        for (const Subscriber *const subscriber : found->second)
+            visit(subscriber->m_rights);
+    }
+}
+
 Subscriber::Subscriber(Subscriptions &all, std::function<void()> wake)
     : m_all(all)
     , m_wake(std::move(wake))
@@ -195,6 +213,7 @@ void Subscriber::add(const QByteArray &name, bool isPattern)
     m_nameBytes += name.size() + kNameOverheadBytes;
     const std::scoped_lock lock(m_all.m_mutex);
     m_all.listeners(isPattern)[name].insert(this);
+    m_all.onChange(name, isPattern);
     if (isPattern) {
         m_all.m_patternNames.reset();
         m_all.m_wildcardBytes[m_token] += wildcardBytesOf(name);
@@ -211,6 +230,7 @@ void Subscriber::remove(const QByteArray &name, bool isPattern)
     const std::scoped_lock lock(m_all.m_mutex);
     const auto found = m_all.listeners(isPattern).find(name);
     found->second.erase(this);
+    m_all.onChange(name, isPattern);
     if (found->second.empty())
         m_all.listeners(isPattern).erase(found);
     if (isPattern) {

@@ -30,6 +30,8 @@ public:
     /// Called under a lock, when the first subscription that may hear notifications begins, and
     /// when the last one ends.
     std::function<void(bool areWanted)> onNotifications = [](bool) {};
+    /// Called under a lock, when a channel or a pattern gets or loses a subscriber.
+    std::function<void(const QByteArray &name, bool isPattern)> onChange = [](auto &, bool) {};
 
     /// Gives \a messages to those subscribers of \a channel who may read \a key. Returns how often
     /// each message was given.
@@ -43,13 +45,18 @@ public:
     [[nodiscard]] qint64 subscribersOf(const QByteArray &channel) const;
     /// Returns the channels or the patterns that have a subscriber.
     [[nodiscard]] std::vector<QByteArray> names(bool ofPatterns) const;
+    [[nodiscard]] bool isEmpty() const;
+    /// Returns the patterns that match \a channel.
+    [[nodiscard]] std::vector<QByteArray> patternsOf(const QByteArray &channel) const;
+    /// Calls \a visit under a lock, with the rights of each subscriber of \a name.
+    void visitSubscribers(const QByteArray &name, bool isPattern,
+                          const std::function<void(const security::Rights &)> &visit) const;
 
 private:
     friend class Subscriber;
     using Listeners = std::map<QByteArray, std::set<Subscriber *>>;
     using Wire = std::shared_ptr<const QByteArray>;
 
-    [[nodiscard]] std::vector<QByteArray> patternsOf(const QByteArray &channel);
     [[nodiscard]] Wire counted(QByteArray wire);
     void enforceLimit();
     Listeners &listeners(bool ofPatterns) { return ofPatterns ? m_patterns : m_channels; }
@@ -58,7 +65,7 @@ private:
     Listeners m_channels = {};
     Listeners m_patterns = {};
     /// The keys of m_patterns, for matching without the lock. Null after a change.
-    std::shared_ptr<const std::vector<QByteArray>> m_patternNames = {};
+    mutable std::shared_ptr<const std::vector<QByteArray>> m_patternNames = {};
     std::set<Subscriber *> m_subscribers = {};
     std::map<quint64, qsizetype> m_wildcardBytes = {}; ///< By the id of the token.
     qint64 m_forNotifications = 0;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/command_reader.h"
 #include "daemon/redis/expiry.h"
 #include "daemon/redis/handlers.h"
 
@@ -285,6 +286,9 @@ void handlers::setrange(const Args &args, KeyContext &keyContext, Reply &reply)
         return;
     if (part.isEmpty())
         return reply.integer(keyContext.value().size());
+    // Redis refuses this too, so it must not count as a difference.
+    if (*offset > CommandReader::kRedisStringBytesMax - part.size())
+        return reply.error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
     if (*offset > keyContext.valueBytesMax() - part.size())
         return reply.error(kValueTooLarge);
     QByteArray &value = keyContext.edit();

@@ -13,9 +13,10 @@ dynakv_library(dynakv_table
         packed_record.h packed_record.cpp
         partition.h partition.cpp
         record_pool.h record_pool.cpp
+        redis_effect.h redis_effect.cpp
         shared_mutex.h
         table.h table.cpp
         table_impl.h
         table_loader.h table_loader.cpp
         watch_demand.h watch_demand.cpp
-    LINK dynakv_core dynakv_base Qt6::Core absl::btree)
+    LINK dynakv_core dynakv_base dynakv_text Qt6::Core absl::btree)

@@ -22,6 +22,7 @@ struct Header
     quint32 afterMs; ///< The time since the start of its segment.
     quint16 keyBytes;
     bool isForeign;
+    quint8 effect;
     ChangeKind kind;
 };
 /// Without the padding at its end.
@@ -48,7 +49,8 @@ Entry entryAt(const char *at)
              {at + kHeaderBytes, qsizetype{header.keyBytes}},
              header.laterS,
              header.aheadS,
-             header.isForeign},
+             header.isForeign,
+             header.effect},
             kHeaderBytes + header.keyBytes,
             header.afterMs};
 }
@@ -87,6 +89,7 @@ void ChangeRing::append(const KeyChange &change)
                            static_cast<quint32>(nowMs - m_tailMs),
                            static_cast<quint16>(keyBytes),
                            change.isForeign,
+                           change.effect,
                            change.kind};
     std::memcpy(m_tail + m_tailBytes, &header, kHeaderBytes);
     std::ranges::copy(change.key, m_tail + m_tailBytes + kHeaderBytes);

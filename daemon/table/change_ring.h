@@ -27,8 +27,8 @@ enum class ChangeKind : quint8 { Put, Delete, Expire, Gap };
 /// table may already have a newer value by then, whose change follows later in the ring.
 struct KeyChange
 {
-    /// The `valueBytes` of a Delete that only replaces an expired value of Redis clients.
-    static constexpr quint32 kOfExpiredValue = 1;
+    /// The `valueBytes` of a Delete that finds a key of Redis clients missing or expired.
+    static constexpr quint32 kOfNoValue = 1;
 
     ChangeKind kind = ChangeKind::Put;
     core::Version version = {}; ///< The new version; for Expire, the version of the expired value.
@@ -39,6 +39,7 @@ struct KeyChange
     quint32 laterS = 0;
     quint32 aheadS = 0;     ///< See core::Record::setUpdatedAt().
     bool isForeign = false; ///< Whether it is a change of another member's table.
+    quint8 effect = 0;      ///< See RedisEffect. 0 for other keys.
 
     /// Returns the time of the change, in the form of a version's clock.
     [[nodiscard]] quint64 clock() const

@@ -2,7 +2,9 @@
 #include "daemon/table/table.h"
 
 #include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/tombstone_marks.h"
 #include "daemon/table/listing_merge.h"
+#include "daemon/table/redis_effect.h"
 #include "daemon/table/table_impl.h"
 #include "shared/base/api/redis_databases.h"
 #include "shared/base/limits.h"
@@ -174,15 +176,17 @@ bool Table::Impl::endsExpired(const PackedRecord &replaced, const core::RecordVi
                               std::optional<KeyChange> &untold) const
 {
     constexpr qint64 kAheadMsMax = 100;
+    constexpr qint64 kRoundingMs = 2; // The estimate of the time is made of whole milliseconds.
     const qint64 atMs = replaced.expiresAtMs();
-    if (atMs == 0 || !wallOffsetMs || replaced.kind() == core::RecordKind::Tombstone ||
-        !base::api::redisDatabaseOf(next.key))
+    if (atMs == 0 || !wallOffsetMs || replaced.kind() == core::RecordKind::Tombstone)
         return false;
     if (expiries.wasTaken(ExpiryIndex::Watches, Expiry::of(atMs, &replaced)))
         return true;
     const bool isRenewal = next.kind == core::RecordKind::Value && tagOf(next) == replaced.tag();
-    const qint64 nowMs = steadyNs() / 1'000'000 + *wallOffsetMs;
-    if (isRenewal || atMs > std::clamp(next.version.clockMs(), nowMs, nowMs + kAheadMsMax))
+    const qint64 nowMs = steadyNs() / 1'000'000 + *wallOffsetMs + kRoundingMs;
+    const bool isDue = tagOf(next).writer == core::kExpiryWriter ||
+                       atMs <= std::clamp(next.version.clockMs(), nowMs, nowMs + kAheadMsMax);
+    if (isRenewal || !isDue)
         return false;
     untold = expiryChange(ChangeKind::Expire, replaced, atMs);
     untold->key = next.key; // The replaced record ends before its change is appended.
@@ -196,7 +200,9 @@ Applied Table::apply(const core::RecordView &record)
     // The number of records must not dip while one is replaced: 0 means that the table is empty.
     bool isNew = true;
     std::optional<KeyChange> untoldExpiry;
-    bool hadExpired = false;
+    const bool isOfRedis = base::api::redisDatabaseOf(record.key).has_value();
+    bool hadValue = false;
+    quint8 effect = 0;
     const bool isLocked = core::isLocked(record);
     bool wasLocked = false;
     // Taking or releasing a lock is no change. A key that was missing gets no tag by it.
@@ -217,7 +223,11 @@ Applied Table::apply(const core::RecordView &record)
                 isSame = replaced.tag() == tagOf(record) && replaced.kind() == record.kind &&
                          (record.kind == core::RecordKind::Tombstone ||
                           replaced.expiresAtMs() == record.expiresAtMs);
-            hadExpired = m_impl->endsExpired(replaced, record, untoldExpiry);
+            if (isOfRedis) {
+                const bool hadExpired = m_impl->endsExpired(replaced, record, untoldExpiry);
+                hadValue = replaced.kind() == core::RecordKind::Value && !hadExpired;
+                effect = RedisEffect::of(record, &replaced, hadExpired);
+            }
             m_impl->removeFromStats(replaced);
         });
     step();
@@ -236,12 +246,15 @@ Applied Table::apply(const core::RecordView &record)
         const auto laterS = static_cast<quint32>(
             tagOf(record) == record.version ? 0
                                             : record.version.clockMs() / 1000 + 1 - record.aheadS);
+        if (isOfRedis && isNew)
+            effect = RedisEffect::of(record, nullptr, false);
         if (untoldExpiry)
             m_impl->changes.append(*untoldExpiry);
         m_impl->changes.append({isDelete ? ChangeKind::Delete : ChangeKind::Put, tagOf(record),
-                                isDelete && hadExpired ? KeyChange::kOfExpiredValue
-                                                       : static_cast<quint32>(record.value.size()),
-                                record.key, laterS, record.aheadS});
+                                isDelete && isOfRedis && !hadValue
+                                    ? KeyChange::kOfNoValue
+                                    : static_cast<quint32>(record.value.size()),
+                                record.key, laterS, record.aheadS, false, effect});
     }
     return Applied::Newer;
 }

@@ -69,8 +69,8 @@ struct Table::Impl
     auto withRecord(QByteArrayView key, const auto &read) const;
     qint64 estimate(const ListQuery &query);
     void tell(ChangeKind kind, const std::vector<Expiry> &due);
-    /// Returns whether \a next replaces a value of Redis clients that has expired. Sets \a untold
-    /// if the ring lacks that expiry.
+    /// Returns whether \a next replaces a value that has expired. Sets \a untold if the ring lacks
+    /// that expiry.
     bool endsExpired(const PackedRecord &replaced, const core::RecordView &next,
                      std::optional<KeyChange> &untold) const;
 

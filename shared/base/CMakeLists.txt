@@ -39,6 +39,7 @@ dynakv_library(dynakv_base
         start_thread.h
         task_thread.h task_thread.cpp
         text_decoder.h text_decoder.cpp
+        writes_beyond_limit.h writes_beyond_limit.cpp
         api/data_safety.h api/data_safety.cpp
     LINK Qt6::Core Threads::Threads)
 target_include_directories(dynakv_base SYSTEM PUBLIC "${RAPIDJSON_INCLUDE_DIR}")

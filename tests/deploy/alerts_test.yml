@@ -107,6 +107,21 @@ tests:
       - {eval_time: 5m, alertname: DynaKVRestErrors}
       - {eval_time: 5m, alertname: DynaKVRedisErrors}
 
+  - name: writes that keep failing at a limit are critical, and one burst is not
+    interval: 1m
+    input_series:
+      - {series: 'dynakv_writes_beyond_limit_total{job="dynakv", instance="a"}', values: 0x3 50x20 51+1x20}
+      - {series: 'dynakv_cluster_problems{job="dynakv", instance="a", code="writes_beyond_limit"}', values: 1x44}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: DynaKVWritesBeyondLimit}
+      - {eval_time: 15m, alertname: DynaKVWritesBeyondLimit}
+      - {eval_time: 15m, alertname: DynaKVNeedsAttention}
+      - eval_time: 36m
+        alertname: DynaKVWritesBeyondLimit
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dynakv}
+            exp_annotations: {summary: "Writes keep failing, because a value, a key or a transaction is too large."}
+
   - name: an expiring token fires one alert, which names it
     interval: 15s
     input_series:

@@ -49,7 +49,7 @@ if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
         set(memory_script faults/tst_memory_limits faults/tst_largest_requests)
     endif()
     foreach(script IN ITEMS commands/tst_config_from_git commands/tst_load_and_tokens commands/tst_safety_policy
-            commands/tst_real_configuration commands/tst_operator_tasks
+            commands/tst_real_configuration keys/tst_failing_writes commands/tst_operator_tasks
             commands/tst_stored_data commands/tst_cache_commands http/tst_web_pages keys/tst_redis_over_rest
             ${memory_script})
         get_filename_component(name ${script} NAME)

@@ -50,6 +50,13 @@ void addTokenWarning(MemberView &row, const QByteArray &warning)
                    "has clients with " + warning + "; give them a new token");
 }
 
+void addLimitWarning(MemberView &row, const QByteArray &warning)
+{
+    if (!warning.isEmpty())
+        addProblem(row, ProblemKind::WritesBeyondLimit,
+                   "keeps refusing writes that pass a limit. The last one was " + warning);
+}
+
 void addDoubtfulFile(MemberView &row, const QByteArray &path)
 {
     if (!path.isEmpty())
@@ -304,6 +311,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                    "has a --tls-cert that " + m_api.certificateWarning);
     addTokenWarning(row, m_api.tokenWarning);
     addDoubtfulFile(row, m_api.doubtfulFile);
+    addLimitWarning(row, m_api.limitWarning);
     if (m_api.wasFull)
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
     if (m_api.isImporting)
@@ -435,6 +443,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTokenWarning(row, link != nullptr ? link->last.api.tokenWarning : QByteArray());
     addDoubtfulFile(row, link != nullptr ? link->last.api.doubtfulFile : QByteArray());
+    addLimitWarning(row, link != nullptr ? link->last.api.limitWarning : QByteArray());
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Importing, kImporting);
     addTold(ProblemKind::Pausing, kPausing);

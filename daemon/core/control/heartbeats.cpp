@@ -139,6 +139,7 @@ Heartbeat Heartbeats::commonBeat(const Turn &turn)
     beat.api.tokenWarning = m_parts.health.apiState().tokenWarning;
     beat.api.doubtfulFile = m_parts.health.apiState().doubtfulFile;
     beat.api.redisRefusals = m_parts.health.apiState().redisRefusals;
+    beat.api.limitWarning = m_parts.health.apiState().limitWarning;
     return beat;
 }
 

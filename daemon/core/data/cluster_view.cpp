@@ -54,7 +54,8 @@ QByteArray toText(ProblemKind kind)
                                       "importing",
                                       "token_expiring",
                                       "holds_purge_back",
-                                      "doubtful_keys"};
+                                      "doubtful_keys",
+                                      "writes_beyond_limit"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

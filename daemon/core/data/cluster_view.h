@@ -60,8 +60,9 @@ enum class ProblemKind : quint8 {
     TokenExpiring,   ///< It has no bit, see Heartbeat::tokenWarning.
     HoldsPurgeBack,  ///< It is sick, see sickness.h. It has no bit.
     DoubtfulKeys,    ///< It has no bit, see Heartbeat::doubtfulFile.
+    WritesBeyondLimit, ///< It has no bit, see Heartbeat::limitWarning.
 };
-inline constexpr std::size_t kProblemKinds = 28;
+inline constexpr std::size_t kProblemKinds = 29;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

@@ -43,6 +43,7 @@ struct ApiState
     QByteArray tokenWarning = {};
     QByteArray doubtfulFile = {}; ///< The path of the file with Append::doubtful, if it exists.
     base::api::RedisRefusals redisRefusals = {}; ///< At most kRedisRefusalKindsMax.
+    QByteArray limitWarning = {};                ///< See base::WritesBeyondLimit::warning().
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

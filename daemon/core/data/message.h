@@ -201,6 +201,7 @@ struct Heartbeat
         QByteArray tokenWarning = {};
         QByteArray doubtfulFile = {};
         base::api::RedisRefusals redisRefusals = {};
+        QByteArray limitWarning = {};
         bool operator==(const ApiPart &) const = default;
     } api = {};
 
@@ -501,7 +502,8 @@ struct ChangesReply
     quint64 seq = 0;
     std::vector<ChangedKey> changes = {};
     bool hasMore = false;
-    bool isLost = false; ///< Changes before `seq` are not known any more.
+    bool isLost = false;     ///< Changes before `seq` are not known any more.
+    QByteArray effects = {}; ///< The table::RedisEffect of each change. A missing one is 0.
     bool operator==(const ChangesReply &) const = default;
 };
 

@@ -140,6 +140,7 @@ struct WriteRequest
     /// Updates with the same number wait in one line, and the lines take turns. 0: NodeService
     /// gives the request a number of its own.
     quint64 client = 0;
+    bool isEviction = false; ///< See evictionWriter(). It is not sent to other members.
 
     /// Returns when the value expires if it is written at \a wallMs. 0: never.
     [[nodiscard]] qint64 expiryAt(qint64 wallMs) const

@@ -139,7 +139,8 @@ void Evictor::evict(std::vector<Candidate> candidates, const Shortage &needed, c
         bytes += each.bytes;
         group.what.writes.push_back({.key = std::move(each.key),
                                      .kind = RecordKind::Tombstone,
-                                     .concern = kDefaultWriteConcern});
+                                     .concern = kDefaultWriteConcern,
+                                     .isEviction = true});
     }
     m_isResting = needed.isOfPeer || group.what.writes.empty();
     if (group.what.writes.empty())

@@ -228,6 +228,16 @@ std::optional<HttpResponse> Batch::failure(const std::vector<core::WriteOutcome>
     return std::nullopt;
 }
 
+bool Batch::hasTooLargeValue(const std::vector<core::WriteOutcome> &outcomes) const
+{
+    return std::ranges::any_of(m_rows, [&outcomes](const Row &row) {
+        if (row.line.fault)
+            return row.line.fault->status == 413 && row.line.op != BatchLine::Op::Get;
+        return row.write < outcomes.size() && outcomes[row.write].status == Status::Rejected &&
+               failureOf(outcomes[row.write], core::Readiness::Ready).status == 413;
+    });
+}
+
 QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
                          core::Readiness readiness) const
 {

@@ -59,6 +59,8 @@ public:
     /// one.
     [[nodiscard]] std::optional<HttpResponse>
     failure(const std::vector<core::WriteOutcome> &outcomes) const;
+    /// Whether a line has a value that is too large, or would have made one.
+    [[nodiscard]] bool hasTooLargeValue(const std::vector<core::WriteOutcome> &outcomes) const;
     /// Returns one line of JSON for each line of the batch. \a outcomes are those of the writes.
     [[nodiscard]] QByteArray answer(const std::vector<core::WriteOutcome> &outcomes,
                                     core::Readiness readiness) const;

@@ -10,6 +10,7 @@
 #include "daemon/table/table.h"
 #include "shared/base/limits.h"
 #include "shared/base/text_decoder.h"
+#include "shared/base/writes_beyond_limit.h"
 
 #include <algorithm>
 #include <memory>
@@ -39,6 +40,8 @@ std::optional<HttpResponse> refusedLines(const HttpRequest &request, const QByte
     const qsizetype lines = body.isEmpty() || body.endsWith('\n') ? ends : ends + 1;
     if (lines <= base::limits::kBatchLinesMax)
         return std::nullopt;
+    if (parseBatchLine(body.first(body.indexOf('\n')), 0).op != BatchLine::Op::Get)
+        base::WritesBeyondLimit::ofProcess().add("a batch, because it has too many lines");
     return problemResponse(413, "too_many_lines",
                            "A batch has at most " +
                                QByteArray::number(base::limits::kBatchLinesMax) +
@@ -97,12 +100,29 @@ HttpResponse linesResponse(const QByteArray &lines, bool isStale)
     return response;
 }
 
+/// Call it once for each batch, with the \a outcomes of its writes.
+void countTooLargeValue(const Batch &batch, const std::vector<core::WriteOutcome> &outcomes)
+{
+    if (batch.hasTooLargeValue(outcomes))
+        base::WritesBeyondLimit::ofProcess().add(
+            "a batch, because a value would exceed --max-value-bytes");
+}
+
+HttpResponse transactionTooLarge(const Batch &batch, const QByteArray &detail)
+{
+    if (batch.hasChanges())
+        base::WritesBeyondLimit::ofProcess().add("a batch, because the transaction is too large");
+    return problemResponse(413, "transaction_too_large", detail);
+}
+
 /// Returns the step after the gets: the writes of \a batch, or its response if it has no writes.
 HandlerResult writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
                        bool isStale, const ApiContext &context)
 {
-    if (!batch->hasWrites())
+    if (!batch->hasWrites()) {
+        countTooLargeValue(*batch, {});
         return linesResponse(batch->answer({}, core::Readiness::Ready), isStale);
+    }
     return Pending<core::WriteGroup>{
         {batch->takeWrites(options, context.settings.valueBytesMax)},
         [batch, isStale, &coordinator = context.coordinator](const auto &outcomes) {
@@ -112,6 +132,7 @@ HandlerResult writesOf(const std::shared_ptr<Batch> &batch, const core::WriteReq
             };
             if (std::ranges::all_of(outcomes, isOverload))
                 return failureResponse(outcomes.front(), core::Readiness::Ready);
+            countTooLargeValue(*batch, outcomes);
             HttpResponse response = linesResponse(
                 batch->answer(outcomes, coordinator.clusterView()->readiness), isStale);
             if (const auto held = weakest(outcomes))
@@ -167,16 +188,18 @@ HttpResponse transactionResponse(Batch &batch, const core::TransactionOutcome &o
                                  core::Readiness readiness)
 {
     if (outcome.isBeyondLimit)
-        return problemResponse(413, "transaction_too_large", outcome.written.detail);
+        return transactionTooLarge(batch, outcome.written.detail);
     if (outcome.written.status != core::WriteOutcome::Status::Done)
         return failureResponse(outcome.written, readiness);
     auto run = std::any_cast<AtomicBatch::Run>(outcome.reply);
     if (run.isTooLarge)
-        return problemResponse(
-            413, "transaction_too_large",
+        return transactionTooLarge(
+            batch,
             "the gets and merges of a transaction return at most 2 MiB; nothing was changed");
-    if (auto failed = batch.failure(run.outcomes))
+    if (auto failed = batch.failure(run.outcomes)) {
+        countTooLargeValue(batch, run.outcomes);
         return *std::move(failed);
+    }
     batch.readAll(
         [&run](const QByteArray &key) {
             return core::ReadOutcome{.record = run.input.records.at(key)};
@@ -193,17 +216,18 @@ HttpResponse transactionResponse(Batch &batch, const core::TransactionOutcome &o
 HandlerResult runTransaction(const std::shared_ptr<Batch> &batch, const core::ReadConcern &concern,
                              const core::WriteRequest &options, const ApiContext &context)
 {
-    if (auto failed = batch->failure({}))
+    if (auto failed = batch->failure({})) {
+        countTooLargeValue(*batch, {});
         return *std::move(failed);
+    }
     const auto view = context.coordinator.clusterView();
     if (const auto *const older = redis::olderMemberIn(*view))
         return problemResponse(409, "older_member",
                                "Transactions work when all members are upgraded; upgrade " +
                                    older->address + ". Nothing was changed.");
     if (batch->putBytes() > base::limits::kTransactionBytesMax)
-        return problemResponse(
-            413, "transaction_too_large",
-            "a transaction has at most 1 MiB of new values; nothing was changed");
+        return transactionTooLarge(
+            *batch, "a transaction has at most 1 MiB of new values; nothing was changed");
     if (!batch->reserveIn(context.memory))
         return unavailableResponse("overload", kBatchesUnderWay);
     core::TransactionRequest request =

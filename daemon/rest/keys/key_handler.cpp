@@ -9,6 +9,7 @@
 #include "daemon/table/table.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
+#include "shared/base/writes_beyond_limit.h"
 
 namespace dynakv::rest {
 namespace {
@@ -94,6 +95,8 @@ std::optional<HttpResponse> readWrite(const HttpRequest &request, const Query &q
     if (!condition)
         return problemResponse(400, "bad_condition", condition.error().message);
     auto key = keyOf(request, query);
+    if (!key && request.path.size() + request.query.size() > base::limits::kKeyBytesMax)
+        base::WritesBeyondLimit::ofProcess().add("a REST request, because its key is too long");
     if (!key)
         return problemResponse(400, "bad_key", key.error().message);
     write.key = *std::move(key);

@@ -4,6 +4,7 @@
 #include "daemon/rest/router.h"
 #include "daemon/storage/file_keeper.h"
 #include "daemon/table/table.h"
+#include "shared/base/writes_beyond_limit.h"
 
 /// Name, help text and source of every metric. Labels have few values, and clients choose none of
 /// them. A series exists from the start, so that its first increase is visible.
@@ -90,6 +91,9 @@ void addHttpFamilies(MetricsText &text, const AllMetrics &metrics)
 {
     addRequests(text, metrics);
     addWatches(text, metrics);
+    text.counter("writes_beyond_limit_total",
+                 "Writes of REST and Redis clients that were refused because they pass a limit.",
+                 base::WritesBeyondLimit::ofProcess().total());
     text.family("http_rejected_total", Type::Counter,
                 "Requests that the HTTP server refused before any handler, by the answer's code.");
     for (std::size_t i = 0; i < http::ConnectionMetrics::kRefusals.size(); ++i)

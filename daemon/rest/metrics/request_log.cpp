@@ -2,6 +2,7 @@
 #include "daemon/rest/metrics/request_log.h"
 
 #include "shared/base/request_scope.h"
+#include "shared/base/writes_beyond_limit.h"
 
 namespace dynakv::rest {
 namespace {
@@ -54,6 +55,9 @@ void RequestLog::answered(const RequestTrace &trace, int status, qint64 nowUs)
     const qint64 tookUs = nowUs - trace.startUs;
     m_metrics.endpoints[endpointIndexOf(trace.route)].add(status, tookUs);
     m_metrics.connections.activity.addResponse(http::Port::Http, tookUs, isErrorStatus(status));
+    if (status == 413 && trace.route && trace.route->permission == Permission::WriteKey)
+        base::WritesBeyondLimit::ofProcess().add(
+            "a REST request, because the value would exceed --max-value-bytes");
     if (!m_accessLog.wants(tookUs))
         return;
     const base::RequestScope scope(trace.requestId);

@@ -347,6 +347,8 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     row("certificate", Kind::CertificateExpiring, "--tls-cert", told(Kind::CertificateExpiring));
     row("token", Kind::TokenExpiring, "has clients with token ab",
         [](Cluster &cluster) { cluster.beats[1].api.tokenWarning = "token ab"; });
+    row("limit", Kind::WritesBeyondLimit, "The last one was a batch",
+        [](Cluster &cluster) { cluster.beats[1].api.limitWarning = "a batch"; });
     row("connections", Kind::ConnectionsFull, "--max-connections", told(Kind::ConnectionsFull));
     row("pausing", Kind::Pausing, "swaps", told(Kind::Pausing));
     row("not joined", Kind::NotJoined, "another cluster", told(Kind::NotJoined));

@@ -91,7 +91,7 @@ void SteppedNode::begin(AnyCall call)
 core::WriteOutcome SteppedNode::apply(const core::WriteRequest &write)
 {
     const core::UpdateFunctions functions{
-        {redis::kUpdateFunction, redis::updateFunction(context.memory)}};
+        {redis::kUpdateFunction, redis::updateFunction(context.memory, context.channels.audience)}};
     last = write;
     core::UpdateRound round(table.find(write.key), {++m_clock, 7}, 1, wallMs, m_view->purgeLimit);
     core::UpdateRound::Step step = round.run(write, functions);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/data/tombstone_marks.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QTest>
@@ -41,14 +42,46 @@ struct PublishingFixture final : core::Broadcaster
     }
     void broadcast(core::Note note, TakeAnswers done) override
     {
-        there.context.channels.hear({{note.body}}, done);
+        if (isCut)
+            done({});
+        else
+            there.context.channels.hear({{note.body}}, done);
     }
 
+    std::atomic<bool> isCut = false;
     SteppedNode there = {};
     SteppedNode here = {};
     SteppedClient publisher{here};
     SteppedClient local{here};
     SteppedClient remote{there};
+};
+
+/// A node with all notifications turned on, and a subscriber.
+struct NotifyingFixture
+{
+    NotifyingFixture()
+    {
+        node.table.startChanges(1, node.wallMs);
+        node.table.tellExpired(node.wallMs, 1);
+        repliesTo(writer, "config set notify-keyspace-events KAn\nset end 1");
+        repliesTo(listener, "psubscribe __keyspace@0__:*");
+    }
+
+    /// Runs \a commands one by one, and returns all new events as `KEY EVENT`.
+    QByteArray eventsOf(const QByteArray &commands)
+    {
+        for (const QByteArray &command : commands.split('\n'))
+            repliesTo(writer, command);
+        repliesTo(writer, "set end 1");
+        QByteArray events = inOneLine(listener.settleUntil(":end\r\n$3\r\nset\r\n"));
+        return events.replace("*4 pmessage __keyspace@0__:* __keyspace@0__:", "")
+            .replace("end set", "")
+            .trimmed();
+    }
+
+    SteppedNode node = {};
+    SteppedClient writer{node};
+    SteppedClient listener{node};
 };
 
 } // namespace
@@ -70,6 +103,11 @@ private Q_SLOTS:
     void clientsCannotForgeTheChannelsOfNodes();
     void olderMemberStopsPublishing();
     void notificationsFollowTheSettingAndTheRights();
+    void eachClassIsSent();
+    void classesCanBeTurnedOff();
+    void expiryIsToldOnce();
+    void scriptCountsTheSubscribersOfAllNodes();
+    void missedReportIsRepairedAndSilentNodeDoesNotCount();
     void settingNeedsAWholeDatabase();
     void classThatIsNeverSentIsRefused();
 };
@@ -307,12 +345,119 @@ void TestPublishing::notificationsFollowTheSettingAndTheRights()
     const qint64 laterMs = f.here.wallMs += 10;
     f.here.table.apply(core::Record{
         .key = "redis/2/mine:e", .version = {core::clockAt(laterMs), 7}, .value = "2"});
-    QCOMPARE(inOneLine(f.local.settleUntil("mine:e\r\n")),
+    QCOMPARE(inOneLine(f.local.settleUntil("expired\r\n$6\r\nmine:e\r\n")),
+             "*4 pmessage __key* __keyevent@2__:expire mine:e "
              "*4 pmessage __key* __keyevent@2__:expired mine:e");
 
     f.here.table.addChanges({{.kind = table::ChangeKind::Gap, .isForeign = true}});
     f.local.settleUntil("never");
     QVERIFY(f.local.session.hasEnded());
+}
+
+void TestPublishing::eachClassIsSent()
+{
+    NotifyingFixture f;
+    QCOMPARE(f.eventsOf("set a 1 ex 1000\nincr a"), "a new a set a expire a set");
+    QCOMPARE(f.eventsOf("expire a 500\nexpire a 600\npersist a\npersist a"),
+             "a expire a expire a persist");
+    QCOMPARE(f.eventsOf("hset h f 1\nhincrby h f 1\nhdel h f"), "h new h hset h hset h del");
+    QCOMPARE(f.eventsOf("sadd s 1\nzadd z 1 a\nlpush l 1"),
+             "s new s sadd z new z zadd l new l rpush");
+    QCOMPARE(f.eventsOf("rename l m"), "l del m new m rpush");
+
+    // REST stores a tombstone also for a missing key.
+    const auto bury = [&f](const QByteArray &name, quint64 writer) {
+        f.node.table.apply(
+            core::Record{"redis/0/" + name, core::RecordKind::Tombstone, {1000, writer}});
+    };
+    bury("none", 7);
+    bury("h", 7);
+    QCOMPARE(f.eventsOf("expire other 5\ndel other"), "");
+    bury("s", core::evictionWriter(7));
+    QCOMPARE(f.eventsOf(""), "s evicted");
+    f.eventsOf("config set notify-keyspace-events Kg$");
+    bury("z", core::evictionWriter(7));
+    QCOMPARE(f.eventsOf("hset i f 1"), "z del");
+}
+
+void TestPublishing::classesCanBeTurnedOff()
+{
+    NotifyingFixture f;
+    repliesTo(f.writer, "config set notify-keyspace-events ''\nset a 1");
+    // The thread that reads the changes also answers PUBLISH. So it has read them after these.
+    for (int i = 0; i < 3; ++i)
+        repliesTo(f.writer, "publish marker 1");
+    QCOMPARE(f.eventsOf("config set notify-keyspace-events KA\ndel a"), "a del");
+}
+
+void TestPublishing::expiryIsToldOnce()
+{
+    NotifyingFixture f;
+    f.eventsOf("set a 1 ex 500\nset b 1 ex 900");
+    // The clock of the home is ahead of the table's.
+    f.node.wallMs += 1'000'000;
+    QCOMPARE(f.eventsOf("del b"), "b expired");
+
+    // An update that has found the value is stored after the expiry.
+    core::Record late = f.node.table.find("redis/0/a").value();
+    f.node.table.tellExpired(f.node.wallMs, 10);
+    late.version = {late.version.clock, 9};
+    late.context.clear();
+    QCOMPARE(f.node.table.apply(late), table::Applied::Newer);
+    f.node.table.tellExpired(f.node.wallMs, 10);
+    QCOMPARE(f.eventsOf("del a"), "a expired");
+    QCOMPARE(f.eventsOf("incr a"), "a new a set");
+}
+
+void TestPublishing::scriptCountsTheSubscribersOfAllNodes()
+{
+    PublishingFixture f;
+    SteppedClient limited(f.here);
+    SteppedClient sender(f.there);
+    limited.granted = {.readPrefixes = {"redis/0/user:1"}};
+    const auto countOf = [&sender](const QByteArray &channel) {
+        return repliesTo(sender,
+                         R"x(eval "return redis.call('publish', ARGV[1], 1)" 1 k )x" + channel);
+    };
+    f.there.context.channels.audience->monoMs = [] { return qint64{0}; };
+    repliesTo(f.remote, "subscribe user:1");
+    QCOMPARE(countOf("user:1"), ":1");
+    repliesTo(f.local, "subscribe user:1\npsubscribe user:*");
+    repliesTo(limited, "psubscribe user:*");
+    QTRY_COMPARE(countOf("user:1"), ":4");
+    QCOMPARE(countOf("user:2"), ":1");
+    QCOMPARE(countOf("other"), ":0");
+    repliesTo(f.local, "unsubscribe\npunsubscribe");
+    QTRY_COMPARE(countOf("user:1"), ":2");
+}
+
+void TestPublishing::missedReportIsRepairedAndSilentNodeDoesNotCount()
+{
+    PublishingFixture f;
+    redis::Audience &audience = *f.there.context.channels.audience;
+    audience.monoMs = [&f] { return f.there.nowMs.load(); };
+    repliesTo(f.local, "subscribe old");
+    QTRY_COMPARE(audience.receiversOf("old"), 1);
+
+    f.isCut = true;
+    QByteArray many = "unsubscribe old\nsubscribe";
+    for (int i = 1000; i < 4000; ++i)
+        many += ' ' + QByteArray::number(i);
+    repliesTo(f.local, many);
+    repliesTo(f.publisher, "publish marker 1");
+    f.isCut = false;
+    const auto afterTick = [&](const QByteArray &channel) {
+        f.here.context.channels.tick();
+        return audience.receiversOf(channel);
+    };
+    QTRY_VERIFY(afterTick("1000") == 1 && afterTick("3999") == 1 && afterTick("old") == 0);
+
+    f.isCut = true;
+    const auto afterSilence = [&] {
+        f.there.nowMs += redis::Audience::kSilenceMsMax + 1;
+        return audience.receiversOf("1000");
+    };
+    QTRY_COMPARE(afterSilence(), 0);
 }
 
 void TestPublishing::settingNeedsAWholeDatabase()

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/data/tombstone_marks.h"
 #include "daemon/core/state/own_memory.h"
 #include "tests/sim/support/real_store.h"
 #include "tests/sim/support/sim_questions.h"
@@ -154,7 +155,13 @@ private Q_SLOTS:
             QCOMPARE(cluster.outcomesOf(0, pages).back().status, WriteStatus::Done);
         }
         QCOMPARE(cluster.setCache("page/"), OperatorStatus::Done);
-        cluster.run(2000);
+        const QByteArray oldest = CacheCluster::pageKey(0);
+        bool isMarked = false; // The tombstone can be purged soon.
+        for (int ms = 0; ms < 2000; ms += 10) {
+            cluster.run(10);
+            isMarked |= isOfEviction(cluster.records(0).stateOf(oldest, 0).version);
+        }
+        QVERIFY(isMarked);
         const qint64 purgedBytes =
             cluster.purged() * OwnMemory::bytesOf({CacheCluster::pageKey(0)});
         const qint64 bytes = cluster.records(0).memoryBytes() + purgedBytes;

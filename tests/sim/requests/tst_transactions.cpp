@@ -296,6 +296,20 @@ private Q_SLOTS:
         QVERIFY(!isPurgeable(locked, {.clock = 100}));
     }
 
+    /// A tombstone would look like a delete to watches.
+    void valueThatExpiresDuringItsCommitIsStored()
+    {
+        Bench bench;
+        const TransactionRequest write{
+            twoKeys(), [](const TransactionInput &input) {
+                return TransactionResult{{{"p/a", {Change::Kind::Value, "1", {}, input.wallMs + 1}},
+                                          {"p/b", {Change::Kind::Value, "1"}}}};
+            }};
+        QCOMPARE(bench.ended(bench.beginSlowly(write, 300)).written.status, WriteStatus::Done);
+        QCOMPARE(bench.records(1).find("p/a").value().value, "1");
+        QCOMPARE(bench.pairAt(1), "-1");
+    }
+
     void deletionByPrefixTakesNoHalf()
     {
         Bench bench;

@@ -2,6 +2,7 @@
 #include "daemon/core/replication/updates/update_round.h"
 
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/data/tombstone_marks.h"
 #include "daemon/core/replication/transactions/step.h"
 
 namespace dynakv::core {
@@ -119,9 +120,15 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
 
 void UpdateRound::apply(Record next)
 {
+    // A value can expire while its transaction commits. Watches must not take that for a delete.
+    const bool isCommit =
+        lock() && (tagOf(next) != tagOf(*m_record) || next.expiresAtMs != m_record->expiresAtMs);
     // Without the tombstone, a member with a slower clock would show the value again.
-    if (next.isExpired(m_wallMs) && !isLocked(next))
-        next = recordOf(next.key, {Change::Kind::Delete}, originOf(next));
+    if (next.isExpired(m_wallMs) && !isLocked(next) && !isCommit) {
+        const Version origin = originOf(next);
+        next = recordOf(next.key, {Change::Kind::Delete}, origin);
+        next.setTagAndOrigin({m_ballot.clock, kExpiryWriter}, origin);
+    }
     m_record = std::move(next);
     m_record->takeOver(m_ballot);
     m_tagClock = tagOf(*m_record).clock;

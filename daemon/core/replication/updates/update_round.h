@@ -42,14 +42,16 @@ public:
     /// apply().
     Step run(const WriteRequest &write, const UpdateFunctions &functions);
     /// Gives \a next the ballot as its version, so later updates can see even a renewal. A value
-    /// that has expired already becomes a tombstone.
+    /// that has expired already becomes a tombstone, unless a transaction has just changed it.
     void apply(Record next);
 
-    /// Returns whether the updates have handled so many bytes that the others should wait.
+    /// Returns whether the updates have handled so many bytes that the others should wait. They
+    /// also wait until a value that has expired is stored.
     /// \a countsValues: the value of the key counts for each of them.
     [[nodiscard]] bool isFull(bool countsValues = true) const
     {
-        return m_bytes + (countsValues ? m_valueBytes : 0) >= kGroupBytesMax;
+        return m_bytes + (countsValues ? m_valueBytes : 0) >= kGroupBytesMax ||
+               (m_record && m_record->isExpired(m_wallMs) && !isLocked(*m_record));
     }
     [[nodiscard]] bool hasChanged() const { return m_changes > 0; }
     /// Counts the calls of apply().

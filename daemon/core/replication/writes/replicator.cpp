@@ -2,6 +2,7 @@
 #include "daemon/core/replication/writes/replicator.h"
 
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/data/tombstone_marks.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -200,6 +201,8 @@ void Replicator::stamp(Pending &pending, WriteRequest &&request, bool isAlone, c
     // A write beats all that this node knows of its key, and keeps the promise for purging.
     DYNAKV_INVARIANT(newest.version < outcome.version);
     DYNAKV_INVARIANT(outcome.version.clock > m_purgePromise);
+    if (request.isEviction)
+        outcome.version.writer = evictionWriter(m_node.config.bootId);
     Record &record =
         pending.records.emplace_back(recordOf(std::move(request), outcome.version, turn));
     if (asOfClock && outcome.version.clock > *asOfClock)
