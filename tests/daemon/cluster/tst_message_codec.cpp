@@ -270,12 +270,12 @@ void TestMessageCodec::unknownKeysAreIgnored()
     for (std::size_t i = 0; i < kMessageCount; ++i) {
         const core::Message message = random.message(i);
         Frame frame = frameOf(message);
-        // 50: [{1: 'x'}, 1.5], 99999: "abc"
+        // 200: [{1: 'x'}, 1.5], 99999: "abc"
         const bool isLong = frame.body[0] == '\xb8'; // Then the number of fields follows.
         const int fields = isLong ? frame.body[1] : frame.body[0] & 31;
         frame.body.replace(0, isLong ? 2 : 1,
                            QByteArray(1, '\xb8') + static_cast<char>(fields + 2));
-        frame.body += QByteArray::fromHex("183282a1014178f93e001a0001869f63616263");
+        frame.body += QByteArray::fromHex("18c882a1014178f93e001a0001869f63616263");
         const auto back = decodeMessage(frame);
         QVERIFY2(back, back ? "" : back.error().message.constData());
         QVERIFY(**back == message);
