@@ -271,6 +271,7 @@ core::Message RandomMessages::message(std::size_t index)
         beat.space.memoryUsedPermille = static_cast<quint32>(number());
         beat.repair.mayLack = coin();
         beat.repair.wantsEarlyPurge = coin();
+        beat.api.limitWarning = coin() ? "a large value" : "";
         beat.timing.intervalMs = static_cast<quint32>(number());
         beat.repair.treeHash = number();
         beat.repair.holdings = {number(), number(), number()};
@@ -409,6 +410,7 @@ core::Message RandomMessages::message(std::size_t index)
                 bytes(1, 1024),      {number(), number()}, static_cast<quint8>(m_random.bounded(3)),
                 m_random.generate(), m_random.generate(),  m_random.generate()};
         }
+        reply.effects = bytes(0, 20);
         return reply;
     }
     }
