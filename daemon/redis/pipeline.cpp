@@ -109,7 +109,10 @@ void Pipeline::enter(Answer &answer, std::span<Task> tasks, bool isAtFront)
                     std::move(waiting));
     };
     for (std::size_t part = 0; Task & task : tasks) {
-        const qsizetype bytes = bytesOf(task);
+        const qsizetype bytes =
+            bytesOf(task) + (task.program.isTransaction
+                                 ? (kTransactionCopies - 1) * task.program.commands.size()
+                                 : 0);
         m_commandBytes += bytes;
         for (const QByteArray &key : task.wide ? task.wide->keys : std::span<QByteArray>()) {
             ++answer.awaitedLanes;

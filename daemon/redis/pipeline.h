@@ -88,6 +88,9 @@ public:
     static constexpr int kBulkCommands = 16;
     /// The memory that a task takes besides its key and its commands.
     static constexpr qsizetype kTaskBytes = 400;
+    /// EXEC holds its commands this often: as bytes, as words, and as changes, replies or messages
+    /// before and after their encoding.
+    static constexpr qsizetype kTransactionCopies = 4;
 
     /// Appends replies to \a output. The references must outlive the pipeline.
     Pipeline(Store &store, QByteArray &output, PipelineHost &host, CommandLog &log);

@@ -109,11 +109,12 @@ bool Session::canTake() const
 qsizetype Session::commandBytes() const
 {
     return m_pipeline.commandBytes() + bytesOf(m_held) + (m_isPaused ? m_lastBytes : 0) +
-           (state.transaction ? state.transaction->task.program.commands.size() +
-                                    (std::ssize(state.transaction->keys) +
-                                     std::ssize(state.transaction->furtherKeys)) *
-                                        Pipeline::kTaskBytes
-                              : 0) +
+           (state.transaction
+                ? state.transaction->task.program.commands.size() * Pipeline::kTransactionCopies +
+                      (std::ssize(state.transaction->keys) +
+                       std::ssize(state.transaction->furtherKeys)) *
+                          Pipeline::kTaskBytes
+                : 0) +
            std::ssize(state.watches) * Pipeline::kTaskBytes +
            (state.subscriber ? state.subscriber->nameBytes() : 0);
 }
@@ -123,9 +124,10 @@ bool Session::reserveFor(const Command &command, const Args &args)
 {
     m_lastBytes = bytesOf(args);
     const qsizetype tasks = command.keyStep > 0 ? std::ssize(args) / command.keyStep : 1;
+    const qsizetype copies = state.transaction ? Pipeline::kTransactionCopies : 1;
     // EXEC and DISCARD give memory back, so they must not wait for any.
     return (command.has(Command::NotQueued) && args.size() == 1) ||
-           m_memory.reserve(commandBytes() + m_lastBytes + tasks * Pipeline::kTaskBytes);
+           m_memory.reserve(commandBytes() + copies * m_lastBytes + tasks * Pipeline::kTaskBytes);
 }
 
 void Session::sweep(qint64 nowMs, qint64 msMax)

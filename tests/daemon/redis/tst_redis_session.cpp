@@ -326,7 +326,7 @@ void TestRedisSession::longReadOnlyTransactionRunsAtTheHome()
 void TestRedisSession::transactionsShareTheMemoryBudget()
 {
     SteppedNode node;
-    node.context.memory = std::make_shared<base::MemoryBudget>(1 << 20);
+    node.context.memory = std::make_shared<base::MemoryBudget>(4 << 20);
     const QByteArray large = "multi\n" + ("echo " + QByteArray(50'000, 'x') + '\n').repeated(8);
     std::deque<SteppedClient> clients;
     for (const quint64 token : {1U, 1U, 2U}) {

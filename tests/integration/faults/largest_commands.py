@@ -170,6 +170,8 @@ def rows_of(name: str) -> list[Row]:
         queued = {"multi": [command("get text")] * 1000,
                   "exec": [command("setrange new LAST x"), command("rename new text")] * 500,
                   "discard": [command("echo HUGE")]}[name]
-        return [[[b"multi"], *queued, [b"discard" if name == "discard" else b"exec"]]]
+        large = ("echo VALUE", "publish news VALUE", "set new VALUE") if name == "exec" else ()
+        return [[[b"multi"], *commands, [b"discard" if name == "discard" else b"exec"]]
+                for commands in [queued, *([command(text)] * 15 for text in large)]]
     return [[command(f"{name} {text}")] for group, texts in ARGUMENTS.items()
             if name in group.split() for text in texts]
