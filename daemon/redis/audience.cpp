@@ -5,6 +5,8 @@
 #include "daemon/redis/command_reader.h"
 #include "daemon/redis/glob.h"
 
+#include <algorithm>
+
 namespace dynakv::redis {
 namespace {
 
@@ -13,16 +15,31 @@ quint64 hashOfChannel(const QByteArray &channel)
     return qHash(channel, QHashSeed::globalSeed());
 }
 
+/// Returns the most steps that matchesGlob() takes. Most patterns differ before their first star.
+qsizetype matchStepsOf(QByteArrayView pattern, QByteArrayView channel)
+{
+    const auto *const wildcard = std::ranges::find_first_of(pattern, QByteArrayView("*?[\\"));
+    const QByteArrayView start(pattern.begin(), wildcard);
+    const qsizetype rounds = channel.startsWith(start) ? channel.size() - start.size() + 1 : 0;
+    return pattern.size() + (pattern.size() - start.size()) * rounds;
+}
+
 } // namespace
 
-qint64 Audience::receiversOf(const QByteArray &channel) const
+qint64 Audience::receiversOf(const QByteArray &channel,
+                             const std::function<bool(qsizetype steps)> &mayWork) const
 {
+    const auto matches = [&](const QByteArray &pattern) {
+        return mayWork(matchStepsOf(pattern, channel)) && matchesGlob(pattern, channel);
+    };
     const QByteArray key = keyOfChannel(channel);
     qint64 sum = 0;
     const auto addOne = [&](const security::Rights &rights) { sum += rights.mayRead(key) ? 1 : 0; };
     here.visitSubscribers(channel, false, addOne);
-    for (const QByteArray &pattern : here.patternsOf(channel))
-        here.visitSubscribers(pattern, true, addOne);
+    for (const auto patterns = here.patterns(); const QByteArray &pattern : *patterns) {
+        if (matches(pattern))
+            here.visitSubscribers(pattern, true, addOne);
+    }
 
     const qint64 nowMs = monoMs();
     const std::shared_lock lock(m_mutex);
@@ -31,7 +48,7 @@ qint64 Audience::receiversOf(const QByteArray &channel) const
             continue;
         sum += node.channels.value(hashOfChannel(channel));
         for (const auto &[pattern, all] : node.patterns) {
-            if (!matchesGlob(pattern, channel))
+            if (!matches(pattern))
                 continue;
             for (const Readers &readers : all)
                 sum += readers.rights.mayRead(key) ? readers.count : 0;

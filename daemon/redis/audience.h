@@ -20,8 +20,10 @@ class Audience
 public:
     static constexpr qint64 kSilenceMsMax = 1000;
 
-    /// Returns how often a message on \a channel would be received.
-    [[nodiscard]] qint64 receiversOf(const QByteArray &channel) const;
+    /// Returns how often a message on \a channel would be received. \a mayWork is asked before
+    /// each pattern, with the steps that it can take. After a refusal the result is too low.
+    [[nodiscard]] qint64 receiversOf(const QByteArray &channel,
+                                     const std::function<bool(qsizetype steps)> &mayWork) const;
     /// Takes the \a words of another node's report. Returns false if an earlier one is missing.
     [[nodiscard]] bool takeReport(std::span<const QByteArray> words);
     /// Frees the memory for nodes that have been silent for a long time.

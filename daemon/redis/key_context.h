@@ -129,6 +129,7 @@ public:
     QByteArray fault = {};
     QByteArray channelGrant = {};       ///< See Program.
     const Audience *audience = nullptr; ///< See Program.
+    bool isInScript = false;
     std::vector<Publication> published = {};
     qsizetype publishedBytes = 0;
     ScriptBudget budget;            ///< All scripts that run in this context share this budget.

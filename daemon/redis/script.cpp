@@ -6,6 +6,7 @@
 
 #include <QByteArrayList>
 #include <QCryptographicHash>
+#include <QScopedValueRollback>
 
 #include <expected>
 
@@ -134,6 +135,7 @@ void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply)
         return reply.error("ERR Can not execute a script with write flag using *_ro command.");
     ScriptRun run{call.keys, call.arguments, &keyContext,
                   script->isReadOnly.value_or(call.isReadOnly), reply.isResp3()};
+    const QScopedValueRollback isInScript(keyContext.isInScript, true);
     if (const char *const why = LuaSandbox(keyContext.budget, &run).run(script->code, scriptMain)) {
         if (keyContext.fault.isEmpty()) {
             keyContext.reachLimit("ERR the script was stopped, because " + QByteArray(why) +

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/channel_names.h"
 #include "daemon/redis/handlers.h"
+#include "daemon/redis/lua_sandbox.h"
 #include "daemon/redis/key_context.h"
 #include "daemon/redis/session.h"
 
@@ -201,7 +202,16 @@ void handlers::publishLater(const Args &args, KeyContext &keyContext, Reply &rep
             "ERR a script or a transaction publishes at most 16 MiB; nothing was changed";
     else
         keyContext.published.push_back({args[1], args[2]});
-    reply.integer(keyContext.audience ? keyContext.audience->receiversOf(args[1]) : 0);
+    if (!keyContext.isInScript || keyContext.audience == nullptr)
+        return reply.integer(0);
+    const auto mayWork = [&keyContext](qsizetype steps) {
+        keyContext.addWork(steps);
+        return !keyContext.hasWorkedTooLong();
+    };
+    reply.integer(keyContext.audience->receiversOf(args[1], mayWork));
+    if (keyContext.hasWorkedTooLong() && keyContext.fault.isEmpty())
+        keyContext.reachLimit("ERR the script was stopped, because " +
+                              QByteArray(LuaSandbox::kTooLong) + "; nothing was changed");
 }
 
 void handlers::pubsub(Args &args, Session &session)

@@ -43,19 +43,22 @@ QByteArray encodeMessages(const QByteArray *pattern, const QByteArray &channel,
 } // namespace
 
 /// A pattern can be slow, and the threads of the connections must not wait for it.
-std::vector<QByteArray> Subscriptions::patternsOf(const QByteArray &channel) const
+std::shared_ptr<const std::vector<QByteArray>> Subscriptions::patterns() const
 {
-    std::unique_lock lock(m_mutex);
+    const std::scoped_lock lock(m_mutex);
     if (!m_patternNames) {
         std::vector<QByteArray> all;
         for (const auto &[pattern, subscribers] : m_patterns)
             all.push_back(pattern);
         m_patternNames = std::make_shared<const std::vector<QByteArray>>(std::move(all));
     }
-    const auto patterns = m_patternNames;
-    lock.unlock();
+    return m_patternNames;
+}
+
+std::vector<QByteArray> Subscriptions::patternsOf(const QByteArray &channel) const
+{
     std::vector<QByteArray> matching;
-    std::ranges::copy_if(*patterns, std::back_inserter(matching),
+    std::ranges::copy_if(*patterns(), std::back_inserter(matching),
                          [&channel](const QByteArray &each) { return matchesGlob(each, channel); });
     return matching;
 }

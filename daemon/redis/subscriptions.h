@@ -46,8 +46,8 @@ public:
     /// Returns the channels or the patterns that have a subscriber.
     [[nodiscard]] std::vector<QByteArray> names(bool ofPatterns) const;
     [[nodiscard]] bool isEmpty() const;
-    /// Returns the patterns that match \a channel.
-    [[nodiscard]] std::vector<QByteArray> patternsOf(const QByteArray &channel) const;
+    /// Returns all patterns. No lock is held while the caller matches them.
+    [[nodiscard]] std::shared_ptr<const std::vector<QByteArray>> patterns() const;
     /// Calls \a visit under a lock, with the rights of each subscriber of \a name.
     void visitSubscribers(const QByteArray &name, bool isPattern,
                           const std::function<void(const security::Rights &)> &visit) const;
@@ -56,6 +56,8 @@ private:
     friend class Subscriber;
     using Listeners = std::map<QByteArray, std::set<Subscriber *>>;
     using Wire = std::shared_ptr<const QByteArray>;
+
+    [[nodiscard]] std::vector<QByteArray> patternsOf(const QByteArray &channel) const;
 
     [[nodiscard]] Wire counted(QByteArray wire);
     void enforceLimit();

@@ -107,6 +107,7 @@ private Q_SLOTS:
     void classesCanBeTurnedOff();
     void expiryIsToldOnce();
     void scriptCountsTheSubscribersOfAllNodes();
+    void slowPatternsCountAsTheWorkOfAScript();
     void missedReportIsRepairedAndSilentNodeDoesNotCount();
     void settingNeedsAWholeDatabase();
     void classThatIsNeverSentIsRefused();
@@ -431,13 +432,35 @@ void TestPublishing::scriptCountsTheSubscribersOfAllNodes()
     QTRY_COMPARE(countOf("user:1"), ":2");
 }
 
+/// Each count can take a million steps, and a transaction needs none.
+void TestPublishing::slowPatternsCountAsTheWorkOfAScript()
+{
+    PublishingFixture f;
+    const QByteArray channel(1000, 'a');
+    repliesTo(f.local, "psubscribe *b" + QByteArray(990, 'a') + " a*");
+    const auto publish = [&](const QByteArray &times) {
+        return repliesTo(
+            f.publisher,
+            R"x(eval "local n for i = 1, ARGV[2] do n = redis.call('publish', ARGV[1], 1) )x"
+            R"x(end return n" 1 k )x" +
+                channel + ' ' + times);
+    };
+    QCOMPARE(publish("1"), ":1");
+    QVERIFY(publish("100").contains("the script was stopped"));
+    const QByteArray queued = QByteArray("publish " + channel + " 1\n").repeated(100);
+    QVERIFY(repliesTo(f.publisher, "multi\n" + queued + "exec").endsWith(":1 :1"));
+}
+
 void TestPublishing::missedReportIsRepairedAndSilentNodeDoesNotCount()
 {
     PublishingFixture f;
     redis::Audience &audience = *f.there.context.channels.audience;
     audience.monoMs = [&f] { return f.there.nowMs.load(); };
+    const auto receiversOf = [&audience](const QByteArray &channel) {
+        return audience.receiversOf(channel, [](qsizetype) { return true; });
+    };
     repliesTo(f.local, "subscribe old");
-    QTRY_COMPARE(audience.receiversOf("old"), 1);
+    QTRY_COMPARE(receiversOf("old"), 1);
 
     f.isCut = true;
     QByteArray many = "unsubscribe old\nsubscribe";
@@ -448,14 +471,14 @@ void TestPublishing::missedReportIsRepairedAndSilentNodeDoesNotCount()
     f.isCut = false;
     const auto afterTick = [&](const QByteArray &channel) {
         f.here.context.channels.tick();
-        return audience.receiversOf(channel);
+        return receiversOf(channel);
     };
     QTRY_VERIFY(afterTick("1000") == 1 && afterTick("3999") == 1 && afterTick("old") == 0);
 
     f.isCut = true;
     const auto afterSilence = [&] {
         f.there.nowMs += redis::Audience::kSilenceMsMax + 1;
-        return audience.receiversOf("1000");
+        return receiversOf("1000");
     };
     QTRY_COMPARE(afterSilence(), 0);
 }
