@@ -323,6 +323,11 @@ void BulkJob::showWritten(bulk::ChangeWriter &writer)
         showText(m_page,
                  tr("Changed only %1 of %2").arg(displayCount(changed), displayKeyCount(m_total)),
                  m_faults.join(u'\n'));
+    else if (!writer.overtakenAt().isEmpty())
+        showText(m_page, tr("The keys may be a mixture of two changes"),
+                 tr("Another client has changed “%1” at the same time. Compare them again.")
+                     .arg(displayKey(writer.overtakenAt())),
+                 Tone::Warning);
     Q_EMIT wrote(tr("Changed %1 in %2").arg(displayKeyCount(changed), m_targetName));
 }
 

@@ -113,6 +113,7 @@ void ChangeWriter::addTogether(std::vector<Change> changes, Premise premise)
         return addAll({});
     m_together = std::move(changes);
     m_premise = std::move(premise);
+    m_unchecked = premiseAfter(m_together, m_premise);
     checkTogether();
 }
 
@@ -136,8 +137,11 @@ void ChangeWriter::sendTogether()
     if (m_together.size() + checked.unchanged.size() < 2 || m_client.policy().isWaived ||
         !fitsIntoTransaction(m_together))
         return addAll(std::exchange(m_together, {}));
-    const auto ended = [this](const TransactionEnd &end) {
+    const auto ended = [this, isWhole = &checked != &none](const TransactionEnd &end) {
         --m_inFlight;
+        // The listing of a plan that prunes needs the unchanged keys.
+        if (end.kind == TransactionEnd::Kind::Done && isWhole && !m_premise.isUnforeseen)
+            m_unchecked.reset();
         onTransactionEnd(end);
         Q_EMIT progressed();
     };
@@ -181,6 +185,22 @@ void ChangeWriter::addQueued()
         m_queued.pop_front(); // Before add(), which can stop the writer and clear the queue.
         add(std::move(next));
     }
+    if (m_unchecked && m_queued.empty() && isIdle() && m_counts.written + m_counts.deleted > 0)
+        checkAfterwards();
+}
+
+/// Of two plans that are written at the same time, at least one sees the other here.
+void ChangeWriter::checkAfterwards()
+{
+    Premise premise = *std::exchange(m_unchecked, std::nullopt);
+    if (!m_stopReason.isEmpty() || (premise.unchanged.empty() && !premise.isUnforeseen))
+        return;
+    ++m_inFlight;
+    checkPremise(m_client, {}, std::move(premise), this, [this](const TransactionEnd &end) {
+        --m_inFlight;
+        m_overtakenAt = end.key;
+        Q_EMIT progressed();
+    });
 }
 
 void ChangeWriter::skip()

@@ -66,8 +66,9 @@ public:
     void addAll(std::vector<Change> changes);
     /// Writes nothing unless all \a changes and their \a premise are still as planned. Then it
     /// writes them in one transaction, which checks the unchanged keys again if they fit. If no
-    /// transaction is possible, it goes on like addAll(). Call it only once, and nothing else that
-    /// adds records.
+    /// transaction is possible, it goes on like addAll(). If the transaction has not checked all of
+    /// the premise, that is read again afterwards, see overtakenAt(). Call it only once, and
+    /// nothing else that adds records.
     void addTogether(std::vector<Change> changes, Premise premise = {});
     /// Counts the next record as done, without writing it.
     void skip();
@@ -84,6 +85,9 @@ public:
     [[nodiscard]] bool isOutcomeUnknown() const { return m_isOutcomeUnknown; }
     /// Whether all records change or none, see addTogether().
     [[nodiscard]] bool isTogether() const { return !m_together.empty(); }
+    /// Returns a key of the premise that another client has changed while the records were written.
+    /// The keys may then be a mixture of two plans. Empty: there is none.
+    [[nodiscard]] const QByteArray &overtakenAt() const { return m_overtakenAt; }
     /// The first records of the file, which are all done.
     [[nodiscard]] qint64 done() const { return m_done; }
     /// Of the first done() records.
@@ -110,6 +114,7 @@ private:
     void addQueued();
     void checkTogether();
     void sendTogether();
+    void checkAfterwards();
     void onTransactionEnd(const TransactionEnd &end);
     void pause(const QByteArray &why);
     void begin(qint64 number);
@@ -130,6 +135,8 @@ private:
     std::deque<Change> m_queued;    ///< See addAll().
     std::vector<Change> m_together; ///< See addTogether().
     Premise m_premise;
+    std::optional<Premise> m_unchecked; ///< What the writes do not check of m_premise.
+    QByteArray m_overtakenAt;
     std::deque<Slot> m_slots; ///< The records after the first m_done.
     qint64 m_done = 0;
     WriteCounts m_counts = {};

@@ -3,6 +3,8 @@
 
 #include "shared/bulk/planner.h"
 
+#include <set>
+
 namespace dynakv::bulk {
 namespace {
 
@@ -69,6 +71,20 @@ private:
 };
 
 } // namespace
+
+Premise premiseAfter(const std::vector<Change> &changes, Premise premise)
+{
+    if (!premise.isUnforeseen)
+        return premise;
+    std::set<QByteArray> own;
+    for (const Change &change : changes)
+        own.insert(change.key);
+    premise.isUnforeseen = [own = std::move(own),
+                            isUnforeseen = premise.isUnforeseen](const Change &found) {
+        return !own.contains(found.key) && isUnforeseen(found);
+    };
+    return premise;
+}
 
 void checkPremise(client::RestClient &client, const std::vector<Change> &changes, Premise premise,
                   QObject *context, std::function<void(const TransactionEnd &)> done)

@@ -13,4 +13,7 @@ namespace dynakv::bulk {
 void checkPremise(client::RestClient &client, const std::vector<Change> &changes, Premise premise,
                   QObject *context, std::function<void(const TransactionEnd &)> done);
 
+/// Returns what has to hold of \a premise when \a changes are written.
+Premise premiseAfter(const std::vector<Change> &changes, Premise premise);
+
 } // namespace dynakv::bulk

@@ -74,6 +74,12 @@ ExitCode writeChanges(Session &session, const bulk::Plan &plan)
     if (done < total)
         return fail(exitCodeOf(counts),
                     "changed only " + QByteArray::number(done) + " of " + countText(total, "key"));
+    if (!writer.overtakenAt().isEmpty())
+        return fail(
+            ExitCode::Conflict,
+            "changed " + countText(done, "key") + ", but another client has changed " +
+                writer.overtakenAt() +
+                " at the same time. The keys may be a mixture of both, so run the command again");
     return print("Changed " + countText(done, "key") + ".\n");
 }
 

@@ -92,6 +92,7 @@ private Q_SLOTS:
     void doneWaitsForEarlierRecords();
     void lastOfEqualKeysWins();
     void transactionChecksUnchangedKeys();
+    void premiseBeyondATransactionIsReadAgain();
 
 private:
     std::unique_ptr<ChangeWriter> makeWriter(const base::Endpoint &node,
@@ -454,6 +455,37 @@ void TestChangeWriter::transactionChecksUnchangedKeys()
     QVERIFY(transaction.contains(R"({"op":"check","key":"same","if_match":"v1"})"));
     QCOMPARE(conflicts.size(), 1);
     QCOMPARE(conflicts.first().first().toByteArray(), "same");
+}
+
+void TestChangeWriter::premiseBeyondATransactionIsReadAgain()
+{
+    for (const bool isOvertaken : {false, true}) {
+        bool isWritten = false;
+        const FakeNode node([&](const FakeRequest &request) {
+            if (request.method != "POST")
+                return FakeNode::response(200, R"({"total_estimate":1,"keys":[],"next":"n"})");
+            if (request.body.contains(R"("op":"put")")) {
+                isWritten = true;
+                return takenWhole(request);
+            }
+            QByteArray lines;
+            for (const QByteArray &key : keysOf(request))
+                lines += isWritten && isOvertaken && key == "k7"
+                             ? R"({"status":200,"value":1,"version":"v1",)"
+                               R"("updated_at":"2026-01-01T00:00:00.000Z"})"
+                               "\n"
+                             : "{\"status\":404}\n";
+            return FakeNode::response(200, lines);
+        });
+        bulk::Premise premise;
+        for (int i = 0; i < 300; ++i)
+            premise.unchanged["k" + QByteArray::number(i)] = {};
+        const auto writer = makeWriter(node.endpoint(), WriteMode::AsPlanned);
+        writer->addTogether({{.key = "new", .after = client::Value{.bytes = "2"}}}, premise);
+        QVERIFY(idles(*writer));
+        QCOMPARE(writer->counts().written, 1);
+        QCOMPARE(writer->overtakenAt(), isOvertaken ? "k7" : "");
+    }
 }
 
 QTEST_GUILESS_MAIN(TestChangeWriter)
