@@ -105,8 +105,9 @@ private:
     /// The version of each key at the last pull. Nothing: they did not fit into one page.
     std::optional<std::map<QByteArray, QByteArray>> m_versions = {};
     QByteArray m_cluster = {}; ///< The id of the cluster that answers.
-    bool m_mayDelete = false;  ///< A missing key was deleted, and does not wait for a restore.
-    Paths m_kept = {};         ///< The files whose keys may still be restored.
+    /// The files whose missing keys may wait for a restore. Nothing: all of them.
+    std::optional<Paths> m_awaited = {};
+    Paths m_kept = {}; ///< The files whose keys may still be restored.
     bool m_hasMetOtherCluster = false;
     bool m_isOutdated = true;            ///< Keys may have changed since the last pull began.
     std::optional<Paths> m_changed = {}; ///< Those keys, without the prefix. Nothing: any of them.
@@ -168,8 +169,12 @@ Response Puller::identifyCluster()
     if (!isDone(response))
         return response;
     m_cluster = status.value->state == "joining" ? QByteArray() : status.value->clusterId;
-    const QByteArray known = m_folder.cluster();
-    m_mayDelete = known.isEmpty() || known == m_cluster || isRestored(m_session, m_options.prefix);
+    PulledFolder::Origin known = m_folder.origin();
+    m_awaited.reset();
+    if (known.cluster.isEmpty() || known.cluster == m_cluster)
+        m_awaited = std::move(known.awaited);
+    if (m_awaited != Paths() && isRestored(m_session, m_options.prefix))
+        m_awaited.emplace();
     return response;
 }
 
@@ -178,7 +183,7 @@ Response Puller::identifyCluster()
 /// only that is a snapshot.
 ExitCode Puller::pull()
 {
-    if (!m_mayDelete || m_cluster.isEmpty()) {
+    if (m_awaited != Paths() || m_cluster.isEmpty()) {
         if (const Response status = identifyCluster(); !isDone(status))
             return failToPull(status);
     }
@@ -235,7 +240,7 @@ ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
         else if (m_skipped.insert(path).second)
             printNote("skipped " + path + ": it is " + kindOf(value));
     }
-    const auto outcome = m_folder.update(files, only, m_mayDelete);
+    const auto outcome = m_folder.update(files, only, m_awaited);
     if (!outcome) {
         (void)m_folder.takeBack(); // Files may be deleted already.
         return warnOnce(console::fileExitCode(outcome.error().code), outcome.error().message);
@@ -263,7 +268,7 @@ ExitCode Puller::write(const Values &values, const std::optional<Paths> &only)
     return m_faults.empty() && m_kept.empty() ? ExitCode::Done : ExitCode::SomeRefused;
 }
 
-/// The files belong to this cluster as soon as none of them waits for its key.
+/// From now on, only the \a kept files wait for their keys.
 void Puller::noteKept(const Paths &kept)
 {
     if (!kept.empty() && m_kept.empty())
@@ -272,10 +277,10 @@ void Puller::noteKept(const Paths &kept)
                   m_options.prefix +
                   " has ended there. If none will come, delete such files yourself");
     m_kept = kept;
-    if (!kept.empty() || m_cluster.isEmpty())
+    if (m_cluster.isEmpty())
         return;
-    m_mayDelete = true;
-    if (const auto noted = m_folder.setCluster(m_cluster); !noted)
+    m_awaited = kept;
+    if (const auto noted = m_folder.setOrigin({m_cluster, kept}); !noted)
         printNote(noted.error().message);
 }
 

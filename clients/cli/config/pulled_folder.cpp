@@ -88,17 +88,26 @@ void PulledFolder::setPending(bool isPending) const
         QFile::remove(m_list + QLatin1String(".pending"));
 }
 
-QByteArray PulledFolder::cluster() const
+PulledFolder::Origin PulledFolder::origin() const
 {
     QFile file(m_list + QLatin1String(".cluster"));
-    return file.open(QIODevice::ReadOnly) ? file.readLine(64).trimmed() : QByteArray();
+    if (!file.open(QIODevice::ReadOnly))
+        return {};
+    const QByteArrayList lines = file.readAll().split('\n');
+    Origin origin{lines.front(), {lines.begin() + 1, lines.end()}};
+    origin.awaited.erase(QByteArray());
+    return origin;
 }
 
-base::Result<void> PulledFolder::setCluster(const QByteArray &id) const
+base::Result<void> PulledFolder::setOrigin(const Origin &origin) const
 {
-    if (id == cluster())
+    const QString name = m_list + QLatin1String(".cluster");
+    QByteArray lines = origin.cluster + '\n';
+    for (const QByteArray &path : origin.awaited)
+        lines.append(path).append('\n');
+    if (hasContent(name, lines))
         return {};
-    return replaceAllFiles({{m_list + QLatin1String(".cluster"), id + '\n'}}, m_options.mode);
+    return replaceAllFiles({{name, lines}}, m_options.mode);
 }
 
 QString PulledFolder::fileAt(const QByteArray &path) const
@@ -263,8 +272,9 @@ base::Result<void> PulledFolder::writeDiffering(const Files &files, Work &work)
     return {};
 }
 
-base::Result<PulledFolder::Outcome>
-PulledFolder::update(const Files &files, const std::optional<Paths> &only, bool mayDelete)
+base::Result<PulledFolder::Outcome> PulledFolder::update(const Files &files,
+                                                         const std::optional<Paths> &only,
+                                                         const std::optional<Paths> &spared)
 {
     m_listTime = {};
     if (!m_folder.mkpath(QStringLiteral(".")))
@@ -273,8 +283,8 @@ PulledFolder::update(const Files &files, const std::optional<Paths> &only, bool 
         return read.error();
     Work work{.isListOutdated = !only};
     findUnwanted(files, only, work);
-    if (!mayDelete)
-        work.outcome.kept = std::exchange(work.unwanted, {});
+    for (const QByteArray &path : spared.value_or(work.unwanted))
+        work.outcome.kept.insert(work.unwanted.extract(path));
     findDiffering(files, work);
     if (const auto saved = saveLastGood(work); !saved)
         return saved.error();

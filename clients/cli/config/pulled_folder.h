@@ -37,14 +37,22 @@ public:
         Paths kept = {}; ///< The files that are no longer wanted, but were not to be deleted.
     };
 
+    /// The cluster that the files were last pulled from.
+    struct Origin
+    {
+        QByteArray cluster = {};
+        Paths awaited = {}; ///< The files of an earlier cluster whose keys this one has never had.
+    };
+
     PulledFolder(const QString &path, const QByteArray &prefix, Options options);
 
     /// Writes the \a files that differ, each one atomically. Deletes the files that an earlier call
     /// has written, and that are no longer wanted. Their folders stay, because an operator may have
     /// set their rights. Fails if the folder or its list cannot be used.
-    /// With \a only, which needs isKnown(), it deletes none but these.
+    /// With \a only, which needs isKnown(), it deletes none but these. It keeps the \a spared
+    /// files, or all if that is not set.
     base::Result<Outcome> update(const Files &files, const std::optional<Paths> &only,
-                                 bool mayDelete);
+                                 const std::optional<Paths> &spared);
     void confirm() const { m_lastGood.discard(); }
     /// Takes an update back that was not confirmed, also that of another process.
     base::Result<void> takeBack();
@@ -54,9 +62,9 @@ public:
     /// the process.
     [[nodiscard]] bool isPending() const;
     void setPending(bool isPending) const;
-    /// Returns the id of the cluster that the files have come from. Empty if that is not known.
-    [[nodiscard]] QByteArray cluster() const;
-    [[nodiscard]] base::Result<void> setCluster(const QByteArray &id) const;
+    /// Returns an empty id if the origin is not known.
+    [[nodiscard]] Origin origin() const;
+    [[nodiscard]] base::Result<void> setOrigin(const Origin &origin) const;
 
 private:
     /// How a file has got into the list.

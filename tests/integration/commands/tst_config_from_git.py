@@ -220,13 +220,14 @@ class ConfigFromGit(CommandTest):
             self.assertIn("kept 2 files", self.expect(1, "pull", "c/", "out"))
             self.assertEqual(read("out"), {"a": b"2\n", "b": b"1\n", "gone": b"1\n"})
 
-        # Without a restore, the folder follows the new cluster as soon as no file waits for its key.
+        # A key that the new cluster has had does not wait for a restore.
+        self.dynakv("put", "c/brief", "1")
+        self.expect(1, "pull", "c/", "unrestored")
+        self.dynakv("delete", "c/brief")
+        self.assertIn("1 deleted", self.expect(1, "pull", "c/", "unrestored"))
         for name in "b", "gone":
             os.remove(f"unrestored/{name}")
-        self.dynakv("put", "c/brief", "1")
         self.expect(0, "pull", "c/", "unrestored")
-        self.dynakv("delete", "c/brief")
-        self.assertIn("1 deleted", self.expect(0, "pull", "c/", "unrestored"))
 
         self.dynakv("restore", "saved", "--only-missing")
         self.expect(0, "pull", "c/", "out")
