@@ -32,17 +32,20 @@ ShellResult runInShell(const QString &line, qint64 limitSeconds)
     ShellResult result;
     QEventLoop loop;
     std::optional<console::StopSignals> stopSignals(std::in_place);
-    QObject::connect(&*stopSignals, &console::StopSignals::stopRequested, &loop, [&] {
+    const auto stop = [&] {
         result = {static_cast<int>(ExitCode::Interrupted), "was stopped", true};
         loop.quit();
-    });
+    };
+    QObject::connect(&*stopSignals, &console::StopSignals::stopRequested, &loop, stop);
     const qint64 limitMs = std::min<qint64>(limitSeconds * 1000, std::numeric_limits<int>::max());
     QTimer::singleShot(static_cast<int>(limitMs), &loop, [&] {
         result = {kTimedOut, "was killed after " + durationText(limitMs) + " (--timeout)"};
         loop.quit();
     });
     QObject::connect(&shell, &QProcess::finished, &loop, &QEventLoop::quit);
-    if (shell.state() != QProcess::NotRunning)
+    if (ProcessGroup::wasTerminated()) // The signal came before `stopSignals` could take it.
+        stop();
+    else if (shell.state() != QProcess::NotRunning)
         loop.exec();
     if (!result.fault.isEmpty()) {
         group.terminate();

@@ -31,6 +31,8 @@ public:
     /// Lets the processes that are left outlive this one, such as a server in the background.
     void release();
     [[nodiscard]] bool isEmpty() const;
+    /// Whether this process has passed a SIGTERM on.
+    [[nodiscard]] static bool wasTerminated();
     /// Continues all processes if Ctrl-Z has stopped the command. Call it often. Does nothing on
     /// Windows.
     void undoSuspend() const;

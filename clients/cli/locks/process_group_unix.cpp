@@ -30,12 +30,15 @@ constexpr std::array kPassedSignals{SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, S
 volatile std::sig_atomic_t g_command = 0;
 volatile std::sig_atomic_t g_earlySignal = 0; ///< It came while the command was being started.
 volatile std::sig_atomic_t g_wasInterrupted = 0;
+volatile std::sig_atomic_t g_wasTerminated = 0;
 
 extern "C" void passSignalOn(int number)
 {
     const int savedErrno = errno;
     if (number == SIGINT)
         g_wasInterrupted = 1;
+    if (number == SIGTERM)
+        g_wasTerminated = 1;
     if (g_command == 0) {
         g_earlySignal = number;
     } else if (number == SIGTERM || number == SIGINT || number == SIGQUIT) {
@@ -156,6 +159,11 @@ void ProcessGroup::terminate()
 bool ProcessGroup::isEmpty() const
 {
     return m_impl->id == 0 || ::killpg(m_impl->id, 0) != 0;
+}
+
+bool ProcessGroup::wasTerminated()
+{
+    return g_wasTerminated != 0;
 }
 
 void ProcessGroup::kill()

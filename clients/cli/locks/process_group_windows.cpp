@@ -50,6 +50,11 @@ base::Result<void> ProcessGroup::start(QProcess &command)
 
 void ProcessGroup::terminate() {}
 
+bool ProcessGroup::wasTerminated()
+{
+    return false;
+}
+
 void ProcessGroup::kill()
 {
     ::TerminateJobObject(m_impl->job, 1);
