@@ -18,6 +18,7 @@ TaskThread::~TaskThread()
 
 Result<void> TaskThread::start()
 {
+    const std::lock_guard lock(m_mutex);
     if (m_thread.joinable())
         return {};
     auto thread = startThread([this] { run(); });

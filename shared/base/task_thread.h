@@ -14,7 +14,7 @@ namespace dynakv::base {
 
 /// Runs long tasks one after another on a thread of its own, which the first one starts.
 ///
-/// Thread: one. Everything that a task captures by reference must live until the task has run.
+/// Thread: any. Everything that a task captures by reference must live until the task has run.
 class TaskThread
 {
 public:
