@@ -320,8 +320,8 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
             QByteArray::number(kValueBytesDefault >> 20) + 'M'),
         row("purge-after-s", Value, "SECONDS",
             into(options.purgeAfterS, number(1, 30 * 24 * 3600, "number of seconds")),
-            "keep the records of deleted and expired keys for this time, or those of deleted keys "
-            "until memory is short",
+            "keep the records of deleted and expired keys for this time. Those of deleted keys go "
+            "sooner if memory is short",
             "300"),
         row("no-retiring", Switch, "", into(options.neverRetires, parseSwitch),
             "never purge those records without a dead or sick member, even if they fill the "
