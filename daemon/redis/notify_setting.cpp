@@ -49,11 +49,12 @@ QByteArray expandedNotifyFlags(QByteArray flags)
 
 std::expected<QByteArray, const char *> checkedNotifyFlags(const QByteArray &flags)
 {
+    using Result = std::expected<QByteArray, const char *>;
     if (!hasOnlyKnownFlags(flags))
-        return std::unexpected("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+        return Result(std::unexpect, "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
     const QByteArray normal = normalNotifyFlags(flags);
     if (flags.contains('m') || (!normal.contains('A') && std::ranges::any_of(flags, isUnsentClass)))
-        return std::unexpected("DynaKV sends no notifications of the classes t, d and m");
+        return Result(std::unexpect, "DynaKV sends no notifications of the classes t, d and m");
     return normal;
 }
 
