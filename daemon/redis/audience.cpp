@@ -100,10 +100,9 @@ void Audience::takeEntry(Node &node, bool isPattern, const QByteArray &name,
 void Audience::forgetSilentNodes()
 {
     constexpr qint64 kForgetMs = 10'000;
-    const qint64 nowMs = monoMs();
+    const qint64 oldestMs = monoMs() - kForgetMs;
     const std::scoped_lock lock(m_mutex);
-    std::erase_if(m_nodes,
-                  [nowMs](const auto &each) { return nowMs - each.second.heardMs > kForgetMs; });
+    std::erase_if(m_nodes, [oldestMs](const auto &each) { return each.second.heardMs < oldestMs; });
 }
 
 } // namespace dynakv::redis
