@@ -161,8 +161,8 @@ private Q_SLOTS:
         QVERIFY(succeeds(cluster, cluster.write(0, addition)));
     }
 
-    /// One voter has missed a delete, and answers with the old value. The other one answers when it
-    /// has purged the tombstone.
+    /// One voter has missed a delete, and answers a plain read with the old value. The others
+    /// answer when they have purged the tombstone.
     void lateAnswerDoesNotReviveAKey()
     {
         SmallCluster cluster(7);
@@ -184,14 +184,17 @@ private Q_SLOTS:
                 reply != nullptr && std::exchange(isFirst, false)) {
                 reply->copy = copyOf(old);
                 reply->records = {old};
+                reply->hasLease = false;
             }
         });
-        cluster.setDelay([&](int from, int, const Message &message) -> std::optional<int> {
-            const auto *const request = std::get_if<CopyRequest>(&message);
-            return from == reader && request != nullptr && !request->wantsRecord ? 4000 : 0;
+        const qint64 lateMs = cluster.nowMs() + 4000;
+        cluster.setDelay([&](int, int, const Message &message) -> std::optional<int> {
+            const bool isLate = !isFirst && std::holds_alternative<CopyRequest>(message);
+            return isLate ? static_cast<int>(std::max<qint64>(lateMs - cluster.nowMs(), 0)) : 0;
         });
-        const ReadOutcome read = readOutcomeOf(
-            cluster, cluster.read(reader, {.key = "k", .concern = kQuorum, .timeoutMs = 5000}));
+        const ReadOutcome read =
+            readOutcomeOf(cluster, cluster.read(reader, {.key = "k", .timeoutMs = 10'000}));
+        QVERIFY(read.status == ReadStatus::Done && !read.isStale);
         QVERIFY(cluster.purged() > 0);
         QVERIFY(!read.record);
     }
