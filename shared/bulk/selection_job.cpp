@@ -93,7 +93,7 @@ void SelectionJob::copy(const QByteArray &name, bool isMove)
             }
         }
         const std::size_t keys = copies.size() * (isMove ? 2 : 1);
-        if (isAll && keys > 1 && keys <= base::limits::kTransactionKeysMax &&
+        if (isAll && keys > 1 && keys <= base::limits::kUnjoinedKeysMax &&
             !m_client.policy().isWaived)
             copyTogether(copies, sources, isMove, next);
         else

@@ -22,7 +22,7 @@ static QByteArray checkLine(const QByteArray &key, const QByteArray &version)
 
 bool fitsIntoTransaction(const std::vector<Change> &changes, const Premise &premise)
 {
-    if (changes.size() + premise.unchanged.size() > base::limits::kTransactionKeysMax)
+    if (changes.size() + premise.unchanged.size() > base::limits::kUnjoinedKeysMax)
         return false;
     qsizetype oldBytes = 0;
     qsizetype newBytes = 0;
@@ -34,7 +34,7 @@ bool fitsIntoTransaction(const std::vector<Change> &changes, const Premise &prem
         oldBytes += change.before ? change.before->bytes.size() : 0;
         newBytes += change.after ? change.after->bytes.size() : 0;
     }
-    return std::max(oldBytes, newBytes) <= base::limits::kTransactionBytesMax;
+    return std::max(oldBytes, newBytes) <= base::limits::kUnjoinedBytesMax;
 }
 
 QByteArray whyInSteps(const std::vector<Change> &changes, const base::api::ClusterStatus &status,
