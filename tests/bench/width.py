@@ -6,7 +6,7 @@ The name of each row begins with its part:
 
 redis:    each family of commands on one node, against Redis and Valkey with `appendfsync always`
 rest:     the routes on three nodes, against etcd's gRPC
-transactions: puts of several keys on three nodes, against those of etcd
+transactions: MSET and a script on three and five nodes against etcd, and on one node against Redis
 node:     REST on one node against nginx and Redis, and the memory of a key
 task:     the command line on three nodes, against loading the same keys through /v1/batch
 library:  the clients for Python, JavaScript and Go, against h2load
@@ -47,10 +47,12 @@ def main():
     parser.add_argument("--pairs", type=int, default=3, metavar="N", help="runs of each side, which take turns (3)")
     parser.add_argument("--seconds", type=float, default=0.25, metavar="S", help="usual duration of a run (0.25)")
     parser.add_argument("--scale", type=float, default=1, help="factor for the numbers of keys, to try the script (1)")
+    parser.add_argument("--alone", action="store_true",
+                        help="run the rows `transactions:` without peers, and print the command of each load")
     parser.add_argument("--publish", action="store_true", help="replace the tables in docs/benchmarks.md")
     options = parser.parse_args()
-    if options.publish and (options.rows or options.scale != 1):
-        parser.error("--publish needs all rows and all keys")
+    if options.publish and (options.rows or options.scale != 1 or options.alone):
+        parser.error("--publish needs all rows, all keys and the peers")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     bench = Bench(options)
     try:

@@ -71,7 +71,7 @@ def publish(results, pairs):
         "rest": beside_peer([result for result in of("rest", "node") if result.unit == RATE], rates),
         "redis": redis_table(of("redis")),
         "channels": beside_peer(of("channels"), ["one publisher to", *rates[1:]]),
-        "transactions": beside_peer(of("transactions"), ["transactions of", *rates[1:]]),
+        "transactions": beside_peer(of("transactions"), ["load", "against", "ratio", "DynaKV"], with_unit=True),
         "costs": beside_peer([result for result in of("rest", "node", "task") if result.unit != RATE],
                              ["what", "against", "ratio", "DynaKV"], with_unit=True),
         "libraries": beside_peer(of("library"), ["slowest call", *rates[1:]]),
