@@ -3,7 +3,11 @@
 """Transfers amounts between accounts while one node at a time is killed, paused or cut off.
 
 Every successful read of all accounts must have the same sum. Each transfer also adds 1 to a counter of its client.
-That shows a transfer that is lost or applied twice, which would keep the sum.
+That shows a transfer that is lost or applied twice, which would keep the sum. One script takes a number from a counter
+of all clients, and computes from it the target and the key of a receipt. Each number must have exactly its receipt.
+
+With --upgrade-from, the nodes begin with that program and are upgraded one by one. Each kind of fault happens before
+the first upgrade and after each one.
 
 Needs Linux, iproute2 and the right to make namespaces. Keeps the logs and requests of a failed run.
 """
@@ -11,17 +15,21 @@ Needs Linux, iproute2 and the right to make namespaces. Keeps the logs and reque
 import argparse
 import contextlib
 import json
+import math
 import random
 import shutil
 import sys
 import tempfile
+import time
+import uuid
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
-from faulty_run import TIMEOUT_S, Client, FaultyRun
-from real_nodes import Server, enter_namespaces, start_cluster
+from faulty_run import CLIENTS_PER_HOST, TIMEOUT_S, Client, FaultyRun
+from real_nodes import Server, enter_namespaces, start_cluster, wait_until
 from servers import DynaKVHost
 
 ACCOUNTS = [f"account:{number}" for number in range(20)]
@@ -31,6 +39,13 @@ DATABASE = "redis/0/"
 SCRIPT = """redis.call('set', KEYS[1], redis.call('get', KEYS[1]) - ARGV[2])
 redis.call('set', ARGV[1], redis.call('get', ARGV[1]) + ARGV[2])
 return redis.call('incr', KEYS[2])"""
+RECEIPTS = "receipts"
+RECEIPT_SCRIPT = f"""local number = redis.call('incr', KEYS[3])
+redis.call('decrby', KEYS[1], ARGV[1])
+redis.call('incrby', 'account:' .. number % {len(ACCOUNTS)}, ARGV[1])
+redis.call('set', 'receipt:' .. number, ARGV[2])
+redis.call('incr', KEYS[2])
+return number"""
 
 
 def line(op, key, **members):
@@ -88,6 +103,9 @@ class BankClient(Client):
     def transfer_with_script(self, kind, source, target, amount):
         return self.send(kind, "EVAL", SCRIPT, 2, source, self.counter, target, amount)
 
+    def transfer_with_receipt(self, kind, source, _, amount):
+        return self.send(kind, "EVAL", RECEIPT_SCRIPT, 3, source, self.counter, RECEIPTS, amount, uuid.uuid4().hex)
+
     def transfer_with_adds(self, kind, source, target, amount):
         return self.send_batch(kind, line("add", source, amount=-amount), line("add", target, amount=amount),
                                line("add", self.counter, amount=1))
@@ -116,6 +134,7 @@ class BankClient(Client):
 
 TRANSFERS = {"transfer by MULTI": BankClient.transfer_with_multi, "transfer by WATCH": BankClient.transfer_with_watch,
              "transfer by script": BankClient.transfer_with_script,
+             "transfer with receipt": BankClient.transfer_with_receipt,
              "transfer by batch of adds": BankClient.transfer_with_adds,
              "transfer by batch of puts": BankClient.transfer_with_puts}
 READS = {"read by MGET": BankClient.read_with_mget, "read by MULTI": BankClient.read_with_multi,
@@ -129,19 +148,58 @@ def has_right_sum(read):
             and sum(map(int, balances)) == len(ACCOUNTS) * OPENING_BALANCE)
 
 
+def has_highest_level(host):
+    view = json.loads(host.fetch("GET", "/v1/cluster") or "{}")
+    return view and view["feature_level"] == max(member["known_level"] for member in view["members"])
+
+
 class Run(FaultyRun):
     fault_kinds = [Server.killed, Server.paused, Server.cut_off, Server.cut_partly]
     request_kinds = [*TRANSFERS, *READS]
 
-    def __init__(self, hosts):
+    def __init__(self, hosts, clients, new_program=None):
         super().__init__(hosts)
+        self.group_size = math.ceil(clients / (len(hosts) * CLIENTS_PER_HOST))
+        self.new_program = new_program
         self.outcomes = {}  # For each counter: how the transfers of its client have ended.
 
     def open_accounts(self):
         words = [word for account in ACCOUNTS for word in (account, OPENING_BALANCE)]
         Client(self.hosts[0], []).send_until_done("MSET", *words)
 
+    def strike(self, seconds):
+        if not self.new_program:
+            super().strike(seconds)
+            return
+        share = seconds / (len(self.hosts) + 1)
+        for host in self.hosts:
+            self.strike_with_each_fault(share)
+            self.upgrade(host)
+        wait_until(lambda: all(map(has_highest_level, self.hosts)), "the cluster has the new feature level")
+        self.strike_with_each_fault(share)
+
+    def strike_with_each_fault(self, seconds):
+        """Hides the earlier faults, because FaultyRun counts them to see whether each kind has happened."""
+        earlier, self.faults = self.faults, []
+        try:
+            super().strike(seconds)
+        finally:
+            self.faults = earlier + self.faults
+
+    def upgrade(self, host):
+        start = time.monotonic()
+        host.check_running()
+        with host.terminated():
+            host.program = self.new_program
+        host.wait_for_its_share()
+        self.faults.append(("upgraded", host.name, start, time.monotonic()))
+
     def send_requests(self, host, name):
+        """Acts as a group of clients, so that transactions wait at a node and share an attempt."""
+        with ThreadPoolExecutor(self.group_size) as pool:
+            list(pool.map(lambda number: self.transfer_and_read(host, f"{name}.{number}"), range(self.group_size)))
+
+    def transfer_and_read(self, host, name):
         client, chance = BankClient(host, self.history, f"transfers:{name}"), random.Random()
         outcomes = self.outcomes[client.counter] = Counter()
         while self.wait_for_round():
@@ -153,6 +211,17 @@ class Run(FaultyRun):
                 last = TRANSFERS[kind](client, kind, *chance.sample(ACCOUNTS, 2), chance.randint(1, 100))
                 if last.kind == kind:
                     outcomes[last.outcome] += 1
+
+    def wrong_receipts(self):
+        """Returns the numbers without a receipt, and the acknowledged transfers whose number has another one."""
+        client, receipts = Client(self.hosts[0], []), {}
+        numbers = range(1, client.send_until_done("INCRBY", RECEIPTS, 0).reply + 1)
+        for part in (numbers[first:first + 100] for first in range(0, len(numbers), 100)):
+            read = client.send_until_done("MGET", *(f"receipt:{number}" for number in part))
+            receipts.update(zip(part, (each.value for each in read.reply), strict=True))
+        return [*(number for number, receipt in receipts.items() if receipt is None),
+                *(each for each in self.history if each.kind == "transfer with receipt" and each.outcome == "done"
+                  and receipts.get(each.reply) != each.command[-1].encode())]
 
     def violations(self):
         reads = [request for request in self.history if request.kind in READS and request.outcome == "done"]
@@ -171,7 +240,7 @@ class Run(FaultyRun):
         print(f"counters: {sum(int(count.value or 0) for count in counts)} after {total['done']} acknowledged and "
               f"{total['unknown']} unknown transfers")
         return {"reads with a wrong sum": [read for read in reads if not has_right_sum(read)],
-                "counters outside of their bounds": wrong_counters}
+                "counters outside of their bounds": wrong_counters, "wrong receipts": self.wrong_receipts()}
 
 
 def main():
@@ -179,6 +248,8 @@ def main():
     parser.add_argument("dynakvd", type=Path)
     parser.add_argument("--seconds", type=int, default=600, help="duration of the faults (600)")
     parser.add_argument("--nodes", type=int, default=3, help="number of nodes, at least 3 (3)")
+    parser.add_argument("--clients", type=int, default=30, help="least number of clients (30)")
+    parser.add_argument("--upgrade-from", type=Path, metavar="DYNAKVD", help="the program that the nodes begin with")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="decides the faults (random)")
     options = parser.parse_args()
     if options.nodes < 3:
@@ -187,9 +258,9 @@ def main():
     random.seed(options.seed)
     directory = Path(tempfile.mkdtemp(prefix="dynakv-transfers."))
     print(f"seed {options.seed}, logs, requests and faults: {directory}", flush=True)
-    hosts = [DynaKVHost(options.dynakvd, directory) for _ in range(options.nodes)]
+    hosts = [DynaKVHost(options.upgrade_from or options.dynakvd, directory) for _ in range(options.nodes)]
     start_cluster(hosts)
-    run = Run(hosts)
+    run = Run(hosts, options.clients, options.upgrade_from and options.dynakvd.resolve())
     run.open_accounts()
     run.run(options.seconds, directory)
     has_passed = run.judge(options.seconds, least_done=max(options.seconds // 10, 3))

@@ -35,6 +35,8 @@ with_old_command_line() { # COMMAND...
 export RELEASED_CHECKOUT=$released
 check "openapi.json" python3 tests/upgrade/tst_openapi.py
 check "a rolling upgrade, and the old backup" python3 tests/upgrade/tst_upgrade.py
+check "transfers under faults during a rolling upgrade" tests/redis/transfers.py "$(command -v dynakvd)" \
+    --upgrade-from "$released/build/release/daemon/dynakvd" --seconds 60
 # These are the tests of the released commit, so they use what its documents promise.
 check "the old clients with new nodes" with_old_command_line "$released/tests/clients/run.sh"
 for test in tst_config_from_git tst_load_and_tokens; do
