@@ -404,7 +404,6 @@ void DaemonApp::addRedisCommands(rest::RestServerConfig &config)
     m_redis->valueBytesMax = m_options.valueBytesMax;
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
-    m_redis->allowsMultiKeyTransactions = m_options.allowsMultiKeyTransactions;
     m_redis->runsScripts = m_options.redisPort != 0;
     m_redis->memory = config.server.memory;
     m_redis->channels.members = m_node.get();
@@ -425,7 +424,7 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
     config.server.secondPort = redis::makePort(m_options.redisPort, restPort, *m_redis);
     config.api.process.redisStats = [this] {
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,
-                               m_redis->unknownOutcomes, m_redis->keyByKey};
+                               m_redis->unknownOutcomes};
         for (std::size_t i = 0; const redis::Command &command : redis::commands())
             stats.commands.emplace_back(command.name.toByteArray(), m_redis->calls[i++]);
         stats.commands.emplace_back("other", m_redis->calls.back());

@@ -213,21 +213,10 @@ Option row(const char *name, Option::Form form, const char *value, Option::Store
 /// Makes the options that a new node should copy add their values to \a arguments.
 std::vector<Option> withSharing(std::vector<Option> rows, QByteArrayList &arguments)
 {
-    const QByteArrayList shared{"redis-multi-key-transactions",
-                                "redis-service",
-                                "durability",
-                                "write-replicas",
-                                "read-replicas",
-                                "max-memory",
-                                "max-value-bytes",
-                                "purge-after-s",
-                                "no-retiring",
-                                "max-connections",
-                                "allowed-host",
-                                "allowed-origin",
-                                "log-level",
-                                "log-format",
-                                "slow-request-ms"};
+    const QByteArrayList shared{
+        "redis-service",   "durability",    "write-replicas", "read-replicas",   "max-memory",
+        "max-value-bytes", "purge-after-s", "no-retiring",    "max-connections", "allowed-host",
+        "allowed-origin",  "log-level",     "log-format",     "slow-request-ms"};
     for (Option &each : rows) {
         if (!shared.contains(each.name))
             continue;
@@ -272,9 +261,6 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
             "if that would be above 65535"),
         row("redis-port", Value, "PORT", into(options.redisPort, number(1, 65535, "port")),
             "also serve Redis clients at this port, such as 6379"),
-        row("redis-multi-key-transactions", Switch, "",
-            into(options.allowsMultiKeyTransactions, parseSwitch),
-            "run a MULTI of a Redis client key by key if it is too large for one transaction"),
         row("redis-service", Value, "NAME", into(options.redisService, parseRedisService),
             "the name of the primary that Redis clients in Sentinel mode ask for", "mymaster"),
         row("redis-advertise", Value, "HOST[:PORT]", into(options.redisAdvertise, parseAdvertise),

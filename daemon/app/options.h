@@ -68,8 +68,7 @@ struct Options
     quint16 clusterPort = 0;
     /// The cluster port that other nodes connect to. 0: the same as `clusterPort`.
     quint16 advertisedClusterPort = 0;
-    quint16 redisPort = 0; ///< 0: no Redis clients are served.
-    bool allowsMultiKeyTransactions = false;
+    quint16 redisPort = 0;        ///< 0: no Redis clients are served.
     QByteArray redisService = {}; ///< The name that clients in Sentinel mode ask for.
     /// No host: that of `advertise`. Port 0: `redisPort`.
     base::Endpoint redisAdvertise = {};

@@ -156,6 +156,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     added(48, List{m.api.redisRefusals, base::api::kRedisRefusalKindsMax});
     added(49, m.repair.wantsEarlyPurge);
     added(50, Text{m.api.limitWarning, kReasonTextMax});
+    added(51, List{m.routing.longAttempts, core::kLongAttemptsMax});
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

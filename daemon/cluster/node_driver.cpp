@@ -297,7 +297,10 @@ void NodeDriver::apply(core::Compute &compute)
             enqueue(core::Computed{ticket});
         });
     };
-    if (!(compute.effort == core::Effort::Long ? m_longUpdates : m_shortUpdates).post(task))
+    base::TaskThread &thread = compute.effort == core::Effort::Slow   ? m_slowScripts
+                               : compute.effort == core::Effort::Long ? m_longUpdates
+                                                                      : m_shortUpdates;
+    if (!thread.post(task))
         task(); // The system gives this process no more threads.
 }
 
@@ -508,10 +511,12 @@ void NodeDriver::submit(core::Coordinator::AnyCall call)
                     typed.request.announced[i] = *version;
             }
         } else if constexpr (std::is_same_v<Request, core::TransactionRequest>) {
-            for (const QByteArray &key : typed.request.keys) {
-                if (const auto version =
-                        typed.request.reads ? m_follower.announced(key) : std::nullopt)
-                    typed.request.announced[key] = *version;
+            for (const auto *const keys : {&typed.request.keys, &typed.request.likelyKeys}) {
+                for (const QByteArray &key :
+                     typed.request.reads ? *keys : std::span<const QByteArray>()) {
+                    if (const auto version = m_follower.announced(key))
+                        typed.request.announced[key] = *version;
+                }
             }
         }
         if constexpr (std::is_same_v<Request, core::WriteRequest>)

@@ -142,6 +142,7 @@ private:
     std::function<void()> m_stopped = {};
     base::TaskThread m_shortUpdates; ///< See core::Effort.
     base::TaskThread m_longUpdates;
+    base::TaskThread m_slowScripts;
     ListingWorker m_listingWorker;
     ErasureCompactor m_compactor; ///< Only m_compactorThread uses it.
     base::TaskThread m_compactorThread;

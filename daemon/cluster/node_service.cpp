@@ -32,7 +32,8 @@ qsizetype bytesIn(const Request &request)
     else if constexpr (std::is_same_v<Request, core::ListingRequest>)
         return request.query.prefix.size() + request.query.from.size();
     else if constexpr (std::is_same_v<Request, core::TransactionRequest>)
-        return request.bytes + std::ssize(request.keys) * core::RequestLimit::kRequestWeight;
+        return std::min(request.bytes + std::ssize(request.keys) * qsizetype{sizeof(core::Record)},
+                        core::RequestLimit::kWeightMax / 2);
     else if constexpr (requires { request.key; })
         return request.key.size();
     else

@@ -7,6 +7,7 @@ dynakv_library(dynakv_core
         data/cache.h data/cache.cpp
         data/cluster_counts.h
         data/cluster_view.h data/cluster_view.cpp
+        data/draft.h data/draft.cpp
         data/effect.h data/effect.cpp
         data/erased_keys.h
         data/event.h
@@ -84,13 +85,18 @@ dynakv_library(dynakv_core
         replication/routing/router.h replication/routing/router.cpp
         replication/routing/voters.h replication/routing/voters.cpp
         replication/transactions/attempts.cpp
+        replication/transactions/committing.cpp
+        replication/transactions/joining.cpp
         replication/transactions/lock_settler.h replication/transactions/lock_settler.cpp
+        replication/transactions/locking.cpp
+        replication/transactions/reading.cpp
         replication/transactions/slot.cpp
         replication/transactions/slot_pool.h replication/transactions/slot_pool.cpp
         replication/transactions/snapshot_lister.h replication/transactions/snapshot_lister.cpp
         replication/transactions/step.h replication/transactions/step.cpp
         replication/transactions/step_sender.h replication/transactions/step_sender.cpp
         replication/transactions/transactions.h replication/transactions/transactions.cpp
+        replication/transactions/workspace.h replication/transactions/workspace.cpp
         replication/client_requests.h replication/client_requests.cpp
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp

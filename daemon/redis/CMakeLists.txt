@@ -37,7 +37,7 @@ dynakv_library(dynakv_redis
         notifications.h notifications.cpp
         notify_setting.h notify_setting.cpp
         numbers.h numbers.cpp
-        pipeline.h pipeline.cpp
+        pipeline.h pipeline.cpp pipeline_runs.cpp
         program.h program.cpp
         publication.h
         random_entries.h random_entries.cpp
@@ -51,19 +51,21 @@ dynakv_library(dynakv_redis
         sentinel.h sentinel.cpp sentinel_commands.cpp
         session.h session.cpp
         key_context.h key_context.cpp
+        several_keys.cpp
         sort_command.cpp
         sorted_set_range.h sorted_set_range.cpp
-        split_commands.h split_commands.cpp
         store.h store.cpp
         subscribe_commands.cpp
         subscriber_reports.h subscriber_reports.cpp
         subscriptions.h subscriptions.cpp
         task_gate.h
         transaction_commands.cpp
+        task.h
         transaction.h transaction.cpp
         unsupported_commands.h unsupported_commands.cpp
         upgrade.h upgrade.cpp
         value_commands.cpp
+        wide_scripts.h
     LINK dynakv_http dynakv_table dynakv_text)
 target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA51_INCLUDE_DIR}")
 target_link_libraries(dynakv_redis PRIVATE "${LUA51_LIBRARY}")

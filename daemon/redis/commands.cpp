@@ -4,7 +4,6 @@
 #include "daemon/redis/handlers.h"
 #include "daemon/redis/key_space.h"
 #include "daemon/redis/unsupported_commands.h"
-#include "shared/base/limits.h"
 #include "shared/text/field_text.h"
 
 #include <algorithm>
@@ -29,7 +28,7 @@ constexpr Command kCommands[] = {
     {"dbsize", 1, Alone, 0, 0, nullptr, h::dbsize},
     {"decr", 2, Writes, 1, 0, h::decr},
     {"decrby", 3, Writes, 1, 0, h::decrby},
-    {"del", -2, Writes, 1, 1, h::del, h::runSplit},
+    {"del", -2, Writes | CreatesNothing, 1, 1, h::del},
     {"discard", 1, NotQueued | Connected, 0, 0, nullptr, h::discard},
     {"echo", 2, 0, 0, 0, h::echo},
     {"eval", -3, Writes | Heavy | Script, 3, 1, h::eval, h::prepareEval},
@@ -37,18 +36,18 @@ constexpr Command kCommands[] = {
     {"evalsha", -3, Writes | Heavy | Script, 3, 1, h::missingScript, h::prepareEvalsha},
     {"evalsha_ro", -3, Heavy | Script, 3, 1, h::missingScript, h::prepareEvalsha},
     {"exec", 1, NotQueued | Connected, 0, 0, nullptr, h::exec},
-    {"exists", -2, 0, 1, 1, h::exists, h::runSplit},
-    {"expire", -3, Writes, 1, 0, h::expire},
-    {"expireat", -3, Writes, 1, 0, h::expireat},
+    {"exists", -2, 0, 1, 1, h::exists, h::readSeveral},
+    {"expire", -3, Writes | CreatesNothing, 1, 0, h::expire},
+    {"expireat", -3, Writes | CreatesNothing, 1, 0, h::expireat},
     {"expiretime", 2, 0, 1, 0, h::expiretime},
     {"flushall", -1, Writes | Alone, 0, 0, nullptr, h::flushall},
     {"flushdb", -1, Writes | Alone, 0, 0, nullptr, h::flushdb},
     {"get", 2, 0, 1, 0, h::get},
-    {"getdel", 2, Writes | Returns, 1, 0, h::getdel},
-    {"getex", -2, Writes | Returns, 1, 0, h::getex},
+    {"getdel", 2, Writes | CreatesNothing | Returns, 1, 0, h::getdel},
+    {"getex", -2, Writes | CreatesNothing | Returns, 1, 0, h::getex},
     {"getrange", 4, 0, 1, 0, h::getrange},
     {"getset", 3, Writes | Returns, 1, 0, h::getset},
-    {"hdel", -3, Writes, 1, 0, h::hdel},
+    {"hdel", -3, Writes | CreatesNothing, 1, 0, h::hdel},
     {"hello", -1, Alone | NeedsNoToken | Connected, 0, 0, nullptr, h::hello},
     {"hexists", 3, 0, 1, 0, h::hexists},
     {"hget", 3, 0, 1, 0, h::hget},
@@ -71,24 +70,24 @@ constexpr Command kCommands[] = {
     {"info", -1, 0, 0, 0, nullptr, h::info},
     {"keys", 2, Alone, 0, 0, nullptr, h::keys},
     {"lindex", 3, 0, 1, 0, h::lindex},
-    {"linsert", 5, Writes | Recent, 1, 0, h::linsert},
+    {"linsert", 5, Writes | CreatesNothing | Recent, 1, 0, h::linsert},
     {"llen", 2, 0, 1, 0, h::llen},
     {"lmove", 5, Writes | Returns | Recent | TwoKeys, 1, 1, h::lmove},
-    {"lpop", -2, Writes | Returns, 1, 0, h::lpop},
+    {"lpop", -2, Writes | CreatesNothing | Returns, 1, 0, h::lpop},
     {"lpos", -3, Recent, 1, 0, h::lpos},
     {"lpush", -3, Writes, 1, 0, h::lpush},
-    {"lpushx", -3, Writes | Recent, 1, 0, h::lpushx},
+    {"lpushx", -3, Writes | CreatesNothing | Recent, 1, 0, h::lpushx},
     {"lrange", 4, 0, 1, 0, h::lrange},
-    {"lrem", 4, Writes, 1, 0, h::lrem},
-    {"lset", 4, Writes, 1, 0, h::lset},
-    {"ltrim", 4, Writes, 1, 0, h::ltrim},
-    {"mget", -2, 0, 1, 1, h::mget, h::runSplit},
-    {"mset", -3, Writes, 1, 2, h::mset, h::runSplit},
+    {"lrem", 4, Writes | CreatesNothing, 1, 0, h::lrem},
+    {"lset", 4, Writes | CreatesNothing, 1, 0, h::lset},
+    {"ltrim", 4, Writes | CreatesNothing, 1, 0, h::ltrim},
+    {"mget", -2, 0, 1, 1, h::mget, h::readSeveral},
+    {"mset", -3, Writes, 1, 2, h::mset},
     {"msetnx", -3, Writes, 1, 2, h::msetnx},
     {"multi", 1, NotQueued | Connected, 0, 0, nullptr, h::multi},
-    {"persist", 2, Writes, 1, 0, h::persist},
-    {"pexpire", -3, Writes, 1, 0, h::pexpire},
-    {"pexpireat", -3, Writes, 1, 0, h::pexpireat},
+    {"persist", 2, Writes | CreatesNothing, 1, 0, h::persist},
+    {"pexpire", -3, Writes | CreatesNothing, 1, 0, h::pexpire},
+    {"pexpireat", -3, Writes | CreatesNothing, 1, 0, h::pexpireat},
     {"pexpiretime", 2, 0, 1, 0, h::pexpiretime},
     {"ping", -1, 0, 0, 0, h::ping},
     {"psetex", 4, Writes | Replaces, 1, 0, h::psetex},
@@ -98,14 +97,14 @@ constexpr Command kCommands[] = {
     {"pubsub", -2, Alone | Recent, 0, 0, nullptr, h::pubsub},
     {"punsubscribe", -1, Alone | Connected, 0, 0, nullptr, h::punsubscribe},
     {"quit", -1, NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, h::quit},
-    {"rename", 3, Writes | Alone | TwoKeys, 1, 1, h::rename, h::moveKey},
+    {"rename", 3, Writes | TwoKeys, 1, 1, h::rename},
     {"renamenx", 3, Writes | Recent | TwoKeys, 1, 1, h::renamenx},
     {"reset", 1, Alone | NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, h::reset},
     {"role", 1, 0, 0, 0, nullptr, h::role},
-    {"rpop", -2, Writes | Returns, 1, 0, h::rpop},
+    {"rpop", -2, Writes | CreatesNothing | Returns, 1, 0, h::rpop},
     {"rpoplpush", 3, Writes | Returns | Recent | TwoKeys, 1, 1, h::rpoplpush},
     {"rpush", -3, Writes, 1, 0, h::rpush},
-    {"rpushx", -3, Writes | Recent, 1, 0, h::rpushx},
+    {"rpushx", -3, Writes | CreatesNothing | Recent, 1, 0, h::rpushx},
     {"sadd", -3, Writes, 1, 0, h::sadd},
     {"scan", -2, Alone, 0, 0, nullptr, h::scan},
     {"scard", 2, 0, 1, 0, h::scard},
@@ -127,9 +126,9 @@ constexpr Command kCommands[] = {
     {"smove", 4, Writes | Recent | TwoKeys, 1, 1, h::smove},
     {"sort", -2, Recent, 1, 0, h::sort},
     {"sort_ro", -2, Recent, 1, 0, h::sort},
-    {"spop", -2, Writes | Returns, 1, 0, h::spop},
+    {"spop", -2, Writes | CreatesNothing | Returns, 1, 0, h::spop},
     {"srandmember", -2, 0, 1, 0, h::srandmember},
-    {"srem", -3, Writes, 1, 0, h::srem},
+    {"srem", -3, Writes | CreatesNothing, 1, 0, h::srem},
     {"sscan", -3, 0, 1, 0, h::sscan},
     {"strlen", 2, 0, 1, 0, h::strlen},
     {"subscribe", -2, Alone | Connected, 0, 0, nullptr, h::subscribe},
@@ -137,10 +136,10 @@ constexpr Command kCommands[] = {
     {"sunion", -2, Recent, 1, 1, h::sunion},
     {"sunionstore", -3, Writes | Recent | Stores, 1, 1, h::sunion},
     {"time", 1, 0, 0, 0, h::time},
-    {"touch", -2, Recent, 1, 1, h::exists, h::runSplit},
+    {"touch", -2, Recent, 1, 1, h::exists, h::readSeveral},
     {"ttl", 2, 0, 1, 0, h::ttl},
     {"type", 2, 0, 1, 0, h::type},
-    {"unlink", -2, Writes, 1, 1, h::del, h::runSplit},
+    {"unlink", -2, Writes | CreatesNothing, 1, 1, h::del},
     {"unsubscribe", -1, Alone | Connected, 0, 0, nullptr, h::unsubscribe},
     {"unwatch", 1, Connected, 0, 0, h::queuedUnwatch, h::unwatch},
     {"watch", -2, Alone | NotQueued | Connected, 1, 1, nullptr, h::watch},
@@ -155,17 +154,17 @@ constexpr Command kCommands[] = {
     {"zinterstore", -4, Writes | Recent | Counted | Stores, 1, 1, h::zinter},
     {"zlexcount", 4, Recent, 1, 0, h::zlexcount},
     {"zmscore", -3, 0, 1, 0, h::zmscore},
-    {"zpopmax", -2, Writes | Returns, 1, 0, h::zpopmax},
-    {"zpopmin", -2, Writes | Returns, 1, 0, h::zpopmin},
+    {"zpopmax", -2, Writes | CreatesNothing | Returns, 1, 0, h::zpopmax},
+    {"zpopmin", -2, Writes | CreatesNothing | Returns, 1, 0, h::zpopmin},
     {"zrandmember", -2, Recent, 1, 0, h::zrandmember},
     {"zrange", -4, 0, 1, 0, h::zrange},
     {"zrangebylex", -4, Recent, 1, 0, h::zrangebylex},
     {"zrangebyscore", -4, 0, 1, 0, h::zrangebyscore},
     {"zrank", 3, 0, 1, 0, h::zrank},
-    {"zrem", -3, Writes, 1, 0, h::zrem},
-    {"zremrangebylex", 4, Writes | Recent, 1, 0, h::zremrangebylex},
-    {"zremrangebyrank", 4, Writes, 1, 0, h::zremrangebyrank},
-    {"zremrangebyscore", 4, Writes, 1, 0, h::zremrangebyscore},
+    {"zrem", -3, Writes | CreatesNothing, 1, 0, h::zrem},
+    {"zremrangebylex", 4, Writes | CreatesNothing | Recent, 1, 0, h::zremrangebylex},
+    {"zremrangebyrank", 4, Writes | CreatesNothing, 1, 0, h::zremrangebyrank},
+    {"zremrangebyscore", 4, Writes | CreatesNothing, 1, 0, h::zremrangebyscore},
     {"zrevrange", -4, 0, 1, 0, h::zrevrange},
     {"zrevrangebylex", -4, Recent, 1, 0, h::zrevrangebylex},
     {"zrevrangebyscore", -4, 0, 1, 0, h::zrevrangebyscore},
@@ -204,8 +203,7 @@ std::vector<QByteArray> Command::furtherKeys(const Args &args, const QByteArray 
 {
     std::vector<QByteArray> keys;
     if (has(Script) && keysEnd(args) > 0) {
-        const auto named = std::min(static_cast<std::size_t>(*toInteger(args[2])),
-                                    base::limits::kTransactionKeysMax);
+        const auto named = static_cast<std::size_t>(*toInteger(args[2]));
         for (std::size_t i = 1; i < named; ++i)
             keys.push_back(prefix + args[3 + i]);
     }
@@ -244,6 +242,12 @@ bool Command::isPlainWrite(const Args &args) const
                isWord(word, "keepttl");
     };
     return has(Replaces) && std::none_of(args.begin() + std::abs(arity), args.end(), needsOld);
+}
+
+bool Command::readsValues(const Args &args) const
+{
+    return onKey != h::del && onKey != h::exists && onKey != h::mset && onKey != h::msetnx &&
+           !isPlainWrite(args);
 }
 
 std::span<const Command> commands()

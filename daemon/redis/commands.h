@@ -39,7 +39,8 @@ struct Command
         /// A word is the number of the keys that follow it. It is the second, or with Stores the
         /// third.
         Counted = 2048,
-        Stores = 4096, ///< It writes only its first key, and reads the others.
+        Stores = 4096,         ///< It writes only its first key, and reads the others.
+        CreatesNothing = 8192, ///< A write that leaves a missing key as it is.
     };
 
     QByteArrayView name = {}; ///< The name in lower case.
@@ -70,6 +71,13 @@ struct Command
     {
         return has(Writes) && (has(Stores) ? &key == &args[1] : name != "copy" || &key == &args[2]);
     }
+    /// Whether it can give \a key a value if that has none.
+    [[nodiscard]] bool creates(const Args &args, const QByteArray &key) const
+    {
+        return !has(CreatesNothing) && writes(args, key);
+    }
+    /// Whether it needs more of its keys than whether they exist.
+    [[nodiscard]] bool readsValues(const Args &args) const;
     /// Returns the stored keys that \a args name besides those of allKeys(), and that it may use.
     [[nodiscard]] std::vector<QByteArray> furtherKeys(const Args &args,
                                                       const QByteArray &prefix) const;
@@ -105,8 +113,6 @@ inline constexpr char kWrongType[] =
 inline constexpr char kNoSuchKey[] = "ERR no such key";
 inline constexpr char kCrossSlot[] = "CROSSSLOT Keys in request don't hash to the same slot: in "
                                      "DynaKV, several keys work when all members are upgraded";
-inline constexpr char kNotKeyByKey[] = "CROSSSLOT Keys in request don't hash to the same slot: the "
-                                       "transaction goes key by key, but a command needs several";
 inline constexpr char kReplyTooLarge[] = "ERR the reply would be too large; nothing was changed";
 QByteArray wrongArity(QByteArrayView name);
 QByteArray unknownCommand(const Args &args);

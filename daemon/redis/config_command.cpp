@@ -78,9 +78,10 @@ void setSetting(const Args &args, Session &session)
                               QByteArray(flags.error()));
     if (!mayWriteDatabase(session))
         return;
-    Pipeline::Task task = session.taskFor(kNotifyKey, *findCommand("set"),
-                                          {"set", nameOf(kNotifyKey).toByteArray(), *flags});
-    session.run({&task, 1});
+    Task task = session.taskFor(kNotifyKey, *findCommand("set"),
+                                {"set", nameOf(kNotifyKey).toByteArray(), *flags});
+    task.prefix.clear();
+    session.run(std::move(task));
 }
 
 } // namespace

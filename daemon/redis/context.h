@@ -6,6 +6,7 @@
 #include "daemon/redis/commands.h"
 #include "daemon/redis/new_scripts.h"
 #include "daemon/redis/sentinel.h"
+#include "daemon/redis/wide_scripts.h"
 #include "shared/base/limits.h"
 
 #include <atomic>
@@ -33,12 +34,12 @@ struct Context
     core::Coordinator &coordinator;
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
-    bool allowsMultiKeyTransactions = false; ///< A MULTI beyond the limits goes key by key.
     bool runsScripts = true; ///< False without the port: the operator has not asked for Lua.
     QByteArray programVersion = {};
     qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     NewScripts newScripts = {};
+    WideScripts wideScripts = {};
     SentinelConfig sentinel = {};
     Channels channels;
 
@@ -50,7 +51,6 @@ struct Context
     std::atomic<qint64> errors = 0;          ///< Commands whose reply was an error.
     std::atomic<qint64> refusals = 0;        ///< Those of them that the cluster has refused.
     std::atomic<qint64> unknownOutcomes = 0; ///< Those that may or may not have taken effect.
-    std::atomic<qint64> keyByKey = 0;        ///< Commands with several keys that were not atomic.
 };
 
 } // namespace dynakv::redis

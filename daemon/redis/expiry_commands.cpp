@@ -47,7 +47,9 @@ void tellExpiry(TimeForm form, const KeyContext &keyContext, Reply &reply)
 {
     if (keyContext.expiresAtMs() == 0)
         return reply.integer(keyContext.exists() ? -1 : -2);
-    const qint64 ms = keyContext.expiresAtMs() - (form.isAbsolute ? 0 : keyContext.wallMs());
+    // In a transaction, a value that was live when it was locked stays so.
+    const qint64 ms =
+        std::max<qint64>(keyContext.expiresAtMs() - (form.isAbsolute ? 0 : keyContext.wallMs()), 0);
     reply.integer(ms / form.unitMs + (2 * (ms % form.unitMs) >= form.unitMs ? 1 : 0));
 }
 

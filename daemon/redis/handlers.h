@@ -31,7 +31,7 @@ KeyHandler lpush, rpush, lpop, rpop, llen, lrange, lindex, lset, lrem, ltrim, lp
 // sort_command.cpp
 KeyHandler sort;
 // split_commands.cpp
-SessionHandler runSplit, moveKey;
+SessionHandler readSeveral;
 // expiry_commands.cpp
 KeyHandler expire, pexpire, expireat, pexpireat, ttl, pttl, expiretime, pexpiretime, persist;
 // connection_commands.cpp

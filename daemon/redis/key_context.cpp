@@ -15,8 +15,10 @@ constexpr QByteArrayView kMissingSince = "none since ";
 
 KeyContext::KeyContext(QByteArrayView key, const core::Record *live, qint64 wallMs,
                        qsizetype valueBytesMax, core::Effort effort)
-    : isLongRun(effort == core::Effort::Long)
-    , budget(isLongRun ? ScriptBudget::forLongRun(valueBytesMax) : ScriptBudget::forShortRun())
+    : isLongRun(effort >= core::Effort::Long)
+    , budget(effort == core::Effort::Slow ? ScriptBudget::forSlowRun(valueBytesMax)
+             : isLongRun                  ? ScriptBudget::forLongRun(valueBytesMax)
+                                          : ScriptBudget::forShortRun())
     , m_key(key)
     , m_wallMs(wallMs)
     , m_valueBytesMax(valueBytesMax)
@@ -92,23 +94,29 @@ void KeyContext::selectStored(const QByteArray &key)
         m_selected = &m_only;
         return;
     }
-    auto at = m_others.find(key);
-    if (at == m_others.end()) {
-        const bool isGiven = m_input && m_input->records.contains(key);
-        at = m_others.try_emplace(key, isGiven ? m_input->live(key) : nullptr).first;
-        m_used.push_back(key);
-        if (!isGiven && m_sureKeys == 0)
-            m_sureKeys = m_used.size();
+    using Need = core::TransactionInput::Need;
+    const auto [at, isNew] = m_others.try_emplace(key);
+    Held &held = *(m_selected = &at->second);
+    if (m_input == nullptr) {
+        m_missedKey = m_missedKey.value_or(key);
+        fault = kCrossSlot;
+        return;
     }
-    m_selected = &at->second;
+    m_touched.append(&held);
+    if (isNew) {
+        held = Held(m_input->live(key, needsValues ? Need::Value : Need::Head));
+        held.lacksValue = !needsValues;
+    } else if (needsValues && std::exchange(held.lacksValue, false) && held.exists &&
+               !held.hasNewValue) {
+        held.value = Held(m_input->live(key)).value;
+    }
 }
 
-/// The keys after the first missed one are a guess, so they must not make it pass the limit.
-std::vector<QByteArray> KeyContext::neededKeys() const
+QRandomGenerator &KeyContext::random()
 {
-    const std::size_t count =
-        std::max(m_sureKeys, std::min(m_used.size(), base::limits::kTransactionKeysMax - 1));
-    return {m_used.begin(), m_used.begin() + static_cast<std::ptrdiff_t>(count)};
+    if (seed && !m_random)
+        m_random = std::make_unique<QRandomGenerator>(*seed);
+    return seed ? *m_random : *QRandomGenerator::global();
 }
 
 bool KeyContext::expectString(Reply &reply) const
@@ -173,14 +181,16 @@ void KeyContext::run(const Command &command, const Args &args, Reply &reply)
     m_grownBytes += std::max<qsizetype>(first.value.size() - before, 0);
     if (m_steps.areUsedUp())
         reachLimit("ERR the collection is too large for this thread");
-    // The limits of a transaction count only at its end. These keep a run from growing far beyond.
-    qsizetype newBytes = 0;
-    for (const auto &[key, held] : m_others)
-        newBytes += held.hasNewValue ? held.value.size() : 0;
-    if (newBytes > base::limits::kBatchBytesMax ||
-        m_others.size() > 2 * base::limits::kTransactionKeysMax)
-        fault =
-            "ERR a transaction has at most 256 keys and 1 MiB of new values; nothing was changed";
+    // The limit of a transaction counts only at its end. This keeps a run from growing far beyond.
+    for (Held *const held : m_touched) {
+        const qsizetype bytes = held->hasNewValue ? held->value.size() : 0;
+        m_newBytes += bytes - std::exchange(held->countedBytes, bytes);
+    }
+    m_touched.clear();
+    if (m_newBytes > base::limits::kBatchBytesMax)
+        fault = "ERR a transaction has at most 15 MiB of changes; nothing was changed";
+    else if (m_input != nullptr && m_input->isInVain())
+        fault = "ERR this run does not count";
 }
 
 bool KeyContext::editCollection(const CollectionText &collection, CollectionText::Edit edit,
@@ -223,6 +233,7 @@ void KeyContext::copyTo(const QByteArray &key)
     selectStored(key);
     copy.existed = m_selected->existed;
     copy.hasNewValue = true;
+    copy.countedBytes = m_selected->countedBytes;
     *std::exchange(m_selected, source) = std::move(copy);
 }
 

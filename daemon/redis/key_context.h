@@ -10,6 +10,9 @@
 #include "shared/base/memory_budget.h"
 #include "shared/text/collection_text.h"
 
+#include <QRandomGenerator>
+#include <QVarLengthArray>
+
 namespace dynakv::redis {
 
 class Audience;
@@ -23,7 +26,7 @@ using KeyFault = std::function<QByteArray(const QByteArray &key, bool isWrite)>;
 /// The keys while commands run on them. It has no effect outside itself. Most of its functions are
 /// about the selected key.
 ///
-/// A key that it was not given looks empty. The commands go on, only to show which keys they need.
+/// Outside a transaction it has one key. A command that selects another one sets the fault.
 ///
 /// A string is stored as JSON if it is valid JSON, no string, and has no outer white space. All
 /// others are stored as raw bytes. So REST can read counters and objects, and no byte changes.
@@ -55,10 +58,16 @@ public:
     /// Selects the key that clients call \a name.
     void select(const QByteArray &name);
     void selectStored(const QByteArray &key);
-    /// Whether the commands have used a key that this context lacks. Then nothing else counts.
-    [[nodiscard]] bool hasMissedKey() const { return m_sureKeys > 0; }
-    /// Returns the keys that they have used, for their next run.
-    [[nodiscard]] std::vector<QByteArray> neededKeys() const;
+    /// Returns the first key that the commands have used and this context lacks. If there is one,
+    /// nothing else counts.
+    [[nodiscard]] const std::optional<QByteArray> &missedKey() const { return m_missedKey; }
+    /// Whether the commands of a transaction have used another than the stored \a key.
+    [[nodiscard]] bool hasUsedMoreThan(const QByteArray &key) const
+    {
+        return m_others.size() > m_others.count(key);
+    }
+    /// Returns the source of all random numbers. With a `seed`, each run draws the same.
+    QRandomGenerator &random();
 
     [[nodiscard]] qint64 wallMs() const { return m_wallMs; }
     [[nodiscard]] qsizetype valueBytesMax() const { return m_valueBytesMax; }
@@ -81,8 +90,9 @@ public:
     void addWork(qsizetype bytes) { m_collectionWork += bytes; }
     [[nodiscard]] bool hasWorkedTooLong() const
     {
-        return collectionWork() >
-               (isLongRun ? 4 * base::limits::kBatchBytesMax : 2 * core::kShortBytesMax);
+        return !budget.collectsGarbage &&
+               collectionWork() >
+                   (isLongRun ? 4 * base::limits::kBatchBytesMax : 2 * core::kShortBytesMax);
     }
 
     /// Makes a long run take what it reserves from \a memory. Null: there is no limit.
@@ -125,6 +135,9 @@ public:
 
     const bool isLongRun;
     bool needsMoreEffort = false;
+    bool needsSlowRun = false; ///< A script has reached a limit, see ScriptBudget::forSlowRun().
+    bool needsValues = true;   ///< Otherwise the keys that are selected next may lack their values.
+    std::optional<quint32> seed = {};
     /// If this error is set, it is the only reply, and nothing is changed.
     QByteArray fault = {};
     QByteArray channelGrant = {};       ///< See Program.
@@ -149,6 +162,8 @@ private:
         const core::Record *stored = nullptr; ///< The record of `value`, until that is changed.
         bool hasNewValue = false;
         bool hasNewExpiry = false;
+        bool lacksValue = false;    ///< See needsValues.
+        qsizetype countedBytes = 0; ///< Its share of m_newBytes.
     };
 
     QByteArrayView m_key;
@@ -160,8 +175,10 @@ private:
     Held m_only;
     std::map<QByteArray, Held> m_others = {};
     Held *m_selected = &m_only;
-    std::vector<QByteArray> m_used = {}; ///< The keys of m_others, in the order of their first use.
-    std::size_t m_sureKeys = 0;          ///< How many of them come up to the first missed one.
+    QVarLengthArray<Held *, 4> m_touched = {}; ///< Those that the current command has selected.
+    qsizetype m_newBytes = 0;                  ///< The size of their new values.
+    std::optional<QByteArray> m_missedKey = {};
+    std::unique_ptr<QRandomGenerator> m_random = {};
     qsizetype m_collectionWork = 0;
     qsizetype m_grownBytes = 0;
     CollectionText::Steps m_steps = {};

@@ -51,6 +51,7 @@ int bitsToHex(lua_State *lua)
     for (qint64 i = std::min<qint64>(qAbs(digits), 8) - 1; i >= 0; --i)
         text.append(alphabet[(bits >> (4 * i)) % 16]);
     pushString(lua, text.view());
+    text.free();
     return 1;
 }
 

@@ -60,6 +60,7 @@ public:
         finishValue(0);
         readToken();
         expect(m_token == '\0', "the end");
+        m_string.free();
     }
 
 private:

@@ -39,7 +39,7 @@ public:
         lua_pop(m_lua, 1);
     }
 
-    [[nodiscard]] QByteArrayView json() const { return m_json.view(); }
+    [[nodiscard]] LuaText &json() { return m_json; }
 
 private:
     void refuse(int type, const char *why) const
@@ -157,7 +157,8 @@ int cjsonEncode(lua_State *lua)
     luaL_argcheck(lua, lua_gettop(lua) == 1, 1, "expected 1 argument");
     CjsonEncoder encoder(lua);
     encoder.writeValue(0);
-    pushString(lua, encoder.json());
+    pushString(lua, encoder.json().view());
+    encoder.json().free();
     return 1;
 }
 

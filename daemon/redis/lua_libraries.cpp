@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/lua_libraries.h"
 
-#include <QRandomGenerator>
+#include "daemon/redis/key_context.h"
+#include "daemon/redis/script_run.h"
 
 #include <cmath>
 #include <new>
@@ -83,7 +84,8 @@ int luaLoad(lua_State *lua)
     }
 }
 
-/// Never starts the collector, which can free what the parser still uses (CVE-2025-49844).
+/// Only LuaSandbox starts the collector, which can free what the parser still uses
+/// (CVE-2025-49844).
 int luaCollectgarbage(lua_State *lua)
 {
     constexpr const char *kOptions[] = {"count",   "step",     "collect",    "stop",
@@ -172,7 +174,9 @@ int luaRandom(lua_State *lua)
 {
     constexpr quint64 kMax = 0x7FFF'FFFF;
     RandomState &state = randomStateOf(lua);
-    state = (state ? *state : QRandomGenerator::global()->generate64()) * 0x5'DEEC'E66DU + 11;
+    state =
+        (state ? *state : ScriptRun::of(lua).keyContext->random().generate64()) * 0x5'DEEC'E66DU +
+        11;
     const double share = static_cast<double>((*state >> 17U & kMax) % kMax) / kMax;
     const int count = lua_gettop(lua);
     if (count > 2)

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstring>
 #include <ctime>
+#include <limits>
 #include <mutex>
 #include <utility>
 
@@ -26,6 +27,8 @@ qint64 processorTimeUs()
     return qint64{time.tv_sec} * 1'000'000 + time.tv_nsec / 1000;
 }
 
+// A look at the clock costs more than ten instructions, and only a call can take long.
+constexpr int kInstructionsPerStep = 100;
 constexpr qsizetype kImagesBytesMax = qsizetype{2} << 20;
 
 /// Returns the bytes of all strings that a function gets, except the longest.
@@ -47,6 +50,8 @@ void onStep(lua_State *lua, lua_Debug *event)
 {
     LuaSandbox &sandbox = LuaSandbox::of(lua);
     sandbox.step();
+    if (event->event == LUA_HOOKCOUNT)
+        sandbox.collectIfDue(lua);
     if (event->event == LUA_HOOKCALL && argumentBytes(lua) > sandbox.budget().blockBytesMax &&
         lua_getinfo(lua, "S", event) != 0 && event->what[0] == 'C')
         sandbox.stop("it passes too many long strings to one function");
@@ -108,8 +113,6 @@ struct LuaSandbox::Interpreter
         openLibraries(lua);
         // Without this function, Lua ends the process after an error outside pcall().
         lua_atpanic(lua, [](lua_State *same) -> int { of(same).stop("Lua has failed"); });
-        // A look at the clock costs more than ten instructions, and only a call can take long.
-        constexpr int kInstructionsPerStep = 100;
         lua_sethook(lua, onStep, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsPerStep);
         emptyImage = memory.image().value();
     }
@@ -117,12 +120,18 @@ struct LuaSandbox::Interpreter
     /// Lua's allocator. It never fails, because Lua cannot recover from that everywhere.
     static void *resize(void *self, void *block, std::size_t oldBytes, std::size_t newBytes)
     {
-        if (newBytes <= oldBytes)
-            return newBytes == 0 ? nullptr : block;
-        Interpreter &interpreter = *static_cast<Interpreter *>(self);
-        void *const larger = interpreter.user != nullptr ? interpreter.user->allocate(newBytes)
-                                                         : interpreter.memory.allocate(newBytes);
-        return oldBytes == 0 ? larger : std::memcpy(larger, block, oldBytes);
+        if (newBytes <= oldBytes && newBytes > 0)
+            return block;
+        LuaSandbox *const user = static_cast<Interpreter *>(self)->user;
+        LuaMemory &memory = static_cast<Interpreter *>(self)->memory;
+        void *larger = nullptr;
+        if (newBytes > 0)
+            larger = user != nullptr ? user->allocate(newBytes) : memory.allocate(newBytes);
+        if (newBytes > 0 && oldBytes > 0)
+            std::memcpy(larger, block, oldBytes);
+        if (user != nullptr)
+            user->free(block);
+        return larger;
     }
 
     /// Keeps the state for later runs of \a code, which has just been compiled.
@@ -160,6 +169,7 @@ LuaSandbox::LuaSandbox(ScriptBudget &budget, void *owner)
 LuaSandbox::~LuaSandbox()
 {
     chargeTime();
+    m_budget.bytesLeft += m_budget.collectsGarbage ? m_usedBytes : 0;
     m_interpreter->memory.restore({});
     const std::scoped_lock lock(Interpreter::pool().mutex);
     Interpreter::pool().idle.push_back(std::move(m_interpreter));
@@ -202,14 +212,48 @@ bool LuaSandbox::compile(lua_State *lua, QByteArrayView code, const char *name)
 void *LuaSandbox::allocate(std::size_t bytes)
 {
     step();
+    const auto size = static_cast<qsizetype>(bytes);
+    const qsizetype growthBytes = std::max<qsizetype>(m_usedBytes + size - m_reservedBytes, 0);
     const bool fits =
         std::cmp_less_equal(bytes, std::min(m_budget.blockBytesMax, m_budget.bytesLeft)) &&
-        (!m_budget.reserve || m_budget.reserve(static_cast<qsizetype>(bytes)));
-    void *const block = fits ? m_interpreter->memory.allocate(bytes) : nullptr;
+        (!m_budget.reserve || growthBytes == 0 || m_budget.reserve(growthBytes));
+    LuaMemory &memory = m_interpreter->memory;
+    void *const block = !fits                      ? nullptr
+                        : m_budget.collectsGarbage ? memory.allocateLoose(bytes)
+                                                   : memory.allocate(bytes);
     if (block == nullptr)
         stop(kTooMuchMemory);
-    m_budget.bytesLeft -= static_cast<qsizetype>(bytes);
+    m_budget.bytesLeft -= size;
+    m_usedBytes += size;
+    m_reservedBytes += growthBytes;
+    // A hundred instructions can make a lot of garbage.
+    if (m_budget.collectsGarbage && m_usedBytes >= m_collectAtBytes)
+        lua_sethook(m_interpreter->lua, onStep, LUA_MASKCOUNT | LUA_MASKCALL, 1);
     return block;
+}
+
+void LuaSandbox::free(void *block)
+{
+    if (!m_budget.collectsGarbage)
+        return;
+    const auto size = static_cast<qsizetype>(m_interpreter->memory.free(block));
+    m_budget.bytesLeft += size;
+    m_usedBytes -= size;
+}
+
+/// Between two instructions, Lua can reach all that is in use. The parser never runs there.
+void LuaSandbox::collectIfDue(lua_State *lua)
+{
+    constexpr qsizetype kGarbageBytesMin = qsizetype{4} << 20;
+    if (!m_budget.collectsGarbage || m_usedBytes < m_collectAtBytes)
+        return;
+    m_collectAtBytes = std::numeric_limits<qsizetype>::max();
+    lua_gc(lua, LUA_GCCOLLECT, 0);
+    lua_gc(lua, LUA_GCSTOP, 0);
+    m_collectAtBytes =
+        m_usedBytes + std::min(std::max(m_usedBytes, kGarbageBytesMin), m_budget.bytesLeft / 2);
+    for (lua_State *const each : {lua, m_interpreter->lua})
+        lua_sethook(each, onStep, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsPerStep);
 }
 
 void LuaSandbox::chargeTime()

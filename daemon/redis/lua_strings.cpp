@@ -144,6 +144,7 @@ int luaGsub(lua_State *lua)
     }
     result.append(text.sliced(copied));
     pushString(lua, result.view());
+    result.free();
     lua_pushinteger(lua, count);
     return 2;
 }

@@ -79,12 +79,15 @@ public:
         if (m_bytes == nullptr || size > m_capacity) {
             m_capacity = std::max(size, std::min(2 * size + 32, m_sandbox.budget().blockBytesMax));
             void *const larger = m_sandbox.allocate(static_cast<std::size_t>(m_capacity));
-            const char *const old = std::exchange(m_bytes, static_cast<char *>(larger));
+            char *const old = std::exchange(m_bytes, static_cast<char *>(larger));
             std::copy_n(old, m_size, m_bytes);
+            m_sandbox.free(old);
         }
         std::copy(bytes.begin(), bytes.end(), m_bytes + std::exchange(m_size, size));
     }
     void clear() { m_size = 0; }
+    /// Ends the text. It has no destructor, because an error would skip that.
+    void free() { m_sandbox.free(std::exchange(m_bytes, nullptr)); }
     [[nodiscard]] QByteArrayView view() const { return {m_bytes, m_size}; }
 
 private:

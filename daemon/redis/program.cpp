@@ -32,13 +32,6 @@ void appendSized(QByteArray &replies, auto writeReply)
                     replies.data() + begin);
 }
 
-QByteArray onlyError(const QByteArray &text)
-{
-    QByteArray replies;
-    appendSized(replies, [&] { Reply(replies, false).error(text); });
-    return replies;
-}
-
 void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply)
 {
     const qsizetype bytesMax =
@@ -80,6 +73,13 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext, const core::
 
 } // namespace
 
+QByteArray onlyError(const QByteArray &text)
+{
+    QByteArray replies;
+    appendSized(replies, [&] { Reply(replies, false).error(text); });
+    return replies;
+}
+
 QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWatchedSame)
 {
     QByteArray replies;
@@ -111,9 +111,9 @@ QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWat
 
 core::Change changeOf(const Program &program, const KeyContext &keyContext, QByteArray replies)
 {
-    if (keyContext.hasMissedKey()) {
+    if (keyContext.missedKey() || (keyContext.needsSlowRun && keyContext.isLongRun)) {
         QByteArray keys;
-        appendCommand(keys, keyContext.neededKeys());
+        appendCommand(keys, {keyContext.missedKey().value_or(program.key)});
         return {.kind = core::Change::Kind::Rejected, .reply = keys, .detail = kCrossSlot};
     }
     if (keyContext.needsMoreEffort)
@@ -140,6 +140,7 @@ QByteArray selectKeys(const Command &command, const Args &args, KeyContext &keyC
 {
     QByteArray fault;
     const QByteArray *first = nullptr;
+    keyContext.needsValues = !keyContext.checksKeys() || command.readsValues(args);
     command.allKeys(args, [&](const QByteArray &name) {
         // A script checks the keys of its own commands.
         if (command.has(Command::Script))
@@ -239,8 +240,8 @@ std::optional<Replies> runAsRead(const Program &program, const core::Record *liv
 {
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax);
     QByteArray replies = runOnKey(program, keyContext, live, tagClock);
-    if (keyContext.hasMissedKey())
-        return Replies{.otherKeys = keyContext.neededKeys()};
+    if (const auto &key = keyContext.missedKey())
+        return Replies{.otherKeys = {*key}};
     if (keyContext.needsMoreEffort)
         return std::nullopt;
     countHiddenRefusals(program, keyContext, replies);

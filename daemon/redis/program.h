@@ -17,7 +17,8 @@ struct Command;
 ///
 /// A program ends early when it has handled core::kGroupBytesMax bytes. Then it has fewer replies
 /// than commands, and the others have not run. A transaction runs completely, and has one reply.
-/// A program that uses other keys changes nothing and names them, see TransactionProgram.
+/// A program that uses another key changes nothing and names it, see TransactionProgram. So does a
+/// slow script with its own key, because only a transaction may take seconds.
 struct Program
 {
     QByteArray key = {};
@@ -53,8 +54,8 @@ struct Replies
 inline constexpr char kUpdateFunction[] = "redis";
 
 core::WriteRequest toUpdate(const Program &program);
-/// Returns what the command \a args does, for which the old value does not matter. \a program has
-/// no commands.
+/// Returns what the command \a args does, for which the old value does not matter. The commands
+/// of \a program do not count.
 core::Change runPlainWrite(const Program &program, const Args &args, qint64 wallMs);
 /// Runs what toUpdate() has made. See core::UpdateFunction.
 core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *live, qint64 wallMs,
@@ -73,6 +74,8 @@ std::optional<Replies> runAsRead(const Program &program, const core::Record *liv
 QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWatchedSame);
 /// Returns what \a program does to the only key of \a keyContext, with its \a replies.
 core::Change changeOf(const Program &program, const KeyContext &keyContext, QByteArray replies);
+/// Returns the replies of a program that has only the error \a text.
+QByteArray onlyError(const QByteArray &text);
 /// Returns the single replies. Empty if \a replies has another form.
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies);
 /// Removes what the program has published from the result of splitReplies(), and returns it. The

@@ -42,7 +42,7 @@ std::optional<std::vector<Item>> repeatedEntries(const CollectionText &collectio
     if (size == 0 || !collection.takeSteps(kStepsPerChoice * count) ||
         !keyContext.reserve(count * qsizetype{sizeof(qint64) + sizeof(Item)}))
         return std::vector<Item>();
-    QRandomGenerator &random = *QRandomGenerator::global();
+    QRandomGenerator &random = keyContext.random();
     std::vector<qint64> indexes(static_cast<std::size_t>(count));
     std::ranges::generate(indexes, [&] { return random.bounded(size); });
     std::ranges::sort(indexes);
@@ -89,7 +89,7 @@ std::vector<Item> randomEntries(const CollectionText &collection, qint64 count,
         return {};
     std::set<qint64> indexes;
     for (qint64 last = size - std::min(count, size); last < size; ++last) {
-        if (!indexes.insert(QRandomGenerator::global()->bounded(last + 1)).second)
+        if (!indexes.insert(keyContext.random().bounded(last + 1)).second)
             indexes.insert(last);
     }
     return entriesAt(collection, indexes);

@@ -32,9 +32,7 @@ constexpr RefusalKind kRefusalKinds[] = {
     {"outcome_unknown", "its outcome is unknown", {"-ERR outcome unknown"}},
     {"unavailable", "the node or the cluster could not serve it then", {"-TRYAGAIN "}},
     {"no_space", "there is no space for it", {"-OOM "}},
-    {"several_keys",
-     "its keys could not change in one step",
-     {"-CROSSSLOT ", "changed during RENAME"}},
+    {"several_keys", "its keys could not change in one step", {"-CROSSSLOT "}},
     {"script_limit",
      "the script has passed a limit",
      {"the script was stopped", "a script has at most"},
@@ -51,9 +49,9 @@ constexpr RefusalKind kRefusalKinds[] = {
     {"expiry_limit", "its expiry is after the year 9999", {"ends with the year 9999"}, true},
     {"request_size",
      "it is too large",
-     {"a command has at most", "the command has more than", "EXISTS takes at most",
-      "pattern is too long", "invalid bulk length", "invalid multibulk length",
-      "a channel has at most", "a token have at most", "publishes at most"},
+     {"the command has more than", "EXISTS takes at most", "pattern is too long",
+      "invalid bulk length", "invalid multibulk length", "a channel has at most",
+      "a token have at most", "publishes at most"},
      true},
     {"connections", "there are more clients than --max-connections allows", {"max number of"}},
     {"missed_message", "it has missed a message and was closed", {"subscriber has missed"}},
@@ -153,18 +151,6 @@ void countRefusalsIn(QByteArrayView reply, const Command *command, bool isWrite)
         countRefusal(kind, 1, command ? command->name.toByteArray().toUpper() : "a command",
                      isWrite);
     });
-}
-
-void countKeyByKey(std::atomic<qint64> &count, QByteArrayView name)
-{
-    if (++count > 1)
-        return;
-    qCWarning(
-        lcRefusals,
-        "%s of a Redis client went key by key, so others could see a part of it. That happens "
-        "above 256 keys or 1 MiB, and until all members are upgraded. The metric "
-        "dynakv_redis_key_by_key_total counts further cases",
-        name.toByteArray().toUpper().constData());
 }
 
 base::api::RedisRefusals refusals()

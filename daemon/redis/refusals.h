@@ -3,7 +3,6 @@
 
 #include "shared/base/api/redis_refusal.h"
 
-#include <atomic>
 #include <map>
 #include <span>
 
@@ -21,8 +20,6 @@ struct Command;
 /// Counts the refusal that \a reply is. For EXEC, it counts those among the elements. \a command
 /// is null if it is not known.
 void countRefusalsIn(QByteArrayView reply, const Command *command, bool isWrite = false);
-/// Counts in \a count that the command \a name goes key by key, and logs the first time.
-void countKeyByKey(std::atomic<qint64> &count, QByteArrayView name);
 /// Returns the counts of all kinds that have occurred, the largest first.
 base::api::RedisRefusals refusals();
 /// The same, but the kind `more` sums up what does not fit into a heartbeat.

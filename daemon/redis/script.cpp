@@ -138,6 +138,7 @@ void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply)
     const QScopedValueRollback isInScript(keyContext.isInScript, true);
     if (const char *const why = LuaSandbox(keyContext.budget, &run).run(script->code, scriptMain)) {
         if (keyContext.fault.isEmpty()) {
+            keyContext.needsSlowRun = true;
             keyContext.reachLimit("ERR the script was stopped, because " + QByteArray(why) +
                                   "; nothing was changed");
         }

@@ -19,11 +19,19 @@ struct ScriptBudget
         const qsizetype valueBytes = qMax(valueBytesMax, kMiB);
         return {100'000, 2 * valueBytes + kMiB / 8, 8 * (valueBytes + kMiB)};
     }
+    /// For a script that the long budget has ended. It runs as a transaction, on the slow thread.
+    static ScriptBudget forSlowRun(qsizetype valueBytesMax)
+    {
+        const ScriptBudget shorter = forLongRun(valueBytesMax);
+        return {5'000'000, qMax(shorter.blockBytesMax, qsizetype{16} << 20),
+                shorter.bytesLeft + (qsizetype{48} << 20), true};
+    }
 
     qint64 timeUsLeft = 0;       ///< Processor time, so that a busy machine stops no script.
     qsizetype blockBytesMax = 0; ///< The limit for one string, table or reply.
     qsizetype bytesLeft = 0; ///< The limit for all allocations together, so it also limits copying.
-    /// Gets the size of each allocation, and returns whether the node has the memory. Can be empty.
+    bool collectsGarbage = false; ///< Then `bytesLeft` gets back what is freed.
+    /// Gets each growth of the script's memory, and returns whether the node has it. Can be empty.
     std::function<bool(qsizetype bytes)> reserve = {};
 };
 

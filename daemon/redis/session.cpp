@@ -10,7 +10,6 @@
 namespace dynakv::redis {
 namespace {
 
-constexpr int kTransactionCommandsMax = 1000;
 constexpr qsizetype kKeptReplyBytes = 4096;
 
 } // namespace
@@ -33,6 +32,7 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
             watched->second.state != KeyContext::stateOf(live))
             watched->second = {Watch::kChanged, Watch::kChanged};
     };
+    store.notesReads = [this] { return !state.watches.empty(); };
     store.rights = [this]() -> auto &
     {
         return *host.rights();
@@ -110,12 +110,12 @@ qsizetype Session::commandBytes() const
 {
     return m_pipeline.commandBytes() + bytesOf(m_held) + (m_isPaused ? m_lastBytes : 0) +
            (state.transaction
-                ? state.transaction->task.program.commands.size() * Pipeline::kTransactionCopies +
+                ? state.transaction->task.program.commands.size() * Task::kTransactionCopies +
                       (std::ssize(state.transaction->keys) +
                        std::ssize(state.transaction->furtherKeys)) *
-                          Pipeline::kTaskBytes
+                          Task::kBytes
                 : 0) +
-           std::ssize(state.watches) * Pipeline::kTaskBytes +
+           std::ssize(state.watches) * Task::kBytes +
            (state.subscriber ? state.subscriber->nameBytes() : 0);
 }
 
@@ -124,10 +124,10 @@ bool Session::reserveFor(const Command &command, const Args &args)
 {
     m_lastBytes = bytesOf(args);
     const qsizetype tasks = command.keyStep > 0 ? std::ssize(args) / command.keyStep : 1;
-    const qsizetype copies = state.transaction ? Pipeline::kTransactionCopies : 1;
+    const qsizetype copies = state.transaction ? Task::kTransactionCopies : 1;
     // EXEC and DISCARD give memory back, so they must not wait for any.
     return (command.has(Command::NotQueued) && args.size() == 1) ||
-           m_memory.reserve(commandBytes() + copies * m_lastBytes + tasks * Pipeline::kTaskBytes);
+           m_memory.reserve(commandBytes() + copies * m_lastBytes + tasks * Task::kBytes);
 }
 
 void Session::sweep(qint64 nowMs, qint64 msMax)
@@ -205,9 +205,6 @@ bool Session::admits(const Command &command, const Args &args)
         error = "NOAUTH Authentication required. The password is a token of DynaKV.";
     } else if (state.transaction && !command.onKey && !command.has(Command::NotQueued)) {
         error = "ERR Command not allowed inside a transaction";
-    } else if (command.keyStep > 0 &&
-               std::ssize(args) - 1 > qint64{base::limits::kBatchLinesMax} * command.keyStep) {
-        error = "ERR a command has at most 10000 keys";
     } else if (const auto *const older =
                    command.has(Command::Recent) ? olderMemberIn(store.view()) : nullptr) {
         error = needsUpgrade(command.name, *older);
@@ -259,17 +256,17 @@ void Session::dispatch(const Command &command, Args &args)
         command.onSession(args, *this);
 }
 
-Pipeline::Task Session::taskFor(const QByteArray &key, bool isWrite) const
+Task Session::taskFor(const QByteArray &key, bool isWrite) const
 {
-    Pipeline::Task task{{key, {}, state.isResp3, context.valueBytesMax}, isWrite};
+    Task task{{key, {}, state.isResp3, context.valueBytesMax}, isWrite, state.prefix};
     task.program.audience = context.channels.audience.get();
     return task;
 }
 
-Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,
-                                const Args &args) const
+Task Session::taskFor(const QByteArray &key, const Command &command, const Args &args) const
 {
-    Pipeline::Task task = taskFor(key, command.has(Command::Writes));
+    Task task = taskFor(key, command.has(Command::Writes));
+    task.createsKey = task.isWrite && !command.has(Command::CreatesNothing);
     task.returnsValue = command.returnsValue(args);
     task.isDeletion = command.onKey == handlers::del;
     if (command.has(Command::Heavy))
@@ -285,20 +282,25 @@ Pipeline::Task Session::taskFor(const QByteArray &key, const Command &command,
     return task;
 }
 
-Pipeline::Task Session::wideTaskFor(const Command &command, const Args &args) const
+Task Session::wideTaskFor(const Command &command, const Args &args) const
 {
-    std::vector<QByteArray> keys;
-    command.allKeys(
-        args, [&](const QByteArray &name) { return keys.push_back(state.prefix + name), true; });
-    Pipeline::Task task = taskFor(keys.empty() ? kNoKey : keys.front(), command, args);
-    task.wide = std::make_shared<Pipeline::Wide>(Pipeline::Wide{state.prefix});
-    if (std::ranges::count(keys, task.program.key) < std::ssize(keys))
-        task.wide->together = keys;
-    std::ranges::move(command.furtherKeys(args, state.prefix), std::back_inserter(keys));
-    std::ranges::sort(keys);
-    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-    std::erase(keys, task.program.key);
-    task.wide->keys = std::move(keys);
+    const auto wide = std::make_shared<Task::Wide>();
+    QByteArray first;
+    command.allKeys(args, [&](const QByteArray &name) {
+        const QByteArray &key = (command.creates(args, name) ? wide->keys : wide->likelyKeys)
+                                    .emplace_back(state.prefix + name);
+        first = first.isEmpty() ? key : first;
+        wide->isTransaction |= key != first;
+        return true;
+    });
+    std::ranges::move(command.furtherKeys(args, state.prefix),
+                      std::back_inserter(wide->likelyKeys));
+    if (command.has(Command::Script) && !first.isEmpty()) {
+        wide->script = qHash(args[1]) | 1U;
+        wide->isTransaction = context.wideScripts.contains(wide->script);
+    }
+    Task task = taskFor(first.isEmpty() ? kNoKey : first, command, args);
+    task.wide = wide;
     return task;
 }
 
@@ -314,7 +316,7 @@ bool Session::readAlone(const Command &command, const Args &args, const QByteArr
     };
     if (command.firstKey == 0)
         read(nullptr);
-    else if (m_pipeline.letsReadPass(key))
+    else if (mayReadNow())
         store.readAlone(key, std::cref(read));
     return isDone;
 }
@@ -323,32 +325,28 @@ void Session::runOnKey(const Command &command, const Args &args)
 {
     if (state.transaction)
         return queue(command, args);
-    if (command.keyStep > 0) {
-        Pipeline::Task task = wideTaskFor(command, args);
-        return run({&task, 1});
-    }
+    if (command.keyStep > 0)
+        return run(wideTaskFor(command, args));
     const QByteArray key = command.firstKey > 0 ? state.prefix + args[1] : QByteArray(kNoKey);
     if (!command.has(Command::Writes) && !command.has(Command::Heavy)) {
         if (readAlone(command, args, key, m_reply) && hasSpaceFor(m_reply.size()))
             return;
         m_reply.clear(); // The command waits in the pipeline.
     }
-    Pipeline::Task task = taskFor(key, command, args);
-    run({&task, 1});
+    run(taskFor(key, command, args));
 }
 
 void Session::queue(const Command &command, const Args &args)
 {
     Transaction &transaction = *state.transaction;
     Program &program = transaction.task.program;
-    if (transaction.size == kTransactionCommandsMax ||
-        transaction.bytes + bytesOf(args) > base::limits::kValueBytesMax)
-        return reject("ERR a transaction has at most 1000 commands and 16 MiB");
-    ++transaction.size;
+    if (transaction.bytes + bytesOf(args) > base::limits::kValueBytesMax)
+        return reject("ERR a transaction has at most 16 MiB of commands");
     transaction.bytes += bytesOf(args);
     transaction.task.isWrite |= command.has(Command::Writes);
     command.allKeys(args, [&](const QByteArray &name) {
-        const QByteArray &key = *transaction.keys.insert(state.prefix + name).first;
+        auto &[key, creates] = *transaction.keys.try_emplace(state.prefix + name).first;
+        creates |= command.creates(args, name);
         if (program.key.isEmpty())
             program.key = key;
         return true;

@@ -42,13 +42,12 @@ public:
     /// The commands since MULTI.
     struct Transaction
     {
-        Pipeline::Task task = {}; ///< Its key is empty until a command has named one.
-        int size = 0;
-        qsizetype bytes = 0;                     ///< The memory of the commands, see bytesOf().
+        Task task = {};      ///< Its key is empty until a command has named one.
+        qsizetype bytes = 0; ///< The memory of the commands, see bytesOf().
         std::optional<qint64> largeSinceMs = {}; ///< See sweep().
         const char *fault = nullptr;             ///< If set, EXEC answers with this error.
-        std::set<QByteArray> keys = {};
-        std::set<QByteArray> furtherKeys = {}; ///< See Command::furtherKeys().
+        std::map<QByteArray, bool> keys = {};    ///< Each with whether a command can create it.
+        std::set<QByteArray> furtherKeys = {};   ///< See Command::furtherKeys().
     };
     struct Watch
     {
@@ -122,17 +121,14 @@ public:
     /// Returns whether the token allows all keys of \a prefix. Otherwise it answers with an error.
     bool allows(const QByteArray &prefix, bool isWrite);
     /// Returns a task without commands, for the stored \a key.
-    [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, bool isWrite) const;
+    [[nodiscard]] Task taskFor(const QByteArray &key, bool isWrite) const;
     /// Returns a task with one \a command.
-    [[nodiscard]] Pipeline::Task taskFor(const QByteArray &key, const Command &command,
-                                         const Args &args) const;
+    [[nodiscard]] Task taskFor(const QByteArray &key, const Command &command,
+                               const Args &args) const;
     /// Returns a task with one \a command that can have several keys.
-    [[nodiscard]] Pipeline::Task wideTaskFor(const Command &command, const Args &args) const;
-    /// Whether a read of the stored \a key need not wait for earlier commands.
-    [[nodiscard]] bool mayReadNow(const QByteArray &key) const
-    {
-        return m_pipeline.letsReadPass(key);
-    }
+    [[nodiscard]] Task wideTaskFor(const Command &command, const Args &args) const;
+    /// Whether a read need not wait for earlier commands.
+    [[nodiscard]] bool mayReadNow() const { return !m_pipeline.hasTasks(); }
     /// Runs a \a command that only reads the stored \a key, and appends its reply to \a replies.
     /// Returns false if it has to wait for earlier commands, other members or another thread. Then
     /// the caller has to discard \a replies.
@@ -145,10 +141,7 @@ public:
     }
     /// Runs a command with Command::onKey. After MULTI it queues the command instead.
     void runOnKey(const Command &command, const Args &args);
-    void run(std::span<Pipeline::Task> tasks, Pipeline::Join join = {})
-    {
-        m_pipeline.add(tasks, std::move(join), m_trace);
-    }
+    void run(Task task) { m_pipeline.add(std::move(task), m_trace); }
     void publish(const QByteArray &channel, const QByteArray &message)
     {
         m_pipeline.publish(channel, message, m_trace);

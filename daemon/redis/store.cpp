@@ -185,12 +185,15 @@ void Store::readFromMembers(core::ReadRequest request, Then<Found> then)
     const auto memory = newReservation();
     const QByteArray key = request.key;
     request.memory = memory;
-    submit(std::move(request),
-           [this, key, memory, then = std::move(then)](core::ReadOutcome &outcome) {
-               if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
-                   return then({}, refusal(outcome.isStale ? kStale : outcome.detail));
-               found(key, std::move(outcome.record), m_line->context.wallMs(), then);
-           });
+    submit(std::move(request), [this, key, memory,
+                                then = std::move(then)](core::ReadOutcome &outcome) {
+        if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
+            return then({},
+                        refusal(outcome.isStale && !outcome.detail.endsWith(core::kLongTransaction)
+                                    ? kStale
+                                    : outcome.detail));
+        found(key, std::move(outcome.record), m_line->context.wallMs(), then);
+    });
 }
 
 void Store::found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
@@ -224,7 +227,14 @@ void Store::update(const Program &program, Then<Replies> then)
     });
 }
 
-void Store::transact(TransactionProgram program, std::vector<QByteArray> keys, bool isWrite,
+bool Store::isWorthRepeating(const QByteArray &error, int &waits)
+{
+    namespace limits = base::limits;
+    return error.endsWith(core::kLongTransaction) &&
+           ++waits <= limits::kRequestTimeoutMsMax / limits::kRequestTimeoutMsDefault;
+}
+
+void Store::transact(TransactionProgram program, core::TransactionRequest request,
                      Then<Transacted> then)
 {
     if (const auto *const older = olderMemberIn(*m_view))
@@ -232,72 +242,95 @@ void Store::transact(TransactionProgram program, std::vector<QByteArray> keys, b
             then({{}, true}, error);
         });
     program.memory = m_line->context.memory;
+    program.notesReads = notesReads();
+    program.seed = QRandomGenerator::global()->generate();
     program.faultOf = [granted = rights(), history = m_view->history](const QByteArray &key,
                                                                       bool isChanged) {
         return keyFaultOf(key, isChanged, granted, history);
     };
-    std::erase_if(keys,
-                  [&](const QByteArray &key) { return !program.faultOf(key, false).isEmpty(); });
-    if (keys.empty())
-        keys = {kNoKey};
-    core::TransactionRequest request{.keys = std::move(keys),
-                                     .author = author,
-                                     .effort = program.program.effort,
-                                     .client = m_client,
-                                     .bytes = program.program.commands.size()};
+    for (auto *const keys : {&request.keys, &request.likelyKeys}) {
+        std::erase_if(*keys, [&](const QByteArray &key) {
+            return key == kNoKey || !program.faultOf(key, false).isEmpty();
+        });
+    }
+    for (const TransactionProgram::Step &step : program.steps) {
+        request.effort = std::max(request.effort, step.program.effort);
+        request.bytes += step.program.commands.size();
+    }
+    request.author = author;
+    request.client = m_client;
+    request.memory = newReservation();
     request.function = [all = std::make_shared<const TransactionProgram>(std::move(program))](
                            const auto &input) { return (*all)(input); };
-    const auto take = [this, then](const core::TransactionOutcome &outcome) {
-        if (outcome.isBeyondLimit)
-            return then({{}, true}, "ERR " + outcome.written.detail);
-        if (outcome.written.status != core::WriteOutcome::Status::Done)
-            return then({}, errorOf(outcome.written));
-        const auto &[got, input] = std::any_cast<const TransactionProgram::Run &>(outcome.reply);
-        for (const auto &[key, record] : input.records)
-            onRead(key, input.live(key));
-        then({got}, {});
+    const auto give = [this, then](TransactionProgram::Run run) {
+        for (const auto &[key, record] : run.read)
+            onRead(key, record ? &*record : nullptr);
+        then({std::move(run)}, {});
     };
-    if (isWrite)
+    const auto take = [this, then, give](core::TransactionOutcome &outcome) {
+        using Status = core::WriteOutcome::Status;
+        const core::WriteOutcome &written = outcome.written;
+        if (outcome.isBeyondLimit)
+            return then({{}, true}, "ERR " + written.detail);
+        if (written.status == Status::Done)
+            return give(std::any_cast<TransactionProgram::Run>(std::move(outcome.reply)));
+        // After a time-out, each step would wait as long again.
+        then({{},
+              written.status == Status::NoSpace || written.status == Status::NotReady ||
+                  written.detail == base::Reservation::kRefusal},
+             errorOf(written));
+    };
+    if (!request.reads)
         return submit(std::move(request), take);
     // The values are copied in the task, as in read().
-    later([this, request = std::move(request), take, then]() mutable {
+    later([this, request = std::move(request), take, give]() mutable {
         refresh();
-        if (const auto got = transactAlone(request))
-            return then({*got}, {});
-        request.reads = core::ReadConcern{};
-        request.memory = newReservation();
+        if (auto run = transactAlone(request))
+            return give(*std::move(run));
         submit(std::move(request), take);
     });
 }
 
 /// Runs a transaction that only reads on this thread, if it is short and this node has the leases.
-std::optional<Replies> Store::transactAlone(const core::TransactionRequest &request) const
+std::optional<TransactionProgram::Run>
+Store::transactAlone(const core::TransactionRequest &request) const
 {
-    core::TransactionInput input{.wallMs = m_wallMs, .effort = core::Effort::Short};
+    constexpr qsizetype kKeyBytes = 64;
+    const table::Table &table = m_line->context.table;
+    const quint64 steps = table.applySteps();
+    std::map<QByteArray, std::optional<core::Record>> records;
     qsizetype bytes = request.bytes;
-    const auto keep = [&](const QByteArray &key, const core::Record *live) {
-        bytes += live ? live->value.size() : 0;
-        if (bytes <= core::kShortBytesMax)
-            input.records[key] =
-                live ? std::optional(core::viewOf(*live).toRecord()) : std::nullopt;
-        return bytes <= core::kShortBytesMax;
+    bool isInVain = bytes > core::kShortBytesMax || request.effort > core::Effort::Short;
+    const auto find = [&](const QByteArray &key, auto) -> const core::Record * {
+        const auto [at, isNew] = records.try_emplace(key);
+        auto &record = at->second;
+        if (isNew) {
+            bytes += kKeyBytes + table.valueBytesOf(key);
+            isInVain |= bytes > 2 * core::kShortBytesMax || !m_view->readsAlone(key, m_monoMs);
+            record = isInVain ? std::nullopt : table.find(key);
+            isInVain |= record && core::isLocked(*record);
+            if (record && record->isExpired(m_wallMs))
+                record->kind = core::RecordKind::Tombstone;
+        }
+        return record ? &*record : nullptr;
     };
-    const auto &keys = request.keys;
-    if (keys.size() > base::limits::kTransactionKeysMax ||
-        !readAloneTogether(
-            keys.size(), [&keys](std::size_t i) -> auto & { return keys[i]; }, keep))
+    if (isInVain)
         return std::nullopt;
-    // WATCH needs the tombstones too.
-    for (auto &[key, record] : input.records) {
-        if (auto dead = record ? std::nullopt : m_line->context.table.find(key);
-            dead && !dead->isLive(m_wallMs))
-            record = core::Record{key, core::RecordKind::Tombstone, tagOf(*dead)};
-        else if (dead)
-            return std::nullopt;
+    core::TransactionResult result =
+        request.function({std::cref(find), [&] { return isInVain; }, m_wallMs, core::Effort::Short,
+                          m_view->purgeLimit});
+    // Rule 10 of transactions, as in readAloneTogether().
+    const bool isUnchanged = steps % 2 == 0 && table.applySteps() == steps;
+    for (const auto &[key, record] : records) {
+        isInVain |= !isUnchanged &&
+                    table.stateOf(key, 0).version != (record ? record->version : core::Version{});
     }
-    const core::TransactionResult result = request.function(input);
-    const auto *const run = std::any_cast<TransactionProgram::Run>(&result.reply);
-    return run != nullptr && result.changes.empty() ? std::optional(run->got) : std::nullopt;
+    const qint64 nowMs = m_line->context.coordinator.monoMs();
+    for (const auto &[key, record] : records)
+        isInVain |= nowMs != m_monoMs && !m_view->readsAlone(key, nowMs);
+    if (isInVain || result.needsMoreEffort || !result.changes.empty())
+        return std::nullopt;
+    return std::any_cast<TransactionProgram::Run>(std::move(result.reply));
 }
 
 void Store::list(core::ListQuery query, Then<core::Listing> then, bool waitsForLocks)
@@ -348,6 +381,8 @@ void Store::write(std::vector<core::WriteRequest> writes,
     }
     submit(core::WriteGroup{std::move(writes)},
            [this, then = std::move(then)](const auto &outcomes) {
+               if (outcomes.front().status == core::WriteOutcome::Status::Rejected)
+                   return then({});
                std::vector<QByteArray> errors;
                errors.reserve(outcomes.size());
                for (const core::WriteOutcome &outcome : outcomes)

@@ -33,9 +33,9 @@ public:
     };
 
     /// The result of a transaction.
-    struct Transacted : Replies
+    struct Transacted : TransactionProgram::Run
     {
-        bool isBeyondLimit = false; ///< Also while a member is not upgraded. There is an error too.
+        bool mayPassAlone = false; ///< It was refused, but some of its steps may not be.
     };
 
     /// The client's token. It signs the writes, and pays for the memory.
@@ -45,6 +45,8 @@ public:
     /// Gets the result of each read, before its caller does.
     std::function<void(const QByteArray &key, const core::Record *live)> onRead = [](auto &, auto) {
     };
+    /// Whether onRead has any use now.
+    std::function<bool()> notesReads = [] { return false; };
 
     /// \a context outlives the store, and the coordinator's last callback.
     Store(Context &context, Post post);
@@ -77,15 +79,20 @@ public:
     void readQuorum(const QByteArray &key, Then<Found> then);
     /// Runs \a program at the home of its key.
     void update(const Program &program, Then<Replies> then);
-    /// Runs \a program as a transaction, which begins with the \a keys that the client may read.
-    /// It sets TransactionProgram::faultOf and TransactionProgram::memory.
-    void transact(TransactionProgram program, std::vector<QByteArray> keys, bool isWrite,
+    /// Runs the steps of \a program as a transaction. \a request has its keys, and says whether it
+    /// reads without locks. This function fills in the rest of both.
+    void transact(TransactionProgram program, core::TransactionRequest request,
                   Then<Transacted> then);
+    /// Whether a command with this \a error should be sent again: it has waited for a large or slow
+    /// transaction, as it would in Redis, and not for a minute yet. Counts that in \a waits.
+    static bool isWorthRepeating(const QByteArray &error, int &waits);
+    [[nodiscard]] WideScripts &wideScripts() const { return m_line->context.wideScripts; }
     /// With \a waitsForLocks, it lists after the transactions below the prefix that are under way.
     void list(core::ListQuery query, Then<core::Listing> then, bool waitsForLocks = false);
     /// Lists keys with their values. Such a page ends at limits::kValuePageBytesMax.
     void listValues(core::ListQuery query, Then<core::ListedPage> then);
-    /// Stores plain writes together. There must be at least one. Gives the error of each.
+    /// Stores plain writes together. There must be at least one. Gives the error of each, or
+    /// none at all if they cannot keep their order, see core::WriteRequest::isInOrder.
     void write(std::vector<core::WriteRequest> writes,
                std::function<void(const std::vector<QByteArray> &errors)> then);
     /// Gives the number of receivers of each message.
@@ -122,7 +129,7 @@ private:
     template <typename Request>
     void submit(Request request, auto then);
     void readFromMembers(core::ReadRequest request, Then<Found> then);
-    [[nodiscard]] std::optional<Replies>
+    [[nodiscard]] std::optional<TransactionProgram::Run>
     transactAlone(const core::TransactionRequest &request) const;
     void found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
                const Then<Found> &then) const;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/transaction.h"
 
+#include "daemon/core/data/draft.h"
+#include "daemon/redis/commands.h"
 #include "daemon/redis/key_space.h"
 
 #include <algorithm>
@@ -9,29 +11,63 @@ namespace dynakv::redis {
 
 core::TransactionResult TransactionProgram::operator()(const core::TransactionInput &input) const
 {
-    const bool isWatchedSame = std::ranges::all_of(watched, [&input](const auto &each) {
-        const auto &record = input.records.at(each.first);
-        return KeyContext::isIn(each.second, input.live(each.first),
-                                std::max(record ? tagOf(*record).clock : 0, input.purgeLimit));
-    });
-    KeyContext keyContext(input, prefix, faultOf, program.valueBytesMax);
-    keyContext.reserveIn(memory);
-    for (const auto &[key, state] : watched)
-        keyContext.selectStored(key); // The next run needs them too.
-    QByteArray replies = runProgram(program, keyContext, isWatchedSame);
-    if (keyContext.hasMissedKey())
-        return {.neededKeys = keyContext.neededKeys()};
-    // A key that no command selects stands for the program as a whole.
-    const bool isTooLarge = replies.size() > base::limits::kValueBytesMax;
-    const core::Change whole = changeOf(program, keyContext, std::move(replies));
-    if (whole.kind == core::Change::Kind::TooLong)
-        return {.needsMoreEffort = true};
-    if (whole.kind == core::Change::Kind::Rejected)
-        return {.reply = Run{Replies::ofRejection(whole.reply)}};
+    using Need = core::TransactionInput::Need;
     core::TransactionResult result;
-    if (keyContext.fault.isEmpty() && !isTooLarge)
-        result.changes = keyContext.changes();
-    result.reply = Run{{whole.reply}, result.changes.empty() ? input : core::TransactionInput()};
+    Run run;
+    const core::TransactionInput::Find stored = [&](const QByteArray &key, Need need) {
+        const core::Record *const record = input.find(key, need);
+        if (notesReads && record != nullptr && record->kind == core::RecordKind::Value)
+            run.read[key].emplace(*record).value = {};
+        else if (notesReads)
+            run.read[key].reset();
+        return record;
+    };
+    core::Draft draft;
+    const auto find = [&](const QByteArray &key, Need need) {
+        return draft.find(key, need, stored);
+    };
+    const core::TransactionInput seen{std::cref(find), input.isInVain, input.wallMs, input.effort,
+                                      input.purgeLimit};
+    const auto isSame = [&seen](const auto &each) {
+        const core::Record *const record = seen.find(each.first, Need::Head);
+        return KeyContext::isIn(each.second, seen.live(each.first, Need::Head),
+                                std::max(record ? tagOf(*record).clock : 0, seen.purgeLimit));
+    };
+    qsizetype replyBytes = 0;
+    run.steps.reserve(steps.size());
+    for (const auto &[program, prefix, watched] : steps) {
+        KeyContext keyContext(seen, prefix, faultOf, program.valueBytesMax);
+        keyContext.reserveIn(memory);
+        keyContext.seed = seed + static_cast<quint32>(run.steps.size());
+        QByteArray replies = runProgram(program, keyContext, std::ranges::all_of(watched, isSame));
+        const bool isTooLarge = replies.size() > base::limits::kValueBytesMax;
+        if (isTooLarge)
+            replies = onlyError(kReplyTooLarge);
+        replyBytes += replies.size();
+        const bool needsMoreEffort = keyContext.needsMoreEffort ||
+                                     (keyContext.needsSlowRun && input.effort < core::Effort::Slow);
+        if (!run.steps.empty() && (needsMoreEffort || replyBytes > replyBytesMax))
+            break;
+        if (needsMoreEffort)
+            return {.needsMoreEffort = true};
+        if (run.steps.empty() && replies.size() > program.replyBytesMax)
+            return {.reply = Run{.neededBytes = replies.size()}};
+        if (keyContext.fault.isEmpty() && !isTooLarge && steps.size() == 1) {
+            result.changes = keyContext.changes();
+        } else if (keyContext.fault.isEmpty() && !isTooLarge) {
+            for (const auto &[key, change] : keyContext.changes())
+                draft.add(key, change, run.steps.size());
+        }
+        run.steps.push_back({std::move(replies), std::move(keyContext.callRefusals),
+                             keyContext.hasUsedMoreThan(program.key)});
+        // Each script has a budget of its own, so a long one must not be followed by more.
+        if (input.isInVain() ||
+            (input.effort > core::Effort::Short && program.effort > core::Effort::Light))
+            break;
+    }
+    for (const auto &[key, entry] : draft.entries())
+        result.changes.emplace_hint(result.changes.end(), key, entry.change);
+    result.reply = std::move(run);
     return result;
 }
 

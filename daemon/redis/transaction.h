@@ -8,19 +8,39 @@
 
 namespace dynakv::redis {
 
-/// A program over several keys, as the function of a transaction. It runs at the client's node.
+/// Programs over several keys, as the function of a transaction. It runs at the client's node.
+///
+/// Each *step* is a command or a MULTI, with a reply of its own. One that fails changes nothing.
+/// The function ends before a later step that needs more effort or more space for its reply.
 struct TransactionProgram
 {
+    struct Step
+    {
+        Program program = {};   ///< Its watched state does not count.
+        QByteArray prefix = {}; ///< That of the client's database.
+        /// The state that each of these keys must have.
+        std::map<QByteArray, QByteArray> watched = {};
+    };
+    /// What a step has done.
+    struct Done
+    {
+        QByteArray replies = {}; ///< See splitReplies().
+        CallRefusals refusals = {};
+        bool hasOtherKeys = false; ///< It has used other keys than that of its program.
+    };
     /// The reply of the transaction.
     struct Run
     {
-        Replies got = {};
-        core::TransactionInput input = {}; ///< Only of a program that changes nothing.
+        std::vector<Done> steps = {}; ///< The first steps. The others have not run.
+        qsizetype neededBytes = 0;    ///< If there are none: see Program::replyBytesMax.
+        /// With `notesReads`: the value that each key had, without its bytes.
+        std::map<QByteArray, std::optional<core::Record>> read = {};
     };
 
-    Program program = {};                          ///< Its own key and watched state do not count.
-    QByteArray prefix = {};                        ///< That of the client's database.
-    std::map<QByteArray, QByteArray> watched = {}; ///< The state that each of these keys must have.
+    std::vector<Step> steps = {};
+    qsizetype replyBytesMax = 0; ///< For all replies, if there are several.
+    bool notesReads = false;
+    quint32 seed = 0; ///< Each run draws the same random numbers.
     KeyFault faultOf = {};
     std::shared_ptr<base::MemoryBudget> memory = {}; ///< See KeyContext::reserveIn().
 

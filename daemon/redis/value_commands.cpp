@@ -189,9 +189,8 @@ void handlers::getex(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void handlers::mget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const qsizetype bytesMax =
-        reply.bytes() + (keyContext.isLongRun ? base::limits::kValueBytesMax
-                                              : 2 * base::limits::kTransactionBytesMax);
+    const qsizetype bytesMax = reply.bytes() + (keyContext.isLongRun ? base::limits::kValueBytesMax
+                                                                     : 2 * core::kGroupBytesMax);
     reply.array(std::ssize(args) - 1);
     for (const QByteArray &name : std::span(args).subspan(1)) {
         keyContext.select(name);

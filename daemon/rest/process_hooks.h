@@ -30,7 +30,6 @@ struct RedisStats
     qint64 clients = 0;
     qint64 refusals = 0;
     qint64 unknownOutcomes = 0;
-    qint64 keyByKey = 0;                                      ///< See redis::Context.
     std::vector<std::pair<QByteArray, qint64>> commands = {}; ///< Names, and numbers of calls.
     base::api::RedisRefusals refusalsByKind = {}; ///< The errors that Redis would not give.
 };

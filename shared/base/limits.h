@@ -20,9 +20,11 @@ inline constexpr qsizetype kValuePageBytesMax = qsizetype{512} << 10;
 inline constexpr int kBatchLinesMax = 10'000;
 /// Limit for the lines of a batch request together, and for the values in its answer together.
 inline constexpr qsizetype kBatchBytesMax = qsizetype{16} << 20;
-/// Limits of a transaction: its keys, and the size of their old values and of its changes, each.
-inline constexpr std::size_t kTransactionKeysMax = 256;
-inline constexpr qsizetype kTransactionBytesMax = qsizetype{1} << 20;
+/// Limit for the changes of a transaction: their keys, values and types, and 21 bytes for each.
+inline constexpr qsizetype kCommitBytesMax = qsizetype{15} << 20;
+/// Limits of a transaction below feature level 3: its keys, and the size of their new values.
+inline constexpr std::size_t kUnjoinedKeysMax = 256;
+inline constexpr qsizetype kUnjoinedBytesMax = qsizetype{1} << 20;
 inline constexpr qint64 kTtlMsMin = 1000;
 inline constexpr qint64 kTtlMsMax = qint64{10} * 365 * 86'400 * 1000;
 /// The key of a history entry is 74 bytes longer than the key that it belongs to.

@@ -5,7 +5,6 @@ The random commands avoid these differences:
 - Scripts have no cmsgpack, struct or string.dump. They may change library tables, for their own run.
 - `pairs` has another order if a key has 32 bytes or more.
 - An EVAL between MULTI and DISCARD loads its script.
-- A long pipeline does not keep the order of a key that a script uses without declaring it.
 - The contents of INFO, CONFIG and COMMAND differ.
 
 STATED has the differences with a fixed reply, and `agree` has those that the comparison allows.
@@ -16,24 +15,13 @@ from commands import FIXED_TIMES_MS, inner_command
 MIB = 1 << 20
 TOO_LARGE = "-ERR string exceeds maximum allowed size"
 BEYOND_LIMIT = "-ERR a transaction has at most"
-TOO_MANY_KEYS = range(257)
-OVER_HALF = "x" * (MIB // 2 + 1)
 
 # Only DynaKV gets these commands, and they leave no keys behind. The last word of each is the start of its reply.
 STATED = {
-    "a transaction has at most 256 keys": [
-        ("MULTI", "+OK"), *[("SET", key, 1, "+QUEUED") for key in TOO_MANY_KEYS], ("EXEC", BEYOND_LIMIT),
-        ("WATCH", *TOO_MANY_KEYS, BEYOND_LIMIT), ("UNWATCH", "+OK"),
-        ("MSETNX", *(word for key in TOO_MANY_KEYS for word in (key, 1)), BEYOND_LIMIT),
-        ("SUNION", *TOO_MANY_KEYS, BEYOND_LIMIT),
-        ("EVAL", "for _, key in ipairs(ARGV) do redis.call('SET', key, 1) end", 0, *TOO_MANY_KEYS, BEYOND_LIMIT),
-        ("EXISTS", *TOO_MANY_KEYS, ":0")],
-    "a transaction has at most 1 MiB of new values": [
-        ("MSETNX", "a", OVER_HALF, "b", OVER_HALF, BEYOND_LIMIT), ("EXISTS", "a", "b", ":0")],
-    "a transaction has at most 1 MiB of old values": [
-        ("SET", "a", OVER_HALF, "+OK"), ("SET", "b", OVER_HALF, "+OK"),
-        ("MULTI", "+OK"), ("DEL", "a", "+QUEUED"), ("DEL", "b", "+QUEUED"), ("EXEC", BEYOND_LIMIT),
-        ("DEL", "a", "b", ":2")],
+    "a transaction has at most 15 MiB of changes": [
+        ("MSET", *(word for key in range(15) for word in (key, "x" * MIB)), BEYOND_LIMIT),
+        ("EVAL", "for key = 1, 99 do redis.call('SETRANGE', key, 999999, 'x') end", 0, BEYOND_LIMIT),
+        ("EXISTS", *range(100), ":0")],
     "WATCH does not notice an expiry that is the same again": [
         ("SET", "a", 1, "+OK"), ("WATCH", "a", "+OK"), ("EXPIRE", "a", 1000, ":1"), ("PERSIST", "a", ":1"),
         ("MULTI", "+OK"), ("DEL", "a", "+QUEUED"), ("EXEC", "*[:1]")],
@@ -46,8 +34,6 @@ STATED = {
         (*command.split(), "-ERR unknown command") for command in ("BLPOP a 1", "XADD a * b c", "ZRANGESTORE")],
     "a transaction has only commands on keys, scripts, PING, ECHO, TIME and UNWATCH": [
         ("MULTI", "+OK"), ("FLUSHDB", "-ERR"), ("EXEC", "-EXECABORT")],
-    "a transaction has at most 1000 commands": [
-        ("MULTI", "+OK"), *[("PING", "+QUEUED")] * 1000, ("PING", "-ERR"), ("EXEC", "-EXECABORT")],
     "a value has at most 1 MiB": [("SETRANGE", "a", MIB, "x", TOO_LARGE), ("SET", "a", "x" * (MIB + 1), TOO_LARGE)],
     "so has a collection": [
         ("HSET", "large", "a", "x" * (MIB // 2), ":1"), ("HSET", "large", "b", 1, "c", "x" * (MIB // 2), "-ERR"),

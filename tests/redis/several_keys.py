@@ -6,8 +6,7 @@ from random import choice, choices, randint, random, randrange, sample
 import commands
 from commands import ADDS, NOT_INTEGERS, member, on_key, score, value
 
-BULK_COMMANDS = 16  # A shorter pipeline also keeps the order of keys that its commands do not name.
-KEYS_MAX = 256
+MANY_KEYS = 1500
 # The keys that mostly hold each kind. There are few, so a command often names one twice.
 FAMILIES = {"string": commands.KEYS[:3], **{kind: [kind, f"{kind}:2", f"{kind}:3"] for kind in ADDS}}
 KIND_OF = {key: kind for kind, keys in FAMILIES.items() for key in keys}
@@ -195,13 +194,13 @@ def group():
 
 
 def mixed_pipeline():
-    """Mixes commands with one key and with several keys. A long pipeline must keep the order of each key."""
+    """Mixes commands with one key and with several keys. A long pipeline must keep their order."""
     groups = choice([1, 2, 5, randint(1, 60)])
     return [command for _ in range(groups) for command in choice([group, group, commands.group])()]
 
 
 def with_undeclared_keys():
-    """Returns a pipeline that is too short to run out of order."""
+    """Returns a pipeline with scripts that use keys which they do not name."""
     kind = some_kind()
     if random() < 0.2:
         links = [f"link:{number}" for number in range(6)]
@@ -211,24 +210,21 @@ def with_undeclared_keys():
         steps = [step(kind, undeclaring_script), undeclaring_script(kind), on_one_key(key_for(kind))]
     if random() < 0.3:
         steps = commands.as_transaction(steps)
-    pipeline = [*steps, *contents(key_for(kind)), *contents(key_for(kind))]
-    assert len(pipeline) < BULK_COMMANDS
-    return pipeline
+    return [*steps, *contents(key_for(kind)), *contents(key_for(kind))]
 
 
 def pipelines():
-    return [mixed_pipeline(), with_undeclared_keys(), with_undeclared_keys()]
+    return [mixed_pipeline(), with_undeclared_keys(), [*mixed_pipeline(), *with_undeclared_keys(), *mixed_pipeline()]]
 
 
 def large_pipelines():
-    """Yields pipelines with as many keys as a transaction can have, with more keys, and with large values."""
-    keys = [f"many:{number}" for number in range(KEYS_MAX + 50)]
-    most = keys[:KEYS_MAX]
+    """Yields pipelines with many keys, and with large values."""
+    keys = [f"many:{number}" for number in range(MANY_KEYS + 50)]
+    most = keys[:MANY_KEYS]
     yield [["MSETNX", *arguments("MSETNX", most)], ["MGET", *most], ["WATCH", *most],
            ["MULTI"], *(["APPEND", key, "x"] for key in most), ["EXEC"], ["MGET", *most]]
-    yield [["EVAL", f"for n = 0, {KEYS_MAX - 1} do redis.call('append', 'many:' .. n, n) end", 0], ["MGET", *most]]
-    yield [["EVAL", "for _, key in ipairs(KEYS) do redis.call('del', key) end", KEYS_MAX, *most], ["EXISTS", *most]]
-    # From here on, DynaKV goes key by key. One client cannot tell.
+    yield [["EVAL", f"for n = 0, {MANY_KEYS - 1} do redis.call('append', 'many:' .. n, n) end", 0], ["MGET", *most]]
+    yield [["EVAL", "for _, key in ipairs(KEYS) do redis.call('del', key) end", MANY_KEYS, *most], ["EXISTS", *most]]
     for removal in "DEL", "UNLINK":
         yield [["MSET", *arguments("MSET", keys + keys[:9])],
                *([name, *keys, *keys[:9]] for name in ("MGET", "EXISTS", "TOUCH", removal, "EXISTS"))]

@@ -4,6 +4,7 @@ dynakv_library(dynakv_sim
         support/random_clients.h support/random_clients.cpp support/random_faults.h support/random_faults.cpp
         support/retiring_cluster.h support/split_cluster.h support/write_sessions.h support/write_sessions.cpp
         support/faulty_run.h support/serial_order.h support/serial_order.cpp
+        support/transaction_bench.h
         support/transaction_clients.h support/transaction_clients.cpp
         support/node_store.h support/real_store.h support/real_store.cpp support/real_wire.h support/real_wire.cpp
     LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_updates dynakv_sim_disk)
@@ -25,6 +26,7 @@ dynakv_tests(sim_tests
         requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history
         requests/tst_homes requests/tst_later_writes requests/tst_leases requests/tst_linearizable
         requests/tst_plain_reads requests/tst_quorum_reads requests/tst_renewed_keys requests/tst_stand_ins
+        requests/tst_joined_attempts
         requests/tst_serializable requests/tst_transactions requests/tst_updates
     LINK dynakv_sim
     LABELS sim

@@ -13,31 +13,24 @@ inline core::TransactionOutcome transactOn(table::Table &table,
                                            qint64 wallMs, quint64 purgeLimit = 0)
 {
     using Kind = core::Change::Kind;
-    const auto beyond = [](const char *what) {
-        return core::TransactionOutcome{{.status = core::WriteOutcome::Status::Rejected,
-                                         .detail = "a transaction has at most " + QByteArray(what)},
-                                        {},
-                                        true};
+    std::map<QByteArray, std::optional<core::Record>> records;
+    const auto find = [&](const QByteArray &key,
+                          core::TransactionInput::Need need) -> const core::Record * {
+        const auto [at, isNew] = records.try_emplace(key);
+        auto &record = at->second;
+        if (isNew || need == core::TransactionInput::Need::Value)
+            record = table.find(key);
+        if (record && isNew && need == core::TransactionInput::Need::Head)
+            record->value = {};
+        if (record && record->isExpired(wallMs))
+            record->kind = core::RecordKind::Tombstone;
+        return record ? &*record : nullptr;
     };
     core::TransactionInput input{
-        .wallMs = wallMs, .effort = request.effort, .purgeLimit = purgeLimit};
-    core::TransactionResult result{.neededKeys = request.keys};
-    while (!result.neededKeys.empty() || result.needsMoreEffort) {
-        if (result.needsMoreEffort)
-            input.effort = core::Effort::Long;
-        else
-            input.records.clear();
-        for (const QByteArray &key : result.neededKeys)
-            input.records[key] = table.find(key);
-        qsizetype bytes = 0;
-        for (const auto &[key, record] : input.records)
-            bytes += record ? record->value.size() : 0;
-        if (input.records.size() > base::limits::kTransactionKeysMax)
-            return beyond("256 keys");
-        if (bytes > base::limits::kTransactionBytesMax)
-            return beyond("1 MiB of old values");
-        result = request.function(input);
-    }
+        .find = find, .wallMs = wallMs, .effort = request.effort, .purgeLimit = purgeLimit};
+    core::TransactionResult result = request.function(input);
+    for (; result.needsMoreEffort; result = request.function(input))
+        input.effort = core::Effort(std::to_underlying(input.effort) + 1);
     const core::Version tag = core::transactionTag(clock, 1);
     for (const auto &[key, change] : result.changes) {
         core::Record record{key,

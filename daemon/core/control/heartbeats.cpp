@@ -59,6 +59,8 @@ void Heartbeats::sendDue(const Turn &turn)
     if (const bool hasPurgeNews = m_parts.purger.takeNewsForPeers();
         m_parts.clusterMemory.hasNews() || hasPurgeNews)
         m_node.links.beatToAll(turn.now.monoMs);
+    if (m_parts.requests.transactions().takeReport())
+        m_node.links.beatToAll(turn.now.monoMs);
     if (m_node.links.nextBeat(turn.now.monoMs) == nullptr)
         return;
     const auto linkCount = static_cast<qint64>(m_node.links.byPeer().size());
@@ -132,6 +134,7 @@ Heartbeat Heartbeats::commonBeat(const Turn &turn)
     beat.health.unreached = m_node.unreached;
     beat.health.slow = m_node.slow;
     beat.routing.unreachable = m_parts.requests.homes().unreachable();
+    beat.routing.longAttempts = m_parts.requests.transactions().longAttempts();
     beat.routing.homes = m_parts.requests.homes().claims();
     beat.api.requestsPerSecond = m_parts.health.apiState().requestsPerSecond;
     beat.api.meanLatencyUs = m_parts.health.apiState().meanLatencyUs;

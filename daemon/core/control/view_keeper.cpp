@@ -81,6 +81,7 @@ ClusterView ViewKeeper::view(Time now) const
     view.counts.refusedRecords = m_parts.requests.acceptor().refusedCount();
     view.counts.evictedKeys = m_parts.evictor.evictedCount();
     view.counts.commits = m_parts.requests.transactions().commitCount();
+    view.counts.attempts = m_parts.requests.transactions().attemptCount();
     view.counts.conflicts = m_parts.requests.transactions().conflictCount();
     view.counts.settledLocks = m_parts.requests.settler().settledCount();
     return view;

@@ -71,6 +71,7 @@ struct ClusterCounts : DriverCounts
     qint64 refusedRecords = 0; ///< Records that a peer sent although they were purged here.
     qint64 evictedKeys = 0;    ///< Keys of caches that this node has deleted.
     qint64 commits = 0;        ///< Of the transactions that this node has coordinated.
+    qint64 attempts = 0;       ///< The attempts that those have shared.
     qint64 conflicts = 0;      ///< See Transactions::conflictCount().
     qint64 settledLocks = 0;   ///< See LockSettler::settledCount().
     bool operator==(const ClusterCounts &) const = default;

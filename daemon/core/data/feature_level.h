@@ -26,6 +26,9 @@ inline constexpr FeatureLevel kLockLevel = 2;
 inline constexpr FeatureLevel kEarlyPurgeLevel = 3;
 /// A cache can keep its keys that have no expiry. An older node would evict them.
 inline constexpr FeatureLevel kExpiringCacheLevel = 3;
+/// Transactions share an attempt, and a commit has up to 15 MiB. An older node could not read such
+/// a commit, and would release its keys.
+inline constexpr FeatureLevel kJoinLevel = 3;
 /// The highest level that this program knows.
 inline constexpr FeatureLevel kKnownLevel = 3;
 

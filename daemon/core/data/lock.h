@@ -20,6 +20,12 @@ struct Attempt
     auto operator<=>(const Attempt &) const = default;
 };
 
+/// Returns a number that tells \a attempt from the others of its coordinator.
+inline quint64 shortIdOf(const Attempt &attempt)
+{
+    return attempt.slot << 48 ^ attempt.epoch << 32 ^ attempt.counter;
+}
+
 /// A key, and the attempt that has locked it.
 struct HeldLock
 {

@@ -98,6 +98,8 @@ struct Consent
     bool operator==(const Consent &) const = default;
 };
 
+inline constexpr std::size_t kLongAttemptsMax = 256;
+
 /// Shows that the sender is alive, and what its peers need to know of it all the time.
 struct Heartbeat
 {
@@ -178,8 +180,9 @@ struct Heartbeat
         /// The id of the last ForwardedGroup that it has taken on this link. With kIsStopping, it
         /// takes no later one.
         quint64 lastForwarded = 0;
-        std::vector<NodeId> unreachable = {}; ///< The peers that it does not hear, see Homes.
-        PartitionSet homes = {};              ///< The partitions whose updates it judges.
+        std::vector<NodeId> unreachable = {};   ///< The peers that it does not hear, see Homes.
+        PartitionSet homes = {};                ///< The partitions whose updates it judges.
+        std::vector<quint64> longAttempts = {}; ///< See Transactions::longAttempts().
         bool operator==(const RoutingPart &) const = default;
     } routing = {};
 

@@ -62,7 +62,9 @@ enum class Effort : quint8 {
     Light, ///< Microseconds, on the node thread.
     Short, ///< About a millisecond, on a second thread.
     Long,  ///< Any longer work, on a third thread.
+    Slow,  ///< Only for transactions: seconds, on a fourth thread.
 };
+/// The number of efforts that an update can have.
 inline constexpr std::size_t kEfforts = 3;
 
 /// @name The purposes of a WriteRequest
@@ -141,6 +143,9 @@ struct WriteRequest
     /// gives the request a number of its own.
     quint64 client = 0;
     bool isEviction = false; ///< See evictionWriter(). It is not sent to other members.
+    /// For the first write of a WriteGroup: all must become visible in their order. If they cannot
+    /// share one commit and one push, all are Rejected. It is not sent to other members.
+    bool isInOrder = false;
 
     /// Returns when the value expires if it is written at \a wallMs. 0: never.
     [[nodiscard]] qint64 expiryAt(qint64 wallMs) const
@@ -275,6 +280,9 @@ struct ReadRequest
     /// The version that this node has told its watches. An older record is the answer only if no
     /// member with that version answers.
     std::optional<Version> announced = {};
+    /// For a quorum read: the version of a settled record, or zero for none. If it is still the
+    /// newest, no record is returned. Such reads share their messages.
+    std::optional<Version> expected = {};
     bool operator==(const ReadRequest &) const = default;
 };
 
@@ -295,7 +303,8 @@ struct ReadOutcome
     /// Whether no later strong request can find an older record. A value that is settled counts as
     /// live, even if its expiry time passes before the client has it.
     bool isSettled = false;
-    bool isStale = false; ///< Neither a majority nor a member with a lease has answered.
+    bool isStale = false;      ///< Neither a majority nor a member with a lease has answered.
+    bool isAsExpected = false; ///< See ReadRequest::expected.
     bool operator==(const ReadOutcome &) const = default;
 };
 

@@ -20,7 +20,9 @@ inline Effort effortOf(const WriteRequest &write, qsizetype valueBytes)
     const Effort bySize = bytes <= kLightBytesMax   ? Effort::Light
                           : bytes <= kShortBytesMax ? Effort::Short
                                                     : Effort::Long;
-    return std::max(write.effort, bySize);
+    // The step of a transaction only copies its value, so it must not wait behind scripts.
+    return std::max(write.effort,
+                    write.is<TransactionStep>() ? std::min(bySize, Effort::Short) : bySize);
 }
 
 /// What an update function does with its key.

@@ -120,6 +120,7 @@ public:
     [[nodiscard]] const UpdateJudge &judge() const { return m_judge; }
     [[nodiscard]] const ListCoordinator &lists() const { return m_lists; }
     [[nodiscard]] const Transactions &transactions() const { return m_transactions; }
+    [[nodiscard]] Transactions &transactions() { return m_transactions; }
     [[nodiscard]] const LockSettler &settler() const { return m_settler; }
     [[nodiscard]] WriteWaits &waits() { return m_lists.waits(); }
     [[nodiscard]] Homes &homes() { return m_homes; }
@@ -144,7 +145,7 @@ private:
     ReadCoordinator m_reads{m_node, m_voters, m_reader, m_router};
     ListCoordinator m_lists{m_node, m_voters, m_leases};
     StepSender m_steps{m_router, m_reads};
-    Transactions m_transactions{m_node, m_clock, m_steps, m_gate};
+    Transactions m_transactions{m_node, m_clock, m_steps, m_gate, m_homes, m_leases};
     LockSettler m_settler{m_node, m_steps, m_judge, m_homes, m_leases};
     SnapshotLister m_snapshots{m_lists, m_steps, m_transactions};
 };

@@ -10,27 +10,32 @@ core::TransactionResult AtomicBatch::operator()(const core::TransactionInput &in
     using Kind = core::Change::Kind;
     using Status = core::WriteOutcome::Status;
     core::TransactionResult result;
-    Run run{input};
+    using Need = core::TransactionInput::Need;
+    Run run;
     // What earlier lines have written. No client knows its version, which is zero here.
     std::map<QByteArray, core::Record> written;
-    const auto liveOf = [&](const QByteArray &key) {
+    const auto liveOf = [&](const QByteArray &key, Need need) {
         const auto own = written.find(key);
-        return own == written.end()               ? input.live(key)
+        return own == written.end()               ? input.live(key, need)
                : own->second.isLive(input.wallMs) ? &own->second
                                                   : nullptr;
     };
     qsizetype readBytes = 0;
     for (std::size_t i = 0; i <= writes.size(); ++i) {
         for (auto [get, end] = gets.equal_range(i); get != end; ++get) {
-            const core::Record *const live = liveOf(get->second);
-            if (readBytes += live ? live->value.size() : 0; readBytes > kReadBytesMax)
+            const core::Record *const live = liveOf(get->second, Need::Value);
+            if (const core::Record *const stored = input.live(get->second))
+                run.found.try_emplace(get->second, *stored);
+            readBytes += live ? live->value.size() * (live->contentType.isEmpty() ? 1 : 6) : 0;
+            if (readBytes > kReadBytesMax)
                 return {.reply = Run{.isTooLarge = true}};
         }
         if (i == writes.size())
             break;
         core::WriteRequest write = writes[i];
         write.effort = input.effort;
-        const core::Record *const live = liveOf(write.key);
+        const core::Record *const live =
+            liveOf(write.key, write.function.isEmpty() ? Need::Head : Need::Value);
         const auto tag = live ? std::optional(tagOf(*live)) : std::nullopt;
         core::WriteOutcome &outcome =
             run.outcomes.emplace_back(core::WriteOutcome{.existed = live != nullptr});
@@ -62,6 +67,9 @@ core::TransactionResult AtomicBatch::operator()(const core::TransactionInput &in
             outcome.tag = written.contains(write.key) ? std::nullopt : tag;
             continue;
         }
+        // The transactions after this one would see a value that has expired already.
+        if (write.expiresAtMs != 0 && write.expiresAtMs <= input.wallMs)
+            change = {Kind::Delete};
         written[write.key] = {write.key,
                               change.kind == Kind::Value ? core::RecordKind::Value
                                                          : core::RecordKind::Tombstone,
@@ -70,7 +78,8 @@ core::TransactionResult AtomicBatch::operator()(const core::TransactionInput &in
                               change.contentType,
                               {},
                               change.value};
-        result.changes[write.key] = std::move(change);
+        if (change.kind == Kind::Value || live != nullptr)
+            result.changes[write.key] = std::move(change);
     }
     result.reply = std::move(run);
     return result;

@@ -9,13 +9,14 @@ namespace dynakv::rest {
 /// The lines of `POST /v1/batch?atomic=true`, as the function of a transaction.
 struct AtomicBatch
 {
-    /// Limit for the values of its gets. As JSON, they fit into the response.
-    static constexpr qsizetype kReadBytesMax = 2 * base::limits::kTransactionBytesMax;
+    /// Limit for the values of its gets, so that they fit into the response. Other values than JSON
+    /// count six times, because each byte can need an escape.
+    static constexpr qsizetype kReadBytesMax = qsizetype{12} << 20;
 
     /// What a run has found. It is the reply of the transaction.
     struct Run
     {
-        core::TransactionInput input = {};
+        std::map<QByteArray, core::Record> found = {}; ///< The values of the keys of its gets.
         /// One for each write, up to the first that has failed. Then nothing has changed.
         std::vector<core::WriteOutcome> outcomes = {};
         bool isTooLarge = false; ///< Its gets would not fit into the response. Nothing has changed.

@@ -62,7 +62,6 @@ void Batch::add(BatchLine line)
     } else if (!row.line.fault) {
         row.write = m_writeCount++;
         m_hasChanges |= row.line.op != BatchLine::Op::Check;
-        m_putBytes += row.line.op == BatchLine::Op::Put ? row.line.value.size() : 0;
         m_writesHistory |= core::isHidden(row.line.key);
     }
     m_rows.push_back(std::move(row));
@@ -180,8 +179,7 @@ std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &opti
 core::TransactionRequest Batch::takeTransaction(const core::WriteRequest &options,
                                                 qsizetype valueBytesMax)
 {
-    core::TransactionRequest request{.keys = keys(),
-                                     .concern = options.concern,
+    core::TransactionRequest request{.concern = options.concern,
                                      .durability = options.durability,
                                      .timeoutMs = options.timeoutMs,
                                      .author = options.author,
@@ -193,6 +191,9 @@ core::TransactionRequest Batch::takeTransaction(const core::WriteRequest &option
             lines.isCheck.push_back(row.line.op == BatchLine::Op::Check);
         else
             lines.gets.emplace(lines.isCheck.size(), row.line.key);
+        const bool creates = row.write != kNone && row.line.op != BatchLine::Op::Check &&
+                             row.line.op != BatchLine::Op::Delete;
+        (creates ? request.keys : request.likelyKeys).push_back(row.line.key);
         request.bytes += row.line.value.size() + kLightLineBytes;
     }
     // The transaction may run its function on another thread after its client has an answer.

@@ -48,8 +48,6 @@ public:
     [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
     /// Whether it has a write that is no check.
     [[nodiscard]] bool hasChanges() const { return m_hasChanges; }
-    /// Returns the size of the values of its puts.
-    [[nodiscard]] qsizetype putBytes() const { return m_putBytes; }
     /// Returns whether one of the writes stores a history entry.
     [[nodiscard]] bool writesHistory() const { return m_writesHistory; }
     /// Returns the lines as one transaction, without a read concern. Call it once.
@@ -91,7 +89,6 @@ private:
     std::vector<Row> m_rows;
     std::size_t m_writeCount = 0;
     bool m_hasChanges = false;
-    qsizetype m_putBytes = 0;
     bool m_writesHistory = false;
     /// The last row that writes each key. It is only filled for batches with a get.
     std::map<QByteArray, std::size_t> m_lastWrite;

@@ -195,16 +195,23 @@ HttpResponse transactionResponse(Batch &batch, const core::TransactionOutcome &o
     if (run.isTooLarge)
         return transactionTooLarge(
             batch,
-            "the gets and merges of a transaction return at most 2 MiB; nothing was changed");
+            "the gets and merges of a transaction return at most 12 MiB of JSON, or 2 MiB of other "
+            "values; nothing was changed");
+    for (core::WriteOutcome &each : run.outcomes)
+        each.tag = each.tag.transform([&](const auto &tag) { return outcome.finalTag(tag); });
     if (auto failed = batch.failure(run.outcomes)) {
         countTooLargeValue(batch, run.outcomes);
         return *std::move(failed);
     }
-    batch.readAll(
-        [&run](const QByteArray &key) {
-            return core::ReadOutcome{.record = run.input.records.at(key)};
-        },
-        run.input.wallMs);
+    const auto foundAt = [&](const QByteArray &key) {
+        core::ReadOutcome read{.isSettled = true};
+        if (const auto found = run.found.find(key); found != run.found.end()) {
+            read.record = found->second;
+            read.record->version = outcome.finalTag(read.record->version);
+        }
+        return read;
+    };
+    batch.readAll(foundAt, 0);
     for (core::WriteOutcome &each : run.outcomes)
         each.version = outcome.written.version;
     HttpResponse response = linesResponse(batch.answer(run.outcomes, readiness), false);
@@ -225,23 +232,14 @@ HandlerResult runTransaction(const std::shared_ptr<Batch> &batch, const core::Re
         return problemResponse(409, "older_member",
                                "Transactions work when all members are upgraded; upgrade " +
                                    older->address + ". Nothing was changed.");
-    if (batch->putBytes() > base::limits::kTransactionBytesMax)
-        return transactionTooLarge(
-            *batch, "a transaction has at most 1 MiB of new values; nothing was changed");
     if (!batch->reserveIn(context.memory))
         return unavailableResponse("overload", kBatchesUnderWay);
     core::TransactionRequest request =
         batch->takeTransaction(options, context.settings.valueBytesMax);
-    if (request.keys.empty())
+    if (request.keys.empty() && request.likelyKeys.empty())
         return linesResponse({}, false);
-    // Reads without locks count their values themselves.
-    qsizetype oldBytes = 0;
-    for (const QByteArray &key : request.keys)
-        oldBytes += context.table.valueBytesOf(key);
     if (!batch->hasChanges())
         request.reads = concern;
-    else if (!batch->memory()->take(std::min(oldBytes, base::limits::kTransactionBytesMax)))
-        return unavailableResponse("overload", kBatchesUnderWay);
     return Pending<core::TransactionRequest>{
         std::move(request), [batch, &coordinator = context.coordinator](const auto &outcome) {
             return transactionResponse(*batch, outcome, coordinator.clusterView()->readiness);

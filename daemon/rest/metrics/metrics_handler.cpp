@@ -158,9 +158,6 @@ void addRedis(MetricsText &text, const RedisStats &stats, const AllMetrics &metr
                 "Commands of Redis clients that the cluster refused, or whose outcome is unknown.");
     text.sample({{"outcome", "refused"}}, stats.refusals);
     text.sample({{"outcome", "unknown"}}, stats.unknownOutcomes);
-    text.counter("redis_key_by_key_total",
-                 "Commands of Redis clients with several keys that were not atomic.",
-                 stats.keyByKey);
 }
 
 void addTokens(MetricsText &text, const ApiContext &context)
@@ -443,8 +440,11 @@ void addClusterFamilies(MetricsText &text, const core::ClusterView &view)
     }
     text.counter("transaction_commits_total",
                  "Transactions with changes that this node coordinated.", counts.commits);
+    text.counter("transaction_attempts_total",
+                 "Attempts in which those transactions committed. Many can share one.",
+                 counts.attempts);
     text.counter("transaction_conflicts_total",
-                 "Attempts of transactions that began again because of another request.",
+                 "Times that a transaction waited or began again because of another request.",
                  counts.conflicts);
     text.counter("transaction_settled_locks_total",
                  "Attempts whose locks this node ended, because their coordinator did not.",

@@ -66,14 +66,16 @@ void SteppedNode::begin(AnyCall call)
         if (!m_isHeld)
             finish(m_waiting.size() - 1);
     } else if (const auto *group = std::get_if<Call<core::WriteGroup>>(&call)) {
-        core::WriteGroup::Outcome outcomes;
-        for (const core::WriteRequest &each : group->request.writes)
-            outcomes.push_back(apply(each));
+        const auto &writes = group->request.writes;
+        core::WriteGroup::Outcome outcomes(writes.size(), {core::WriteOutcome::Status::Rejected});
+        if (sharesCommits || !writes.front().isInOrder)
+            std::ranges::transform(writes, outcomes.begin(),
+                                   [this](auto &each) { return apply(each); });
         group->done(outcomes);
     } else if (const auto *all = std::get_if<Call<core::TransactionRequest>>(&call)) {
         ++transactions;
-        if (!takesTransactions)
-            return all->done({{.status = core::WriteOutcome::Status::Rejected}, {}, true});
+        if (transactionFailure)
+            return all->done(*transactionFailure);
         all->done(
             m_isStale ? core::refusalOf(all->request, "no majority")
             : isFull && !all->request.reads

@@ -33,10 +33,12 @@ public:
     void setView(const core::ClusterView &view);
 
     table::Table table = {};
-    core::WriteRequest last = {};  ///< The write that has run last. Not for other threads.
-    int transactions = 0;          ///< Counts them. They never wait. Not for other threads.
-    bool takesTransactions = true; ///< Otherwise each is beyond the limits.
-    bool isFull = false;           ///< Refuses new values. Not for other threads.
+    core::WriteRequest last = {}; ///< The write that has run last. Not for other threads.
+    int transactions = 0;         ///< Counts them. They never wait. Not for other threads.
+    /// If set, each transaction gets this outcome.
+    std::optional<core::TransactionOutcome> transactionFailure = {};
+    bool sharesCommits = true; ///< See core::WriteRequest::isInOrder.
+    bool isFull = false;       ///< Refuses new values. Not for other threads.
     std::atomic<qint64> wallMs = 1'700'000'000'000;
     std::atomic<qint64> nowMs = 0; ///< The monotonic clock.
     redis::Context context{table, *this, [this] { return wallMs.load(); }};

@@ -127,37 +127,6 @@ private Q_SLOTS:
         QCOMPARE(client.send("lpos l a rank -39999\n"), ":3\r\n");
     }
 
-    void renameKeepsAKeyThatChangesMeanwhile()
-    {
-        SteppedNode node;
-        node.takesTransactions = false;
-        SteppedClient client(node);
-        SteppedClient other(node);
-        client.send("hset old f 1\nexpire old 60\n");
-        node.hold();
-        client.send("rename old new\n");
-        other.send("hset old f 2\n");
-        node.finish(1);
-        node.hold(false);
-        node.finish(0);
-        QVERIFY(client.settle().startsWith("-ERR the key changed during RENAME"));
-        QCOMPARE(client.send("hget new f\nttl new\nhget old f\n"), "$1\r\n1\r\n:60\r\n$1\r\n2\r\n");
-    }
-
-    void renameSaysIfBothKeysMayExist()
-    {
-        SteppedNode node;
-        node.takesTransactions = false;
-        SteppedClient client(node);
-        client.send("set old 1\n");
-        node.hold();
-        client.send("rename old new\n");
-        node.finish();
-        client.settle();
-        node.finish(0, Status::NotReady);
-        QVERIFY(client.settle().startsWith("-ERR outcome unknown: both keys may exist"));
-    }
-
     void largeCollectionIsReadWithoutOtherMembers()
     {
         SteppedNode node;
@@ -208,10 +177,9 @@ private Q_SLOTS:
         QVERIFY(client.send("exec\n").startsWith("-ERR the transaction handles more than"));
     }
 
-    void transactionWithTooLargeReplySaysThatItMayHaveWritten()
+    void transactionWithTooLargeReplyChangesNothing()
     {
         SteppedNode node;
-        node.context.allowsMultiKeyTransactions = true;
         SteppedClient client(node);
         QByteArray transaction = "multi\nincr once\n";
         for (int i = 0; i < 20; ++i) {
@@ -220,33 +188,8 @@ private Q_SLOTS:
         }
         client.send(transaction);
         const QByteArray reply = client.send("exec\n");
-        QVERIFY2(reply.startsWith("-ERR outcome unknown") && !reply.contains("nothing was changed"),
-                 reply.left(200).constData());
-        QCOMPARE(client.send("get once\n"), "$1\r\n1\r\n");
-    }
-
-    void transactionBeyondTheLimitsNeedsTheOption()
-    {
-        SteppedNode node;
-        node.takesTransactions = false;
-        SteppedClient client(node);
-        const QByteArray queued =
-            "multi\nmset a 1 b 2\nincr b\nping\nsadd c x\nmget a b c\ndel a c d\n";
-        client.send(queued);
-        QVERIFY(client.send("exec\n").contains("--redis-multi-key-transactions"));
-        node.context.allowsMultiKeyTransactions = true;
-        client.send(queued);
-        QCOMPARE(client.send("exec\n"),
-                 "*6\r\n+OK\r\n:3\r\n+PONG\r\n:1\r\n*3\r\n$1\r\n1\r\n$1\r\n3\r\n$-1\r\n:2\r\n");
-        client.send("watch a\nmulti\nset a 1\nset b 1\n");
-        QVERIFY(client.send("exec\n").startsWith("-ERR"));
-
-        node.hold();
-        client.send("multi\nincr a\nget b\nexec\n");
-        node.finish();
-        client.settle();
-        node.finish(0, Status::NotReady);
-        QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
+        QVERIFY2(reply.contains("nothing was changed"), reply.left(200).constData());
+        QCOMPARE(client.send("get once\n"), "$-1\r\n");
     }
 
     void scriptIsCheckedByTheKeysThatItTouches()

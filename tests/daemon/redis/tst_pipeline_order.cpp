@@ -12,22 +12,24 @@ class TestPipelineOrder : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void fewWritesBecomeVisibleInTheirOrder();
-    void readsDoNotMakeWritesABulkLoad();
+    void writesBecomeVisibleInTheirOrder();
+    void readsKeepTheirPlace();
     void readWaitsForEarlierWriteOfAnotherKey();
-    void restOfABulkLoadDoesNotWait();
-    void keysOfASplitTransactionChangeInTheirOrder();
+    void waitingCommandsShareATransaction();
+    void plainWritesShareACommitIfTheyCan();
+    void commandsRunAloneAfterTheirTransactionWasRefused();
+    void commandWaitsForALongTransaction();
 };
 
 /// Each write appends its number. So the numbers in all keys must be 0 to N at each moment.
-void TestPipelineOrder::fewWritesBecomeVisibleInTheirOrder()
+void TestPipelineOrder::writesBecomeVisibleInTheirOrder()
 {
     QRandomGenerator random(1);
     for (int round = 0; round < 100; ++round) {
         SteppedNode node;
         SteppedClient client(node);
         node.hold();
-        const int writes = random.bounded(2, redis::Pipeline::kBulkCommands);
+        const int writes = random.bounded(2, 27);
         for (int i = 0; i < writes; ++i) {
             client.reader.append("append " + QByteArray::number(random.bounded(3)) + ' ' +
                                  static_cast<char>('a' + i) + '\n');
@@ -35,24 +37,27 @@ void TestPipelineOrder::fewWritesBecomeVisibleInTheirOrder()
                 client.settle();
         }
         QByteArray visible;
-        for (client.settle(); node.waiting() > 0; client.settle()) {
-            node.finish(node.waiting() - 1);
+        for (bool hasMore = true; hasMore;) {
+            client.settle();
+            if (hasMore = node.waiting() > 0; hasMore)
+                node.finish(node.waiting() - 1);
             visible.clear();
             for (const char *const key : {"redis/0/0", "redis/0/1", "redis/0/2"})
                 visible += node.table.find(key).value_or(core::Record()).value;
             std::ranges::sort(visible);
-            QCOMPARE(visible, QByteArray("abcdefghijklmnop").first(visible.size()));
+            QCOMPARE(visible, QByteArray("abcdefghijklmnopqrstuvwxyz").first(visible.size()));
         }
         QCOMPARE(visible.size(), writes);
     }
 }
 
-void TestPipelineOrder::readsDoNotMakeWritesABulkLoad()
+void TestPipelineOrder::readsKeepTheirPlace()
 {
     SteppedNode node;
     SteppedClient client(node);
     node.hold();
-    client.send("incr a\n" + QByteArray("get a\n").repeated(40) + "incr b\n");
+    client.send("incr a\n");
+    client.send(QByteArray("get a\n").repeated(40) + "incr b\n");
     QCOMPARE(node.waiting(), 1U);
     node.finish();
     QCOMPARE(client.settle(), ":1\r\n" + QByteArray("$1\r\n1\r\n").repeated(40));
@@ -72,37 +77,54 @@ void TestPipelineOrder::readWaitsForEarlierWriteOfAnotherKey()
     QCOMPARE(client.settle(), ":1\r\n$1\r\n1\r\n");
 }
 
-void TestPipelineOrder::restOfABulkLoadDoesNotWait()
+void TestPipelineOrder::waitingCommandsShareATransaction()
 {
     SteppedNode node;
     SteppedClient client(node);
-    node.hold();
-    for (int i = 0; i < 70; ++i)
-        client.reader.append("incr " + QByteArray::number(i) + '\n');
-    client.settle();
-    QCOMPARE(node.waiting(), 64U);
-    while (node.waiting() > 0)
-        node.finish();
-    QCOMPARE(client.settle(), QByteArray(":1\r\n").repeated(64));
-    QCOMPARE(node.waiting(), 6U);
+    QCOMPARE(client.send("incr a\nset b x\nincr b\nget a\nmset a 5 c 6\nexpire c 9\nincr a\n"
+                         "multi\nincr c\nttl c\nexec\n"),
+             ":1\r\n+OK\r\n-ERR value is not an integer or out of range\r\n$1\r\n1\r\n+OK\r\n:1\r\n"
+             ":6\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:7\r\n:9\r\n");
+    QCOMPARE(node.transactions, 1);
+    // A script that is stopped changes nothing, and the commands around it still count.
+    const QByteArray source = "redis.call('incr','a') return string.rep('x',1e9)";
+    const QByteArray sha = client.send("script load \"" + source + "\"\n").mid(5, 40);
+    QVERIFY(client.send("incr d\nincr e\nincr f\nevalsha " + sha + " 1 a\nincr g\nincr a\n")
+                .endsWith("nothing was changed\r\n:1\r\n:7\r\n"));
 }
 
-void TestPipelineOrder::keysOfASplitTransactionChangeInTheirOrder()
+void TestPipelineOrder::plainWritesShareACommitIfTheyCan()
+{
+    for (const bool sharesCommits : {true, false}) {
+        SteppedNode node;
+        node.sharesCommits = sharesCommits;
+        SteppedClient client(node);
+        node.hold();
+        QCOMPARE(client.send("set a 1\nset b 2\nset c 3\nset a 4\n"),
+                 QByteArray("+OK\r\n").repeated(4));
+        QCOMPARE(node.transactions, sharesCommits ? 0 : 1);
+        QCOMPARE(client.send("get a\n"), "$1\r\n4\r\n");
+    }
+}
+
+void TestPipelineOrder::commandsRunAloneAfterTheirTransactionWasRefused()
 {
     SteppedNode node;
-    node.takesTransactions = false;
-    node.context.allowsMultiKeyTransactions = true;
     SteppedClient client(node);
-    node.hold();
-    client.send("multi\nhset data a 1\nincr count\nset ready 1\nexec\n");
-    QByteArray replies;
-    for (const char *const key : {"redis/0/data", "redis/0/count", "redis/0/ready"}) {
-        QCOMPARE(node.waiting(), 1U);
-        QCOMPARE(node.firstWaiting().key, key);
-        node.finish();
-        replies = client.settle();
-    }
-    QCOMPARE(replies, "*3\r\n:1\r\n:1\r\n+OK\r\n");
+    client.send("mset a 1 b 1\n");
+    node.isFull = true;
+    const QByteArray replies = client.send("del a\nincr c\nincr d\ndel b\n");
+    QVERIFY(replies.startsWith(":1\r\n-OOM") && replies.endsWith("\r\n:1\r\n"));
+}
+
+void TestPipelineOrder::commandWaitsForALongTransaction()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.transactionFailure = {
+        {.status = core::WriteOutcome::Status::Overloaded, .detail = core::kLongTransaction}};
+    QVERIFY(client.send("mset a 1 b 1\n").startsWith("-TRYAGAIN a large or slow"));
+    QCOMPARE(node.transactions, 21); // Each has three seconds.
 }
 
 QTEST_GUILESS_MAIN(TestPipelineOrder)

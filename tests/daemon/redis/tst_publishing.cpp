@@ -91,7 +91,7 @@ class TestPublishing : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void subscribersOfAllNodesAreCounted();
-    void messageWaitsForEarlierWritesEvenInABulkLoad();
+    void messageWaitsForEarlierWrites();
     void scriptPublishesOnceAndOnlyIfItsChangeIsStored();
     void transactionTellsTheReceivers();
     void messagesComeBeforeTheReplyToUnsubscribe();
@@ -128,16 +128,13 @@ void TestPublishing::subscribersOfAllNodesAreCounted()
              "*2 news other *1 other :1");
 }
 
-void TestPublishing::messageWaitsForEarlierWritesEvenInABulkLoad()
+void TestPublishing::messageWaitsForEarlierWrites()
 {
     PublishingFixture f;
     repliesTo(f.remote, "subscribe news");
     f.here.hold();
-    for (int i = 0; i < 20; ++i)
-        f.publisher.reader.append("incr " + QByteArray::number(i) + '\n');
-    f.publisher.send("publish news late\n");
-    while (f.here.waiting() > 1)
-        f.here.finish(1);
+    f.publisher.send("incr a\nincr b\npublish news late\n");
+    f.here.finish();
     f.publisher.settle();
     QCOMPARE(repliesTo(f.local, "publish news early"), ":1");
     f.here.finish();
@@ -171,12 +168,7 @@ void TestPublishing::transactionTellsTheReceivers()
     repliesTo(f.publisher, "watch k\nincr k\nmulti\npublish news aborted\nexec");
     QVERIFY(repliesTo(f.publisher, "multi\nincrby v 5\nincrby w 6\npublish news c\nexec")
                 .endsWith("*3 :5 :6 :1"));
-    f.here.context.allowsMultiKeyTransactions = true;
-    f.here.takesTransactions = false;
-    QVERIFY(repliesTo(f.publisher, "multi\nincrby x 5\nincrby y 6\npublish news c\nexec")
-                .endsWith("*3 :5 :6 :1"));
-    QCOMPARE(repliesTo(f.remote, ""),
-             "*3 message news a *3 message news b *3 message news c *3 message news c");
+    QCOMPARE(repliesTo(f.remote, ""), "*3 message news a *3 message news b *3 message news c");
 }
 
 void TestPublishing::messagesComeBeforeTheReplyToUnsubscribe()

@@ -178,13 +178,14 @@ void TestRedisConnection::endlessPipelineWaitsForTheNode()
     PortFixture fixture;
     fixture.node.hold();
     RedisClient client(fixture);
+    client.send("incr first\r\n");
+    QTRY_COMPARE_WITH_TIMEOUT(fixture.node.waiting(), 1, kPatienceMs);
     QByteArray input;
-    for (int i = 0; i < 2000; ++i)
+    for (int i = 1; i < 2000; ++i)
         input += "incr " + QByteArray::number(i) + "\r\n";
     client.send(input);
-    QTRY_COMPARE_WITH_TIMEOUT(fixture.node.waiting(), 64, kPatienceMs);
     QCOMPARE(RedisClient(fixture).ask("ping"), "+PONG");
-    QCOMPARE(fixture.node.waiting(), 64);
+    QCOMPARE(fixture.node.waiting(), 1);
     fixture.node.hold(false);
     while (fixture.node.waiting() > 0)
         fixture.node.finish();
@@ -373,12 +374,14 @@ void TestRedisConnection::stopRepliesToTheWholePipeline()
     RedisClient busy(fixture);
     QCOMPARE(idle.ask("ping"), "+PONG");
     constexpr int kCommands = 2000;
-    constexpr int kBegun = 64;
+    constexpr int kBegun = 1;
+    busy.send("incr first\r\n");
+    QTRY_COMPARE_WITH_TIMEOUT(fixture.node.waiting(), kBegun, kPatienceMs);
     QByteArray input;
-    for (int i = 0; i < kCommands; ++i)
+    for (int i = kBegun; i < kCommands; ++i)
         input += "incr " + QByteArray::number(i) + "\r\n";
     busy.send(input + "incr incomplete");
-    QTRY_COMPARE_WITH_TIMEOUT(fixture.node.waiting(), kBegun, kPatienceMs);
+    QCOMPARE(idle.ask("ping"), "+PONG");
     stopped = std::async(std::launch::async, [&fixture] { fixture.server->stop(); });
     const bool isIdleClosed = idle.isClosed();
     fixture.node.hold(false);

@@ -17,13 +17,11 @@ class TestRedisSession : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void bulkLoadRunsAtOnceAndAnswersInOrder();
     void commandsOfOneKeyKeepTheirOrder();
     void onlySetWithoutOldValueIsAPlainWrite();
     void commandsThatDoNotFitIntoAnUpdateRunOnce();
     void failuresSayWhetherSomethingMayHaveChanged();
     void stopRefusesCommandsThatHaveNotBegun();
-    void stopCompletesACommandWithSeveralKeys();
     void staleReadsAreErrors();
     void bytesComeBackUnchanged_data();
     void bytesComeBackUnchanged();
@@ -50,20 +48,6 @@ private Q_SLOTS:
     void eachCommandIsCountedOnceWithItsKeys();
     void infoCountsTheKeysOfEachDatabase();
 };
-
-void TestRedisSession::bulkLoadRunsAtOnceAndAnswersInOrder()
-{
-    SteppedNode node;
-    SteppedClient client(node);
-    node.hold();
-    QCOMPARE(client.send("incr a\n" + QByteArray("incrby b 0\n").repeated(15) + "get c\nping\n"),
-             "");
-    QCOMPARE(node.waiting(), 2);
-    node.finish(1);
-    QCOMPARE(client.settle(), "");
-    node.finish(0);
-    QCOMPARE(client.settle(), ":1\r\n" + QByteArray(":0\r\n").repeated(15) + "$-1\r\n+PONG\r\n");
-}
 
 void TestRedisSession::commandsOfOneKeyKeepTheirOrder()
 {
@@ -111,7 +95,6 @@ void TestRedisSession::commandsThatDoNotFitIntoAnUpdateRunOnce()
 void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
 {
     SteppedNode node;
-    node.takesTransactions = false;
     SteppedClient client(node);
     node.hold();
     const auto replyAfter = [&](Status status) {
@@ -123,10 +106,8 @@ void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
     QVERIFY(replyAfter(Status::NoSpace).startsWith("-OOM"));
     QVERIFY(replyAfter(Status::TooFewReplicas).startsWith("-ERR outcome unknown"));
     QVERIFY(replyAfter(Status::Failed).startsWith("-ERR outcome unknown"));
-    client.send("del a b\n");
-    node.finish();
-    node.finish(0, Status::NotReady);
-    QVERIFY(client.settle().startsWith("-ERR outcome unknown"));
+    node.transactionFailure = {{Status::TooFewReplicas}};
+    QVERIFY(client.send("del a b\n").startsWith("-ERR outcome unknown"));
     QVERIFY(!client.session.hasEnded());
     QCOMPARE(node.context.unknownOutcomes, 3);
     QCOMPARE(node.context.refusals, 2);
@@ -146,22 +127,6 @@ void TestRedisSession::stopRefusesCommandsThatHaveNotBegun()
     QCOMPARE(client.settle(), ":1\r\n" + refusals + "+OK\r\n+QUEUED\r\n" + refusals);
     QCOMPARE(node.waiting(), 0);
     QVERIFY(client.session.isIdle());
-}
-
-void TestRedisSession::stopCompletesACommandWithSeveralKeys()
-{
-    SteppedNode node;
-    SteppedClient client(node);
-    client.send("set a 1\nset b 1\n");
-    node.hold();
-    node.takesTransactions = false;
-    client.send("del a b\n");
-    client.send("del a b\n"); // This one has not begun.
-    client.session.stop();
-    node.hold(false);
-    node.finish();
-    node.finish();
-    QCOMPARE(client.settle(), ":2\r\n" + redis::errorReply(redis::kStopping));
 }
 
 void TestRedisSession::staleReadsAreErrors()
@@ -402,7 +367,7 @@ void TestRedisSession::largeValuesAreReadAFewAtATime()
 void TestRedisSession::transactionBeyondTheLimitsChangesNothing()
 {
     SteppedNode node;
-    node.takesTransactions = false;
+    node.transactionFailure = {{Status::Rejected}, {}, true};
     SteppedClient client(node);
     for (const char *begin :
          {"multi\nset a 1\nset b 1\n", "watch b\nmulti\nset a 1\n", "watch a b\nmulti\nset a 1\n",
@@ -410,6 +375,8 @@ void TestRedisSession::transactionBeyondTheLimitsChangesNothing()
         client.send(begin);
         QVERIFY2(client.send("exec\n").startsWith("-ERR"), begin);
     }
+    for (const char *command : {"mset a 1 b 1\n", "rename a b\n", "del a b\n"})
+        QVERIFY2(client.send(command).startsWith("-ERR"), command);
     QCOMPARE(client.send("dbsize\n"), ":0\r\n");
 }
 

@@ -24,9 +24,9 @@ QByteArray evalOf(const QByteArray &source)
 }
 
 /// Runs \a source on the key `a` with the long budget, but a slow build cannot end it.
-QByteArray replyWithoutClock(const QByteArray &source)
+QByteArray replyWithoutClock(const QByteArray &source, core::Effort effort = core::Effort::Long)
 {
-    redis::KeyContext keyContext("redis/0/a", nullptr, 1, 1000, core::Effort::Long);
+    redis::KeyContext keyContext("redis/0/a", nullptr, 1, 1000, effort);
     keyContext.budget.timeUsLeft = 3'600'000'000;
     QByteArray output;
     redis::Reply reply(output, false);
@@ -52,6 +52,7 @@ class TestScripts : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void garbageDoesNotCountInASlowRun();
     void hostileScriptIsStoppedAndChangesNothing_data();
     void hostileScriptIsStoppedAndChangesNothing();
     void faultyScriptGetsAnError_data();
@@ -95,7 +96,7 @@ void TestScripts::hostileScriptIsStoppedAndChangesNothing_data()
     row("JSON that grows", "local t = {} for i = 1, 60 do t = {t, t} end cjson.encode(t)");
     row("JSON with holes", "cjson.encode_sparse_array(false, 0) cjson.encode({[1e300] = 1})");
     row("doubling", "local s = 'a' while true do s = s .. s end");
-    row("memory that is caught", "pcall(string.rep, 'abcdefgh', 1000000) return 1");
+    row("memory that is caught", "pcall(string.rep, 'abcdefgh', 9000000) return 1");
     row("empty repetition", "string.rep('', 1e18)");
     row("backtracking", "string.find(string.rep('a', 99), string.rep('a*', 20) .. 'b')");
     row("options",
@@ -116,11 +117,16 @@ void TestScripts::hostileScriptIsStoppedAndChangesNothing_data()
 void TestScripts::hostileScriptIsStoppedAndChangesNothing()
 {
     QFETCH(QByteArray, source);
-    SteppedNode node;
-    SteppedClient client(node);
-    const QByteArray reply = client.send(evalOf("redis.call('set', KEYS[1], 1) " + source));
-    QVERIFY2(reply.startsWith("-ERR the script was stopped"), reply.left(200).constData());
-    QCOMPARE(client.send("exists a\n"), ":0\r\n");
+    for (const auto effort : {core::Effort::Long, core::Effort::Slow}) {
+        redis::KeyContext keyContext("redis/0/a", nullptr, 1, 1 << 20, effort);
+        keyContext.budget.timeUsLeft = 100'000; // Otherwise each slow run takes five seconds.
+        redis::Program program;
+        redis::appendCommand(program.commands,
+                             {"eval", "redis.call('set', KEYS[1], 1) " + source, "1", "a"});
+        const QByteArray reply = redis::runProgram(program, keyContext, true);
+        QVERIFY2(reply.contains("-ERR the script was stopped"), reply.left(200).constData());
+        QCOMPARE(redis::changeOf(program, keyContext, reply).kind, core::Change::Kind::Rejected);
+    }
 }
 
 void TestScripts::faultyScriptGetsAnError_data()
@@ -381,6 +387,24 @@ void TestScripts::scriptsUnderWayCountForTheLimit()
             node.finish();
         QVERIFY(storedBytes(node) <= 16 << 20);
     }
+}
+
+void TestScripts::garbageDoesNotCountInASlowRun()
+{
+    const auto reply = [](const char *source) {
+        return replyWithoutClock(source, core::Effort::Slow);
+    };
+    QCOMPARE(reply("local s = '' for i = 1, 9000 do s = s .. '0123456789' end return #s"),
+             ":90000\r\n");
+    QCOMPARE(reply("local s, n = string.rep('x', 9000), 0 for i = 1, 9000 do "
+                   "n = n + #cjson.decode(cjson.encode({s .. i}))[1]:gsub('^x', 'y') end return n"),
+             ":81034893\r\n");
+    QCOMPARE(
+        reply("return coroutine.wrap(function() local n = 0 for i = 1, 9000 do "
+              "n = n + loadstring('return ' .. i .. string.rep(' ', 9000))() end return n end)()"),
+        ":40504500\r\n");
+    QVERIFY(reply("local t = {} for i = 1, 900 do t[i] = string.rep('x', 1e5) .. i end")
+                .contains("too much memory"));
 }
 
 QTEST_GUILESS_MAIN(TestScripts)

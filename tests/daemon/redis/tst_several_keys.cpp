@@ -48,39 +48,36 @@ private Q_SLOTS:
         QCOMPARE(node.transactions, 1);
     }
 
-    void commandsGoKeyByKeyBeyondTheLimits()
+    void largeCommandsAreOneTransaction()
     {
         SteppedNode node;
         SteppedClient client(node);
-        QCOMPARE(client.send("mset" + manyKeys(256, "1") + '\n'), "+OK\r\n");
-        QCOMPARE(node.context.keyByKey, 0);
-        QCOMPARE(client.send("mset" + manyKeys(257, "2") + "\nincr k5\ndel" + manyKeys(300) +
-                             "\nget k5\n"),
-                 "+OK\r\n:3\r\n:257\r\n$-1\r\n");
-        QCOMPARE(node.context.keyByKey, 2);
+        const auto asArray = [](const QByteArray &words) {
+            const QByteArrayList all = words.split(' ');
+            QByteArray command;
+            redis::appendCommand(command, redis::Args(all.begin(), all.end()));
+            return command;
+        };
+        QCOMPARE(client.send(asArray("mset" + manyKeys(12'000, "2"))), "+OK\r\n");
+        QVERIFY(client
+                    .send("watch" + manyKeys(300) + "\nmulti\n" +
+                          QByteArray("incr k9\n").repeated(2000) + "exec\n")
+                    .endsWith(":2002\r\n"));
+        QCOMPARE(client.send(asArray("del" + manyKeys(13'000))), ":12000\r\n");
         storeLarge(node, "a");
         storeLarge(node, "b");
-        QVERIFY(client.send("copy a b replace\n").contains("at most 1 MiB"));
-        QVERIFY(client.send("mget a b\n").size() > 1'200'000);
+        QCOMPARE(client.send("copy a b replace\n"), ":1\r\n");
         QCOMPARE(client.send("rename a b\nexists a b\n"), "+OK\r\n:1\r\n");
-        QCOMPARE(node.context.keyByKey, 4);
-        node.isFull = true;
-        QCOMPARE(client.send("del b c\n"), ":1\r\n");
+        QCOMPARE(node.transactions, 6);
     }
 
-    void multiGoesKeyByKeyOnlyWithTheOption()
+    void valueIsReadAfterACommandThatNeededNone()
     {
         SteppedNode node;
         SteppedClient client(node);
-        const QByteArray large = "multi\nmset" + manyKeys(257, "1") + "\nping\nincr k9\nexec\n";
-        QVERIFY(client.send(large).contains("256 keys. Nodes with --redis-multi-key-transactions"));
-        QCOMPARE(node.table.recordCount(), 0);
-        node.context.allowsMultiKeyTransactions = true;
-        QVERIFY(client.send(large).endsWith("*3\r\n+OK\r\n+PONG\r\n:2\r\n"));
-        QCOMPARE(node.context.keyByKey, 1);
-        QVERIFY(client.send("watch k1\n" + large).endsWith("256 keys\r\n"));
-        QVERIFY(client.send("watch" + manyKeys(300) + "\nmulti\nincr k9\nexec\nget k9\n")
-                    .endsWith("256 keys\r\n$1\r\n2\r\n"));
+        client.send("mset a 1 b 2\n");
+        QVERIFY(client.send("multi\nexists a b\nincr a\nrename b c\nget c\nexec\n")
+                    .endsWith("*4\r\n:2\r\n:2\r\n+OK\r\n$1\r\n2\r\n"));
     }
 
     void olderMemberGetsNoTransaction()
@@ -90,17 +87,14 @@ private Q_SLOTS:
         view.members[1].knownLevel = core::kKnownLevel;
         node.setView(view);
         SteppedClient client(node);
-        QCOMPARE(client.send("mset a 1 b 2\nrename a c\nexists a b c\ndel b c\n"),
-                 "+OK\r\n+OK\r\n:2\r\n:2\r\n");
+        QVERIFY(client.send("mset a 1 b 2\n").contains("upgrade 10.0.0.3:6660"));
         QVERIFY(client.send("set a 1\nwatch a\nmulti\nincr a\nexec\n").endsWith("*1\r\n:2\r\n"));
         QCOMPARE(node.last.contentType.size(), 33); // Such a member compares the version.
         QVERIFY(client.send("multi\nincr a\nincr b\nexec\n").contains("upgrade 10.0.0.3:6660"));
-        node.context.allowsMultiKeyTransactions = true;
-        QVERIFY(client.send("multi\nincr a\nincr b\nexec\n").endsWith("*2\r\n:3\r\n:1\r\n"));
         QCOMPARE(node.transactions, 0);
     }
 
-    void scriptFindsItsKeysInFewRuns()
+    void scriptFindsItsKeys()
     {
         SteppedNode node;
         SteppedClient client(node);
@@ -110,10 +104,8 @@ private Q_SLOTS:
                 " do redis.call('incr','k'..i) end return redis.call('get','k1')\" 0\n");
         };
         client.send("select 3\n");
-        QCOMPARE(counts(256), "$1\r\n1\r\n");
-        QVERIFY(node.table.find("redis/3/k256"));
-        QVERIFY(counts(257).contains("at most 256 keys"));
-        QVERIFY(counts(100'000).contains("at most 256 keys"));
+        QCOMPARE(counts(100'000), "$1\r\n1\r\n");
+        QVERIFY(node.table.find("redis/3/k100000"));
         // With empty keys, this loop would never end.
         QCOMPARE(client.send(
                      "eval \"local i=0 repeat i=i+1 until redis.call('get','k'..i) return i\" 0\n"),
@@ -138,11 +130,6 @@ private Q_SLOTS:
         QVERIFY(
             client.send("watch shared\nmulti\neval \"return redis.call('del','shared')\" 0\nexec\n")
                 .contains("-NOPERM"));
-        node.context.allowsMultiKeyTransactions = true;
-        const QByteArray split =
-            client.send("multi\nget shared\nmget" + manyKeys(300).replace(" k", " own") +
-                        "\neval \"return redis.call('del','shared')\" 0\nexec\n");
-        QVERIFY2(split.contains("CROSSSLOT"), split.right(200).constData());
         QCOMPARE(client.send("get shared\n"), "$1\r\n2\r\n");
     }
 
@@ -169,22 +156,35 @@ private Q_SLOTS:
         QVERIFY(client.send("multi\nincr b\nexec\n").endsWith("*-1\r\n"));
     }
 
-    void bulkLoadKeepsTheOrderOfEachKey()
+    void scriptThatHadSeveralKeysBeginsAsATransaction()
     {
         SteppedNode node;
         SteppedClient client(node);
+        const QByteArray script = "eval \"return redis.call('incr',ARGV[1])\" 1 a ";
+        client.send(script + "b\n");
         node.hold();
-        QByteArray load = "append b 1\nmset a 2 b 2\nappend a 3\n";
-        for (int i = 0; i < 20; ++i)
-            load += "incr k" + QByteArray::number(i) + '\n';
-        client.send(load);
-        QCOMPARE(node.waiting(), 21U);
-        QCOMPARE(node.transactions, 0);
-        while (node.waiting() > 0) {
-            node.finish(node.waiting() - 1);
-            client.settle();
-        }
-        QCOMPARE(client.send("mget a b\n"), "*2\r\n$2\r\n23\r\n$1\r\n2\r\n");
+        QCOMPARE(client.send(script + "a\n"), ":1\r\n");
+        client.send(script + "a\n");
+        QCOMPARE(node.waiting(), 1U);
+    }
+
+    void eachRunDrawsTheSameNumbers()
+    {
+        redis::TransactionProgram all{{{{.valueBytesMax = 9999}, "redis/0/"}}};
+        all.faultOf = [](auto &, bool) { return QByteArray(); };
+        redis::appendCommand(all.steps[0].program.commands,
+                             {"eval",
+                              "for i=1,99 do redis.call('sadd','s',i) end "
+                              "return {redis.call('spop','s',5), math.random(1e9)}",
+                              "0"});
+        const auto replyWith = [&all](quint32 seed) {
+            all.seed = seed;
+            const auto result =
+                all({.find = [](auto &, auto) { return nullptr; }, .effort = core::Effort::Slow});
+            return std::any_cast<redis::TransactionProgram::Run>(result.reply).steps.at(0).replies;
+        };
+        QCOMPARE(replyWith(1), replyWith(1));
+        QVERIFY(replyWith(1) != replyWith(2));
     }
 
     void renameKeepsTheContentType()

@@ -207,16 +207,13 @@ void TestBatch::transactionNamesItsLimits()
                     ('"' + QByteArray(bytes - 2, 'v') + '"') + "}\n";
         return post(body, "atomic=true");
     };
-    QVERIFY(puts(257, 2).body.contains("at most 256 keys"));
-    QVERIFY(puts(256, 4097).body.contains("at most 1 MiB"));
-    QCOMPARE(m_api->table.recordCount(), 0);
-    QCOMPARE(puts(256, 4096).status, 200);
+    QCOMPARE(puts(300, 4096).status, 200);
     QCOMPARE(puts(0, 0).status, 200);
     const QByteArray get = R"({"op":"get","key":"k0"})"
                            "\n";
-    QVERIFY(post(get.repeated(513) + R"({"op":"delete","key":"k0"})", "atomic=true")
-                .body.contains("at most 2 MiB"));
-    QCOMPARE(statusesOf(post(get.repeated(512), "atomic=true")), QList<int>(512, 200));
+    QVERIFY(post(get.repeated(3073) + R"({"op":"delete","key":"k0"})", "atomic=true")
+                .body.contains("at most 12 MiB"));
+    QCOMPARE(statusesOf(post(get.repeated(3072), "atomic=true")), QList<int>(3072, 200));
     m_api->coordinator.setMembers(
         {{.id = 99, .address = "old:6660", .knownLevel = core::kFirstLevel}});
     QVERIFY(puts(2, 2).body.contains("upgrade old:6660"));

@@ -69,6 +69,8 @@ public:
             wrong += group.check();
         for (int node = 0; node < m_cluster.count(); ++node) {
             m_counts["conflicts"] += static_cast<int>(m_cluster.view(node).counts.conflicts);
+            m_counts["joined"] += static_cast<int>(m_cluster.view(node).counts.commits -
+                                                   m_cluster.view(node).counts.attempts);
             m_counts["settled locks"] += static_cast<int>(m_cluster.view(node).counts.settledLocks);
         }
         m_counts["purged"] +=
@@ -251,8 +253,9 @@ void TestSerializable::healthyClusterDecidesEverything()
     const int seeds = std::min(environmentOr("DYNAKV_SIM_SEEDS", 20), 200);
     Counts counts = runSeeds(seeds, {Trouble::None});
     QVERIFY(counts["transaction done"] > 50 * seeds && counts["conflicts"] > seeds);
+    QVERIFY(counts["joined"] > seeds);
     for (const auto &[what, count] : counts) {
-        QVERIFY2(count == 0 || what == "conflicts" || what.endsWith("done") ||
+        QVERIFY2(count == 0 || what == "conflicts" || what == "joined" || what.endsWith("done") ||
                      what.endsWith("condition_failed"),
                  what.constData());
     }
@@ -265,7 +268,7 @@ void TestSerializable::requestsHaveOneOrder()
     Counts counts = runSeeds(seeds, {Faults, Moves, Faults, FullMemory, Faults, Moves, Retiring});
     for (const char *what :
          {"transaction done", "transaction too_few_replicas", "transaction full", "settled locks",
-          "retirements", "snapshot done", "read with a lease done",
+          "retirements", "joined", "snapshot done", "read with a lease done",
           "plain read of several keys done", "no answer"})
         QVERIFY2(seeds < 20 || counts[what] > 0, what);
 }

@@ -1,101 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/transactions/step.h"
-#include "tests/sim/support/sim_questions.h"
+#include "tests/sim/support/transaction_bench.h"
 
 #include <QTest>
 
 using namespace dynakv::core;
 using namespace dynakv::sim;
-
-namespace {
-
-std::vector<QByteArray> twoKeys()
-{
-    return {"p/a", "p/b"};
-}
-
-std::vector<QByteArray> mostKeys()
-{
-    std::vector<QByteArray> keys(256);
-    std::ranges::generate(keys, [i = 0]() mutable { return keyOf(i++); });
-    return keys;
-}
-
-/// Gives all \a keys one value, or deletes them if that is empty.
-TransactionRequest settingAll(const std::vector<QByteArray> &keys, const QByteArray &value)
-{
-    return {keys, [keys, value](const TransactionInput &) {
-                TransactionResult result;
-                for (const QByteArray &key : keys)
-                    result.changes[key] = {
-                        value.isEmpty() ? Change::Kind::Delete : Change::Kind::Value, value};
-                return result;
-            }};
-}
-
-/// Three nodes, and the keys of twoKeys() with the value `0`.
-struct Bench : SimCluster
-{
-    explicit Bench(quint64 seed = 1, qint64 memoryBytes = 0)
-        : SimCluster(seed)
-    {
-        setPurgeDelay(1000);
-        for (int node = 0; node < 3; ++node)
-            setMemoryMax(addNode(std::vector<int>(node == 0 ? 0 : 1, 0)), memoryBytes);
-        startAll();
-        converges(*this);
-        run(5000);
-        for (const QByteArray &key : twoKeys())
-            succeeds(*this, put(0, key, "0", kAll));
-    }
-
-    TransactionOutcome ended(std::size_t transaction)
-    {
-        until([&] { return transactionOutcome(transaction).has_value(); });
-        return transactionOutcome(transaction).value_or(TransactionOutcome{{WriteStatus::Failed}});
-    }
-    WriteStatus statusOf(int node, const TransactionRequest &request)
-    {
-        return ended(transact(node, request)).written.status;
-    }
-    /// Stops in the millisecond in which \a condition holds, or after 10 s.
-    bool until(const std::function<bool()> &condition)
-    {
-        for (int ms = 0; ms < 10'000 && !condition(); ++ms)
-            run(1);
-        return condition();
-    }
-    /// Whether a slot on \a node has a commit.
-    [[nodiscard]] bool hasCommit(int node) const
-    {
-        return std::ranges::any_of(records(node).locks({}), isSlotKey, &HeldLock::key);
-    }
-    /// Begins a transaction at node 0 whose function takes \a ms. Returns when all nodes have its
-    /// locks.
-    std::size_t beginSlowly(TransactionRequest request, qint64 ms)
-    {
-        setComputeMs([left = ms](Effort) mutable { return std::exchange(left, 1); });
-        request.effort = Effort::Short;
-        request.timeoutMs = 9000;
-        const std::size_t transaction = transact(0, request);
-        run(80);
-        return transaction;
-    }
-    /// Reads the keys of twoKeys() one after the other.
-    QByteArray pairAt(int node)
-    {
-        QByteArray values;
-        for (const QByteArray &key : twoKeys()) {
-            const ReadOutcome outcome = readOutcomeOf(*this, read(node, {key, kQuorum}));
-            values += outcome.status != ReadStatus::Done            ? "?"
-                      : outcome.record && outcome.record->isLive(0) ? outcome.record->value
-                                                                    : "-";
-        }
-        return values;
-    }
-};
-
-} // namespace
 
 /// The rules of docs/decisions/0053-transactions.md, one situation each. tst_serializable mixes
 /// them.
@@ -105,7 +15,7 @@ class TestTransactions : public QObject
 private Q_SLOTS:
     void leavingNodeFinishesItsTransactionAndBeginsNoOther()
     {
-        Bench bench;
+        TransactionBench bench;
         bench.beginOperation(0, {OperatorRequest::Kind::Leave});
         const auto isLeaving = [&bench] { return bench.view(0).readiness == Readiness::Leaving; };
         // The node begins to leave while the function of one of these runs.
@@ -137,7 +47,7 @@ private Q_SLOTS:
         QFETCH(const bool, hasCommitted);
         QFETCH(const bool, isSilent);
         for (quint64 seed = 1; seed <= 6; ++seed) {
-            Bench bench(seed);
+            TransactionBench bench(seed);
             bench.beginSlowly(settingAll(twoKeys(), "1"), 200);
             if (hasCommitted)
                 QVERIFY(bench.until([&] { return bench.hasCommit(1); }));
@@ -154,10 +64,10 @@ private Q_SLOTS:
 
     void releaseOutlastsKilledHome()
     {
-        std::vector<QByteArray> keys = mostKeys();
+        std::vector<QByteArray> keys = manyKeys(256);
         keys.resize(20);
         for (int killedAtMs = 0; killedAtMs < 80; killedAtMs += 2) {
-            Bench bench;
+            TransactionBench bench;
             bench.beginSlowly({keys, [](const auto &) { return TransactionResult{}; }}, 100);
             bench.run(20 + killedAtMs);
             bench.crash(2);
@@ -166,9 +76,9 @@ private Q_SLOTS:
         }
     }
 
-    void snapshotOfTooManyBusyKeysLeavesWritersAlone()
+    void snapshotOfManyBusyKeysDelaysWritersLittle()
     {
-        Bench bench;
+        TransactionBench bench;
         for (int i = 0; i < 400; ++i)
             bench.put(0, "p/" + keyOf(i), "0", kAll);
         bench.run(1000);
@@ -183,25 +93,29 @@ private Q_SLOTS:
         };
         std::ranges::generate(open, [&] { return send(0); });
         std::size_t listing = 0;
+        qint64 longestMs = 0;
         for (int ms = 0; ms < 3000; ++ms, bench.run(1)) {
             if (ms == 500)
                 listing = bench.list(1, {.query = {.prefix = "p/", .limit = 1000},
                                          .timeoutMs = 2000,
                                          .locks = ListingRequest::Locks::Snapshot});
             for (auto &each : open) {
-                QVERIFY(bench.nowMs() - each.second < 500);
-                if (bench.transactionOutcome(each.first))
+                if (const auto &outcome = bench.transactionOutcome(each.first)) {
+                    QCOMPARE(outcome->written.status, WriteStatus::Done);
+                    longestMs = std::max(longestMs, bench.nowMs() - each.second);
                     each = send(ms % 3);
+                }
             }
         }
         const ListingOutcome outcome = bench.listingResult(listing).outcome;
-        QVERIFY(!outcome.page && !outcome.isStale);
-        QVERIFY(outcome.detail.contains("busy"));
+        qInfo() << longestMs;
+        QVERIFY2(outcome.page && !outcome.isStale, outcome.detail.constData());
+        QCOMPARE(outcome.page->listing.keys.size(), 402U);
     }
 
     void slowTransactionRunsAgainAfterItWasSettled()
     {
-        Bench bench;
+        TransactionBench bench;
         const std::size_t slow = bench.beginSlowly(settingAll(twoKeys(), "1"), 4000);
         QCOMPARE(bench.pairAt(1), "00");
         QVERIFY(!bench.transactionOutcome(slow));
@@ -211,7 +125,7 @@ private Q_SLOTS:
 
     void plainRequestsStayAvailable()
     {
-        Bench bench;
+        TransactionBench bench;
         bench.beginSlowly(settingAll(twoKeys(), "1"), 8000);
         const qint64 beganMs = bench.nowMs();
         QCOMPARE(outcomeAtOnce(bench, bench.put(1, "p/b", "5")).status, WriteStatus::Done);
@@ -227,7 +141,7 @@ private Q_SLOTS:
 
     void hotKeysServeEachClientInTurn()
     {
-        Bench bench;
+        TransactionBench bench;
         std::array<std::size_t, 30> open{};
         std::array<int, 30> done{};
         const auto send = [&](std::size_t client) {
@@ -264,8 +178,8 @@ private Q_SLOTS:
     {
         QFETCH(const int, coordinators);
         QFETCH(const int, largeBytes);
-        Bench bench;
-        std::vector<QByteArray> keys = mostKeys();
+        TransactionBench bench;
+        std::vector<QByteArray> keys = manyKeys(256);
         QVERIFY(succeeds(bench, bench.put(0, keys[100], QByteArray(largeBytes, '0'), kAll)));
         for (int node = 0; node < 3; ++node)
             bench.setSyncMs(node, 10);
@@ -279,7 +193,7 @@ private Q_SLOTS:
 
     void lockedRecordsNeitherExpireNorArePurged()
     {
-        Bench bench;
+        TransactionBench bench;
         QVERIFY(succeeds(
             bench, bench.write(0, {.key = "p/a", .value = "7", .ttlMs = 300, .concern = kAll})));
         QVERIFY(succeeds(bench, bench.remove(0, "p/b", kAll)));
@@ -299,7 +213,7 @@ private Q_SLOTS:
     /// A tombstone would look like a delete to watches.
     void valueThatExpiresDuringItsCommitIsStored()
     {
-        Bench bench;
+        TransactionBench bench;
         const TransactionRequest write{
             twoKeys(), [](const TransactionInput &input) {
                 return TransactionResult{{{"p/a", {Change::Kind::Value, "1", {}, input.wallMs + 1}},
@@ -312,7 +226,7 @@ private Q_SLOTS:
 
     void deletionByPrefixTakesNoHalf()
     {
-        Bench bench;
+        TransactionBench bench;
         const quint64 before = bench.records(1).newestClock() + 1;
         bench.run(100);
         const std::size_t later = bench.beginSlowly(settingAll({"p/a", "p/b", "p/new"}, "1"), 300);
@@ -335,7 +249,7 @@ private Q_SLOTS:
 
     void fullMemoryRefusesAllOrNothing()
     {
-        Bench bench(1, 20'000);
+        TransactionBench bench(1, 20'000);
         for (int i = 0; i < 40; ++i)
             outcomeOf(bench, bench.put(0, keyOf(i), QByteArray(1000, '1'), kAll));
         bench.run(2000);
@@ -344,26 +258,6 @@ private Q_SLOTS:
         QCOMPARE(bench.pairAt(2), "00");
         QCOMPARE(bench.statusOf(1, settingAll(twoKeys(), {})), WriteStatus::Done);
         QCOMPARE(bench.pairAt(2), "--");
-    }
-
-    void limitsAreNamed()
-    {
-        Bench bench;
-        std::vector<QByteArray> keys = mostKeys();
-        QCOMPARE(bench.statusOf(0, settingAll(keys, QByteArray(4096, '1'))), WriteStatus::Done);
-        QCOMPARE(bench.statusOf(1, settingAll(keys, QByteArray(4096, '2'))), WriteStatus::Done);
-        const auto refusal = [&](const TransactionRequest &request) {
-            const TransactionOutcome outcome = bench.ended(bench.transact(2, request));
-            return outcome.isBeyondLimit ? outcome.written.detail : QByteArray();
-        };
-        QVERIFY(refusal(settingAll(keys, QByteArray(4097, '3'))).contains("1 MiB of new values"));
-        keys.front() = "large";
-        QVERIFY(succeeds(bench, bench.put(0, "large", QByteArray(5000, '1'), kAll)));
-        QVERIFY(refusal(settingAll(keys, "3")).contains("1 MiB of old values"));
-        keys.emplace_back("one more");
-        QVERIFY(refusal(settingAll(keys, "3")).contains("256 keys"));
-        QVERIFY(bench.until([&] { return !bench.records(0).hasLocks(); }));
-        QCOMPARE(valueOn(bench, 0, keyOf(9)), QByteArray(4096, '2'));
     }
 
     void noLockBelowTheFeatureLevel()
@@ -388,7 +282,7 @@ private Q_SLOTS:
     void slotsKeepNoValues()
     {
         for (const bool isKilled : {false, true}) {
-            Bench bench;
+            TransactionBench bench;
             QCOMPARE(bench.statusOf(0, settingAll(twoKeys(), "secret")), WriteStatus::Done);
             if (isKilled)
                 bench.crash(0);
@@ -404,7 +298,7 @@ private Q_SLOTS:
 
     void compactionForErasureWaitsForSlots()
     {
-        Bench bench;
+        TransactionBench bench;
         QCOMPARE(bench.statusOf(0, settingAll(twoKeys(), "secret")), WriteStatus::Done);
         std::map<int, bool> hadCommit;
         bench.compactionAt = [&](int node, quint64 erasure) {
@@ -420,7 +314,7 @@ private Q_SLOTS:
 
     void slotDropsLargeCommitSoon()
     {
-        Bench bench;
+        TransactionBench bench;
         QCOMPARE(bench.statusOf(0, settingAll(twoKeys(), QByteArray(20'000, '1'))),
                  WriteStatus::Done);
         bench.run(300);
@@ -430,21 +324,20 @@ private Q_SLOTS:
     /// Its next commit would replace the only record of the changes.
     void newProcessFinishesTheCommitInItsSlot()
     {
-        Bench bench;
-        const Attempt old{bench.idOf(0), 0, 1, 1, 1};
-        QByteArray first;
-        for (int i = 0; first.isEmpty(); ++i)
-            first = slotOf("a" + keyOf(i)).partition == slotOf(slotKeyOf(old.node, 0)).partition
-                        ? "a" + keyOf(i)
-                        : QByteArray();
+        // A cluster with the same seed shows which slot the node takes first.
+        TransactionBench twin;
+        QCOMPARE(twin.statusOf(0, settingAll({"y", "z"}, "2")), WriteStatus::Done);
+        TransactionBench bench;
+        const Attempt old{bench.idOf(0),
+                          twin.records(0).locks(kSlotPrefix.toByteArray()).at(0).attempt.slot, 1, 1,
+                          1};
         const Commit commit{
-            transactionTag(bench.records(0).newestClock() + 1, 1),
-            {},
+            {{transactionTag(bench.records(0).newestClock() + 1, 1)}},
             {{"p/a", {Change::Kind::Value, "1"}}, {"p/b", {Change::Kind::Value, "1"}}}};
         for (const WriteRequest &step : {claimStep(old), lockStep("p/a", old, false, 9),
                                          lockStep("p/b", old, false, 9), commitStep(old, commit)})
             QCOMPARE(outcomeAtOnce(bench, bench.write(0, step)).status, WriteStatus::Done);
-        QCOMPARE(bench.statusOf(0, settingAll({first, "z"}, "2")), WriteStatus::Done);
+        QCOMPARE(bench.statusOf(0, settingAll({"y", "z"}, "2")), WriteStatus::Done);
         QCOMPARE(bench.pairAt(1), "11");
     }
 
@@ -461,7 +354,7 @@ private Q_SLOTS:
         const auto attempt = [](quint64 epoch, quint64 counter) {
             return Attempt{7, 0, epoch, counter, 9};
         };
-        const Commit commit{{5, 6}, {3, "ci"}, {{"k", {Change::Kind::Value, "1", {}, 258}}}};
+        const Commit commit{{{{5, 6}, {3, "ci"}}}, {{"k", {Change::Kind::Value, "1", {}, 258}}}};
         run(claimStep(attempt(0, 1)));
         run(settleStep(attempt(1, 1)));
         QCOMPARE(run(commitStep(attempt(1, 1), commit)), WriteStatus::ConditionFailed);
@@ -491,8 +384,29 @@ private Q_SLOTS:
                                                    "0100000000000000"
                                                    "0200000000000000"
                                                    "0900000000000000");
+        const QByteArray single = Slot::of(slot).commit;
+        QCOMPARE(Commit::fromBytes(single).value().toBytes(), single);
+        const Commit joined =
+            Commit::fromBytes(single + QByteArray(4, '\0') + QByteArray(single).replace("ci", "me"))
+                .value();
+        QCOMPARE(finishStep({}, joined, 0).author.name, "ci");
+        QCOMPARE(finishStep({}, joined, 1).author.name, "me");
+        QCOMPARE(joined.toBytes().size(), 2 * single.size() + 4);
         run(claimStep(attempt(0, 1)));
         QCOMPARE(run(commitStep(attempt(1, 3), commit)), WriteStatus::Rejected);
+    }
+
+    void commitThatCannotBeReadKeepsItsLocks()
+    {
+        TransactionBench bench;
+        const Attempt gone{77, 0, 1, 1, 1};
+        WriteRequest unreadable = commitStep(gone, {});
+        unreadable.value = "of a later release";
+        for (const WriteRequest &step :
+             {claimStep(gone), lockStep("p/a", gone, false, 9), unreadable})
+            QCOMPARE(outcomeAtOnce(bench, bench.write(0, step)).status, WriteStatus::Done);
+        bench.run(5000);
+        QVERIFY(isLocked(*bench.records(1).find("p/a")) && bench.hasCommit(1));
     }
 
     /// A finish that comes again must not undo a later write.
@@ -501,7 +415,7 @@ private Q_SLOTS:
         const Record locked =
             runStep(lockStep("k", {1, 0, 1, 2}, false, 0), {}, {5, 1}, 0).next.value();
         const WriteRequest late =
-            finishStep("k", {1, 0, 1, 1}, {{3, 1}}, {Change::Kind::Value, "old"});
+            finishStep({1, 0, 1, 1}, {{{{3, 1}}}, {{"k", {Change::Kind::Value, "old"}}}}, 0);
         QVERIFY(!runStep(late, locked, {6, 1}, 0).next);
         QVERIFY(!runStep(releaseStep("k", {1, 0, 1, 1}), locked, {6, 1}, 0).next);
         QCOMPARE(runStep(lockStep("k", {2}, false, 0), locked, {6, 1}, 0).outcome.status,

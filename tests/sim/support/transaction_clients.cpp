@@ -31,16 +31,20 @@ QByteArray describe(const serial::Values &values)
 bool TransactionClients::proceed(int thinkMs)
 {
     const bool hasMore = m_operations.size() < kRequestsMax;
+    bool hasBegun = false;
     for (Client &client : m_clients) {
         if (client.poll) {
             const bool isLost = m_cluster.nowMs() - client.beganMs > kTransactionMs + 500;
             m_counts["no answer"] += isLost ? 1 : 0;
             if (isLost || client.poll())
                 client = {};
-        } else if (hasMore && random(thinkMs) == 0) {
-            const int node = random(m_cluster.count());
+        } else if (hasMore && (random(thinkMs) == 0 || (hasBegun && random(3) == 0))) {
+            // Only the transactions of one node can share an attempt.
+            m_node = random(2) == 0 ? m_node : random(m_cluster.count());
+            const int node = m_node;
             if (isReady(m_cluster, node) || (m_cluster.isRunning(node) && random(10) == 0))
                 client = {begin(node), m_cluster.nowMs()};
+            hasBegun = true;
         }
     }
     return hasMore ||
@@ -115,7 +119,8 @@ TransactionClients::Poll TransactionClients::readTogether(int node,
     return transact(node, {.reads = kQuorum}, keys, {});
 }
 
-/// Its function reads all \a keys. Sometimes it names only the last one in advance.
+/// Its function reads all \a keys. It declares only some of them. Sometimes the value of the first
+/// decides which of the others it uses.
 TransactionClients::Poll
 TransactionClients::transact(int node, core::TransactionRequest request,
                              const std::vector<std::size_t> &keys,
@@ -123,26 +128,26 @@ TransactionClients::transact(int node, core::TransactionRequest request,
 {
     serial::Operation &operation = addOperation();
     request.timeoutMs = kTransactionMs;
-    request.effort = static_cast<core::Effort>(std::max(0, random(5) - 2));
-    for (const std::size_t key : random(4) == 0 ? std::vector{keys.back()} : keys)
-        request.keys.push_back(keyOf(key));
+    request.effort = static_cast<core::Effort>(std::max(0, random(9) - 6));
+    const int style = random(4);
+    for (const std::size_t key : keys) {
+        if (const int choice = style < 2 ? 0 : random(3); choice < 2)
+            (choice == 0 ? request.keys : request.likelyKeys).push_back(keyOf(key));
+    }
+    const bool computesKey = style == 3 && m_use == Use::Mixed && keys.size() > 1;
     // Only the last run can have committed.
     request.function = [=, this, &operation](const core::TransactionInput &input) {
         core::TransactionResult result;
         operation = {.beganMs = operation.beganMs};
-        for (const std::size_t key : keys) {
-            result.neededKeys.push_back(keyOf(key));
-            if (!input.records.contains(keyOf(key))) {
-                result.neededKeys.push_back(keyOf(keys.back()));
-                return result;
-            }
+        const auto first = static_cast<std::size_t>(numberIn(input.live(keyOf(keys.front()))));
+        for (const std::size_t key :
+             computesKey ? std::vector{keys.front(), keys[1 + first % (keys.size() - 1)]} : keys) {
             operation.finds[key] = numberIn(input.live(keyOf(key)));
+            if (const auto change = changes.find(key); change != changes.end()) {
+                operation.writes[key] = change->second.value.toInt();
+                result.changes[keyOf(key)] = change->second;
+            }
         }
-        for (const auto &[key, change] : changes) {
-            operation.writes[key] = change.value.toInt();
-            result.changes[keyOf(key)] = change;
-        }
-        result.neededKeys.clear();
         result.reply = operation.finds;
         return result;
     };
@@ -242,8 +247,8 @@ TransactionClients::Poll TransactionClients::readPlainly(int node)
 {
     core::TransactionRequest request{.reads = core::ReadConcern{}};
     for (const std::size_t key : allKeys())
-        request.keys.push_back(keyOf(key));
-    request.function = [keys = request.keys](const core::TransactionInput &input) {
+        request.likelyKeys.push_back(keyOf(key));
+    request.function = [keys = request.likelyKeys](const core::TransactionInput &input) {
         std::vector<serial::Value> values;
         values.reserve(keys.size());
         for (const QByteArray &key : keys)

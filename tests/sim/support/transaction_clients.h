@@ -67,7 +67,8 @@ private:
     QByteArray m_prefix;
     Use m_use;
     Counts &m_counts;
-    std::array<Client, 5> m_clients = {};
+    std::array<Client, 6> m_clients = {};
+    int m_node = 0; ///< That of the last request.
     std::deque<serial::Operation> m_operations;
     std::set<serial::Value> m_expiring;
     serial::Value m_lastValue = 0;

@@ -315,6 +315,10 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
         if (mayHearMore(open, turn.now.monoMs))
             return;
     }
+    if (open.promise && open.promise->expected == newest->second.copy.stamp.version) {
+        open.outcome.isAsExpected = true;
+        return finish(at);
+    }
     auto own = ownRecord(open.read.key);
     if (stampOrZero(own) >= newest->second.copy.stamp || newest->first == kOwnLink)
         return choose(at, std::move(own), turn);

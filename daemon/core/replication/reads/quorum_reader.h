@@ -19,6 +19,8 @@ struct PromiseRequest
     Version ballot = {};
     bool isForUpdate = false; ///< See Prepare.
     int timeoutMs = 0;
+    /// See ReadRequest. The ballot is then zero, which no member promises, so this only reads.
+    std::optional<Version> expected = {};
 };
 
 /// The result of a read or of a PromiseRequest.

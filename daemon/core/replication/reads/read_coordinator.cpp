@@ -65,7 +65,13 @@ void ReadCoordinator::read(Job<ReadRequest> job, bool seesLocks, const Turn &tur
         else
             answer(std::move(found.outcome), later);
     };
-    ask(ReadJob{std::move(job.what), then}, turn);
+    ReadRequest &request = job.what;
+    if (request.expected)
+        ask(PromiseJob{{std::move(request.key), {}, false, request.timeoutMs, request.expected},
+                       then},
+            turn);
+    else
+        ask(ReadJob{std::move(request), then}, turn);
 }
 
 void ReadCoordinator::readNext(const std::shared_ptr<Reads> &reads, const Turn &turn)
@@ -109,6 +115,7 @@ void ReadCoordinator::settleAtHome(Job<ReadRequest>::Answer answer, Found found,
         // lock.
         if (!isDecided && !m_node.placement.isStrong(found.read.concern, outcome.replicas)) {
             outcome.isStale = true;
+            outcome.detail = verdict.detail;
             return answer(outcome, later);
         }
         const qsizetype countedBytes = std::exchange(outcome.record, {})->value.size();

@@ -30,13 +30,14 @@ public:
     void handle(const Requested<ReadRequest> &event, const Turn &turn);
     void handle(Requested<ReadGroup> &group, const Turn &turn);
     void read(Job<ReadGroup> group, const Turn &turn);
+    /// For \a seesLocks, see ReadGroup.
+    void read(Job<ReadRequest> job, bool seesLocks, const Turn &turn);
     /// Asks the voters of the key for their records, or for a promise.
     void ask(Question question, const Turn &turn);
 
 private:
     struct Reads;
 
-    void read(Job<ReadRequest> job, bool seesLocks, const Turn &turn);
     void readNext(const std::shared_ptr<Reads> &reads, const Turn &turn);
     void settleAtHome(Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
 

@@ -127,7 +127,8 @@ bool Acceptor::committed(const Committed &event, const Turn &turn)
 void Acceptor::prepare(LinkId link, const Prepare &prepare, const Turn &turn)
 {
     m_clock.observe(prepare.ballot.clock, turn.now);
-    if (m_promised.size() >= kPromisedMax || !m_promises.give(prepare, turn.now.monoMs))
+    if (prepare.ballot == Version{} || m_promised.size() >= kPromisedMax ||
+        !m_promises.give(prepare, turn.now.monoMs))
         return answer(link, prepare, false, turn);
     Promised promised{link, prepare, stateOnTheWay(prepare.key).version, turn.now.monoMs};
     if (!answerIfStored(promised, turn))

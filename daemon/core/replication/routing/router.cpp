@@ -67,7 +67,25 @@ void Router::handle(std::span<Requested<WriteRequest>> writes, const Turn &turn)
 
 void Router::handle(Requested<WriteGroup> &group, const Turn &turn)
 {
+    const std::vector<WriteRequest> &writes = group.what.writes;
+    if (writes.front().isInOrder && !mayShareCommit(writes, turn))
+        return turn.answer<WriteGroup>(
+            group.request,
+            std::vector(writes.size(), WriteOutcome{WriteOutcome::Status::Rejected}));
     route({std::move(group.what), answerTo<WriteGroup>(group.request)}, Origin::Batch, turn);
+}
+
+/// Whether this node can store plain \a writes together, and none has to wait at its home.
+bool Router::mayShareCommit(const std::vector<WriteRequest> &writes, const Turn &turn) const
+{
+    const quint8 group = m_node.placement.groupOf(writes.front().key);
+    const bool hasLocks = m_node.records.hasLocks();
+    return routeOf(writes.front(), Origin::Batch, turn.now.monoMs).kind == Route::Kind::Here &&
+           std::ranges::none_of(writes, [&](const WriteRequest &write) {
+               const auto held = hasLocks ? m_node.records.find(write.key) : std::nullopt;
+               return m_node.placement.groupOf(write.key) != group || (held && isLocked(*held)) ||
+                      m_order.followsUpdates(write, turn);
+           });
 }
 
 void Router::route(Job<WriteGroup> group, Origin origin, const Turn &turn)

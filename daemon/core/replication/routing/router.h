@@ -55,6 +55,8 @@ private:
         WriteGroup::Outcome outcomes = {}; ///< The outcomes on that route.
     };
 
+    [[nodiscard]] bool mayShareCommit(const std::vector<WriteRequest> &writes,
+                                      const Turn &turn) const;
     [[nodiscard]] Route routeOf(const WriteRequest &write, Origin origin, qint64 nowMs) const;
     Job<WriteGroup> withRetry(Job<WriteGroup> group, Origin origin, Route route, qint64 nowMs);
     void retry(Unrouted group, const Turn &turn);

@@ -1,286 +1,337 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/data/invariant.h"
-#include "daemon/core/replication/transactions/lock_settler.h"
+#include "daemon/core/data/history.h"
 #include "daemon/core/replication/transactions/transactions.h"
 
 #include <algorithm>
 
-/// The steps of one attempt of a transaction.
+/// An attempt up to its commit: which step comes next, its runs and its check.
 namespace dynakv::core {
-namespace {
 
-qsizetype oldBytesOf(const TransactionInput &input)
+StepSender::Task Transactions::thenProceed(const Shared &joint)
 {
-    qsizetype bytes = 0;
-    for (const auto &[key, record] : input.records)
-        bytes += record ? record->value.size() : 0;
-    return bytes;
+    return [this, joint](const Turn &later) { proceed(joint, later); };
 }
 
-qsizetype newBytesOf(const std::map<QByteArray, Change> &changes)
+void Transactions::proceed(const Shared &joint, const Turn &turn)
 {
-    qsizetype bytes = 0;
-    for (const auto &[key, change] : changes)
-        bytes += change.value.size();
-    return bytes;
-}
-
-} // namespace
-
-void Transactions::beginAttempt(const Transaction &open, const Turn &turn)
-{
-    if (open->isEnded)
+    if (joint->phase == Joint::Phase::Unlocked)
+        return proceedWithoutLocks(joint, turn);
+    Workspace &space = joint->space;
+    removeIf(*joint, [](const Transaction &) { return false; });
+    if (joint->phase < Joint::Phase::Running && lockDeclared(joint, turn))
         return;
-    if (m_node.readiness == Readiness::Leaving)
-        return end(open, refusalOf(open->what, m_node.detail).written, turn);
-    const auto taken = [this, open](std::optional<Attempt> attempt, const WriteOutcome &failure,
-                                    const Turn &later) {
-        if (open->isEnded && attempt)
-            m_slots.giveBack(*attempt, SlotPool::Use::NoCommit, later.now.monoMs);
-        if (open->isEnded)
+    do {
+        if (joint->members.empty())
+            return endJoint(joint, turn);
+        if (space.runCount() < joint->members.size() && !run(joint, turn))
             return;
-        if (!attempt)
-            return failed(open, failure, later);
-        open->attempt = attempt;
-        open->input.records.clear();
-        lockNext(open, later);
+    } while (review(*joint, turn));
+    if (std::ranges::any_of(joint->members,
+                            [](const auto &each) { return each->run.isIncomplete; }))
+        return fetch(joint, turn);
+
+    // Rule 14: a key without a record needs a lock only if it is changed.
+    std::vector<Place> used = usedKeys(*joint);
+    std::vector<Place> guessed;
+    std::ranges::copy_if(used, std::back_inserter(guessed), [&space](Place key) {
+        return key->second.hold == Workspace::Hold::None &&
+               (key->second.record || space.draft().entries().contains(key->first));
+    });
+    if (!guessed.empty() && !joint->attempt)
+        return takeSlot(joint, turn);
+    if (!guessed.empty())
+        return lock(joint, guessed, false, thenProceed(joint), turn);
+    const auto isChecked = [&joint](Place key) {
+        return key->second.check > 0 && key->second.check == joint->checks;
     };
-    m_slots.take(slotOf(*open->keys.begin()).partition, optionsOf(*open, turn).timeoutMs, taken,
-                 turn);
+    if (!std::ranges::all_of(used, isChecked))
+        return check(joint, std::move(used), turn);
+    commit(joint, turn);
 }
 
-/// Rule 1. An attempt goes through its keys in their order, so that no two wait for each other. The
-/// keys between those of Open::waitsAt are asked for at once, each with a share of the limit.
-void Transactions::lockNext(const Transaction &open, const Turn &turn)
+/// Rule 3. Returns whether all members have run. Otherwise proceed() is called later.
+bool Transactions::run(const Shared &joint, const Turn &turn)
 {
-    constexpr qsizetype kBytesMax = base::limits::kTransactionBytesMax;
-    const Attempt attempt = *open->attempt;
-    const auto waitsAt = [&](const QByteArray &key) { return open->waitsAt.contains(key); };
-    const auto first = std::next(open->keys.begin(), std::ssize(open->mayHold));
-    const bool waits = waitsAt(*first);
-    const std::vector<QByteArray> keys{
-        first, waits ? std::next(first) : std::find_if(first, open->keys.end(), waitsAt)};
-    const qsizetype bytesMax =
-        waits ? kBytesMax - oldBytesOf(open->input) : 4 * kBytesMax / std::ssize(open->keys);
-    std::vector<WriteRequest> steps;
-    steps.reserve(keys.size());
-    for (const QByteArray &key : keys) {
-        steps.push_back(lockStep(key, attempt, waits, std::min(bytesMax, kBytesMax)));
-        open->mayHold.push_back(key);
+    Workspace &space = joint->space;
+    if (joint->members.front()->task) {
+        runTask(joint, turn);
+        return false;
     }
-    const auto then = [this, open, attempt, keys](const WriteGroup::Outcome &outcomes,
-                                                  const Turn &later) {
-        if (open->isEnded) // Its release may have come before these locks.
-            release(attempt, keys, later);
-        else
-            locked(open, keys, outcomes, later);
-    };
-    m_sender.write(std::move(steps), optionsOf(*open, turn), then, turn);
-}
-
-void Transactions::locked(const Transaction &open, const std::vector<QByteArray> &keys,
-                          const WriteGroup::Outcome &outcomes, const Turn &turn)
-{
-    const WriteOutcome *failure = nullptr;
-    std::vector<QByteArray> denied;
-    for (std::size_t i = 0; i < keys.size(); ++i) {
-        const WriteOutcome &outcome = outcomes[i];
-        const bool isHeld =
-            outcome.status == WriteOutcome::Status::Done && outcome.records.size() == 1;
-        if (isHeld) {
-            open->input.records[keys[i]] = outcome.records.front();
-            m_clock.observe(outcome.records.front().version.clock, turn.now);
-        } else if (failure == nullptr || isRefusal(outcome.status)) {
-            failure = &outcome;
-        }
-        if (outcome.status == WriteOutcome::Status::ConditionFailed ||
-            outcome.status == WriteOutcome::Status::Rejected) {
-            std::erase(open->mayHold, keys[i]);
-            denied.push_back(keys[i]);
-        }
+    if (space.wallMs == 0) {
+        space.wallMs = turn.wallMs();
+        space.purgeLimit = m_node.purgeLimit();
     }
-    if (oldBytesOf(open->input) > base::limits::kTransactionBytesMax ||
-        (failure && failure->status == WriteOutcome::Status::Rejected &&
-         open->waitsAt.contains(keys.front())))
-        return endBeyond(open, "1 MiB of old values", turn);
-    if (failure != nullptr && (failure->status == WriteOutcome::Status::ConditionFailed ||
-                               failure->status == WriteOutcome::Status::Rejected))
-        return tryAgain(open, turn, std::move(denied));
-    if (failure != nullptr)
-        return failed(open, *failure, turn);
-    if (open->mayHold.size() < open->keys.size())
-        return lockNext(open, turn);
-    run(open, turn);
-}
-
-/// Rule 2: the attempt ends, because a request of it may still arrive.
-void Transactions::failed(const Transaction &open, const WriteOutcome &outcome, const Turn &turn)
-{
-    if (isRefusal(outcome.status))
-        return end(open,
-                   {.status = outcome.status,
-                    .required = outcome.required,
-                    .replicas = outcome.replicas,
-                    .detail = outcome.detail},
-                   turn);
-    endAttempt(*open, turn);
-    m_sender.afterPause([this, open](const Turn &later) { beginAttempt(open, later); });
-}
-
-/// Rule 1. Each conflict doubles the keys at which the transaction waits, beginning with those that
-/// were \a denied. To wait at all of 256 keys would take longer than a lock lasts.
-void Transactions::tryAgain(const Transaction &open, const Turn &turn,
-                            std::vector<QByteArray> denied)
-{
-    ++m_conflictCount;
-    endAttempt(*open, turn);
-    const std::size_t count = std::max<std::size_t>(2, 2 * open->waitsAt.size());
-    denied.insert(denied.end(), open->keys.begin(), open->keys.end());
-    for (auto key = denied.begin(); key != denied.end() && open->waitsAt.size() < count; ++key)
-        open->waitsAt.insert(*key);
-    beginAttempt(open, turn);
-}
-
-/// Rule 4. A plain write replaces a lock without asking.
-void Transactions::check(const Transaction &open, const Turn &turn)
-{
-    if (newBytesOf(open->result.changes) > base::limits::kTransactionBytesMax)
-        return endBeyond(open, "1 MiB of new values", turn);
-    const auto then = [this, open](const ReadGroup::Outcome &outcomes, const Turn &later) {
-        if (open->isEnded)
-            return;
-        for (const ReadOutcome &outcome : outcomes) {
-            if (outcome.status != ReadOutcome::Status::Done)
-                return failed(open, {.status = WriteOutcome::Status::TooFewReplicas}, later);
-            if (!outcome.record || lockOf(outcome.record->context) != open->attempt)
-                return tryAgain(open, later);
-        }
-        if (open->result.changes.empty())
-            return end(open, {}, later);
-        commit(open, later);
-    };
-    m_sender.read({.keys = open->mayHold,
-                   .concern = {ReadConcern::Kind::Quorum},
-                   .timeoutMs = optionsOf(*open, turn).timeoutMs,
-                   .seesLocks = true},
-                  then, turn);
-}
-
-/// A finish is not refused for space, so this is the last moment for that.
-std::optional<WriteOutcome> Transactions::refusalOfChanges(const Open &open, const Turn &turn) const
-{
-    for (const auto &[key, change] : open.result.changes) {
-        if (change.kind != Change::Kind::Value)
-            continue;
-        const WriteRequest write{.key = key,
-                                 .value = change.value,
-                                 .contentType = change.contentType,
-                                 .concern = open.what.concern,
-                                 .expiresAtMs = change.expiresAtMs};
-        if (auto refused = m_gate.refusalForSpace(write, true, false, turn))
-            return refused;
+    std::vector<Workspace::Run *> runs;
+    runs.reserve(joint->members.size());
+    for (const Transaction &open : joint->members) {
+        runs.push_back(&open->run);
+        open->hasSpace = false;
+        open->obstacle = Obstacle::Load;
     }
-    return std::nullopt;
+    // This node's table may lack the values that the locks have returned.
+    qsizetype bytes = 0;
+    for (const auto &[name, key] : space.keys)
+        bytes = std::max(bytes, key.valueBytes);
+    space.effort = effortOf({.effort = joint->effort}, bytes);
+    if (space.effort == Effort::Light) {
+        space.run(runs, [] { return true; });
+        return true;
+    }
+    turn.out.push_back(
+        Compute{++m_node.ids, space.effort, [joint, runs = std::move(runs)](const auto &hasTime) {
+                    joint->space.run(runs, hasTime);
+                }});
+    m_computations.emplace(m_node.ids, joint);
+    return false;
 }
 
-void Transactions::commit(const Transaction &open, const Turn &turn)
+bool Transactions::computed(const Computed &computed, const Turn &turn)
 {
-    if (auto refused = refusalOfChanges(*open, turn))
-        return end(open, *std::move(refused), turn);
-    Commit decided{transactionTag(m_clock.next(turn.now, 0), m_node.config.bootId),
-                   open->what.author, std::move(open->result.changes)};
-    for (const QByteArray &key : open->keys)
-        decided.changes.try_emplace(key);
-    DYNAKV_INVARIANT(decided.changes.size() == open->keys.size()); // It changes only locked keys.
-    open->commit = std::move(decided);
-    sendCommit(open, turn);
+    const auto done = m_computations.extract(computed.ticket);
+    if (done)
+        proceed(done.mapped(), turn);
+    return !done.empty();
 }
 
-/// Rule 5. Only the slot can say that a commit which was sent has failed.
-void Transactions::sendCommit(const Transaction &open, const Turn &turn)
+void Transactions::runTask(const Shared &joint, const Turn &turn)
 {
-    if (open->isEnded)
-        return;
-    const auto then = [this, open](const WriteGroup::Outcome &outcomes, const Turn &later) {
-        if (open->isEnded)
-            return;
-        const WriteOutcome::Status status = outcomes.front().status;
-        if (status == WriteOutcome::Status::Done) {
-            open->isCommitted = true;
-            ++m_commitCount;
-            finish(open, later);
-            leaveLines(*open); // The next locks follow the finishes, often in the same round.
-        } else if (status == WriteOutcome::Status::ConditionFailed) {
-            open->commit.reset();
-            tryAgain(open, later);
-        } else if (status == WriteOutcome::Status::Rejected) {
-            end(open,
-                {.status = WriteOutcome::Status::TooFewReplicas,
-                 .detail = "another process has taken over this transaction"},
-                later);
+    const Transaction open = joint->members.front();
+    const auto done = [this, joint, open](const std::any &reply,
+                                          const std::vector<QByteArray> &moreKeys,
+                                          const Turn &later) {
+        if (!moreKeys.empty() && open->stage != Stage::Ended) {
+            joint->members.clear();
+            declare(*open, moreKeys);
+            leave(open, Obstacle::Transactions, later);
         } else {
-            m_sender.afterPause([this, open](const Turn &next) { sendCommit(open, next); });
+            open->what.function = [reply, keys = open->declared](const TransactionInput &input) {
+                for (const QByteArray &key : keys)
+                    input.find(key, TransactionInput::Need::Head);
+                return TransactionResult{.reply = reply};
+            };
+            joint->space.run(std::array{&open->run}, [] { return true; });
+        }
+        proceed(joint, later);
+    };
+    open->task(done, turn);
+}
+
+/// Removes the members whose runs cannot count in this attempt. Returns whether there were any.
+bool Transactions::review(Joint &joint, const Turn &turn)
+{
+    constexpr std::size_t kUsedKeysMax = 4096;
+    const HistoryRules &history = m_node.placement.layout().history;
+    std::set<QByteArray> withHistory;
+    std::size_t keys = 0;
+    qsizetype commitBytes = 0;
+    qsizetype earlierBytes = 0;
+    return removeIf(joint, [&](const Transaction &open) {
+        const Workspace::Run &run = open->run;
+        if (lacksKey(joint, open, run.used, turn) || isBeyondLimits(joint, open, turn))
+            return true;
+        // A key is stored once, so only one transaction can add to its history.
+        const auto addsEntryTwice = [&](const auto &each) {
+            return keepOf(history, each.first) > 0 && !withHistory.insert(each.first).second;
+        };
+        const bool isTooMuch = keys > 0 && (keys + run.used.size() > kUsedKeysMax ||
+                                            commitBytes + run.commitBytes > kGroupBytesMax);
+        if (isTooMuch ||
+            (!history.empty() && std::ranges::any_of(run.result.changes, addsEntryTwice))) {
+            leave(open, Obstacle::Load, turn);
+            return true;
+        }
+        if (auto refused = std::exchange(open->hasSpace, true)
+                               ? std::nullopt
+                               : refusalForSpace(*open, earlierBytes, turn)) {
+            end(open, {*std::move(refused)}, turn);
+            return true;
+        }
+        keys += run.used.size();
+        commitBytes += run.commitBytes;
+        earlierBytes += run.commitBytes + std::max<qsizetype>(run.growthBytes, 0);
+        allowTimeFor(*open, run.used.size(), run.readBytes + run.commitBytes);
+        return false;
+    });
+}
+
+/// Rule 15: if one of \a keys is unusable, \a open leaves or gets its refusal.
+bool Transactions::lacksKey(const Joint &joint, const Transaction &open,
+                            const std::vector<Place> &keys, const Turn &turn)
+{
+    using Status = WriteOutcome::Status;
+    constexpr int kPatientLeaves = 3;
+    std::optional<Obstacle> obstacle;
+    std::vector<QByteArray> deniedTwice;
+    for (const Place key : keys) {
+        if (key->second.hold != Workspace::Hold::Unusable)
+            continue;
+        const WriteOutcome &why = joint.failures.at(key->first);
+        if (why.status == Status::Rejected) {
+            endBeyond(open, "1 MiB of old values", turn);
+            return true;
+        }
+        if (isRefusal(why.status)) {
+            end(open, {why}, turn);
+            return true;
+        }
+        if (why.status == Status::ConditionFailed && !open->denied.insert(key->first).second)
+            deniedTwice.push_back(key->first);
+        obstacle = std::max(obstacle.value_or(Obstacle::Load),
+                            why.status == Status::ConditionFailed ? Obstacle::Transactions
+                            : why.status == Status::Failed        ? Obstacle::PlainWrites
+                                                                  : Obstacle::Members);
+    }
+    if (!obstacle)
+        return false;
+    // Among many keys another one can be denied each time. Only declared keys are waited for.
+    for (const Place key : open->leaves >= kPatientLeaves ? keys : std::span<const Place>()) {
+        if (key->second.record || key->second.hold == Workspace::Hold::Unusable)
+            deniedTwice.push_back(key->first);
+    }
+    declare(*open, deniedTwice);
+    leave(open, *obstacle, turn);
+    return true;
+}
+
+/// Ends \a open, or lets it leave, if its run needs more than it has or may have.
+bool Transactions::isBeyondLimits(const Joint &joint, const Transaction &open, const Turn &turn)
+{
+    namespace limits = base::limits;
+    const Workspace::Run &run = open->run;
+    const auto &changes = run.result.changes;
+    const auto newBytes = [&changes] {
+        qsizetype bytes = 0;
+        for (const auto &[key, change] : changes)
+            bytes += change.value.size();
+        return bytes;
+    };
+    if (run.lacksMemory) {
+        end(open, overloadOf(open->what, base::Reservation::kRefusal), turn);
+    } else if (run.isIncomplete) {
+        return false;
+    } else if (run.result.needsMoreEffort && joint.space.effort == Effort::Long && !mayJoin()) {
+        endBeyond(open, "100 ms and 16 MiB for its scripts", turn);
+    } else if (run.result.needsMoreEffort) {
+        open->what.effort =
+            std::min(Effort::Slow, Effort(std::to_underlying(joint.space.effort) + 1));
+        allowTimeFor(*open, 0, 0);
+        if (joint.phase == Joint::Phase::Unlocked)
+            readWithoutLocks(open, turn);
+        else
+            leave(open, Obstacle::Load, turn);
+    } else if (run.commitBytes > limits::kCommitBytesMax) {
+        endBeyond(open, "15 MiB of changes", turn);
+    } else if (!mayJoin() && changes.size() > limits::kUnjoinedKeysMax) {
+        endBeyond(open, "256 keys", turn);
+    } else if (!mayJoin() && newBytes() > limits::kUnjoinedBytesMax) {
+        endBeyond(open, "1 MiB of new values", turn);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+std::vector<Workspace::Place> Transactions::usedKeys(Joint &joint)
+{
+    const quint64 mark = joint.space.newMark();
+    std::vector<Place> keys;
+    for (const Transaction &open : joint.members) {
+        std::ranges::copy_if(open->run.used, std::back_inserter(keys), [mark](Place key) {
+            return std::exchange(key->second.mark, mark) != mark;
+        });
+    }
+    return keys;
+}
+
+/// Reads the values and the records that the incomplete runs have lacked.
+void Transactions::fetch(const Shared &joint, const Turn &turn)
+{
+    const auto keys = std::make_shared<std::vector<Place>>(usedKeys(*joint));
+    std::erase_if(*keys, [](Place key) {
+        return !key->second.isWanted && (key->second.isRead || key->second.record);
+    });
+    const auto requestAt = [keys](std::size_t i) {
+        return ReadRequest{(*keys)[i]->first, {ReadConcern::Kind::Quorum}};
+    };
+    const auto take = [joint, keys](std::size_t i, ReadOutcome outcome) {
+        const Place place = (*keys)[i];
+        Workspace::Key &key = place->second;
+        auto &record = outcome.record;
+        // Only the size of a wanted value was reserved.
+        const qsizetype bytesMax = std::exchange(key.isWanted, false) ? key.valueBytes : 0;
+        const qsizetype bytes = record ? record->value.size() : 0;
+        if (outcome.status != ReadOutcome::Status::Done)
+            return giveUp(*joint, place, {.status = WriteOutcome::Status::TooFewReplicas});
+        if (key.hold == Workspace::Hold::Held &&
+            (!record || lockOf(record->context) != joint->attempt))
+            return giveUp(*joint, place, {.status = WriteOutcome::Status::Failed});
+        if (bytes > std::max(bytesMax, StepSender::kFreeValueBytes))
+            record->value = {};
+        joint->isSnapshot &= !joint->space.learn(place, std::move(record), bytes);
+    };
+    joint->space.discardRuns();
+    m_sender.read({keys->size(), requestAt, take}, optionsOf(*joint, turn).timeoutMs,
+                  thenProceed(joint), turn);
+}
+
+/// Rules 4 and 14. A plain write replaces a lock without asking, and can create a missing key.
+void Transactions::check(const Shared &joint, std::vector<Place> used, const Turn &turn)
+{
+    const auto keys = std::make_shared<const std::vector<Place>>(std::move(used));
+    const int number = ++joint->checks;
+    const auto requestAt = [keys](std::size_t i) {
+        const auto &[name, key] = *(*keys)[i];
+        return ReadRequest{
+            .key = name, .concern = {ReadConcern::Kind::Quorum}, .expected = key.lockVersion};
+    };
+    const auto take = [joint, keys, number](std::size_t i, ReadOutcome outcome) {
+        const Place place = (*keys)[i];
+        auto &record = outcome.record;
+        const bool isHeld = place->second.hold == Workspace::Hold::Held;
+        if (outcome.status != ReadOutcome::Status::Done) {
+            giveUp(*joint, place, {.status = WriteOutcome::Status::TooFewReplicas});
+        } else if (outcome.isAsExpected ||
+                   (isHeld ? record && lockOf(record->context) == joint->attempt : !record)) {
+            place->second.check = number;
+        } else if (isHeld) {
+            giveUp(*joint, place, {.status = WriteOutcome::Status::Failed});
+        } else {
+            const qsizetype bytes = record->value.size();
+            if (bytes > StepSender::kFreeValueBytes)
+                record->value = {};
+            joint->space.learn(place, std::move(record), bytes);
         }
     };
-    WriteRequest options = optionsOf(*open, turn);
-    options.concern = {WriteConcern::Kind::Quorum};
-    m_sender.write({commitStep(*open->attempt, *open->commit)}, options, then, turn);
-}
-
-/// Rule 6.
-void Transactions::finish(const Transaction &open, const Turn &turn)
-{
-    if (open->isEnded)
-        return;
-    DYNAKV_INVARIANT(open->isCommitted);
-    const auto then = [this, open](const WriteOutcome &weakest, const Turn &later) {
-        if (open->isEnded)
-            return;
-        if (weakest.status != WriteOutcome::Status::Done)
-            return m_sender.afterPause([this, open](const Turn &next) { finish(open, next); });
-        m_slots.giveBack(*std::exchange(open->attempt, std::nullopt), SlotPool::Use::Finished,
-                         later.now.monoMs, newBytesOf(open->commit->changes));
-        WriteOutcome written = weakest;
-        written.version = open->commit->tag;
-        end(open, std::move(written), later);
-    };
-    m_sender.finish(*open->attempt, *open->commit, optionsOf(*open, turn), then, turn);
-}
-
-void Transactions::endAttempt(Open &open, const Turn &turn)
-{
-    const auto attempt = std::exchange(open.attempt, std::nullopt);
-    const std::vector<QByteArray> held = std::exchange(open.mayHold, {});
-    if (!attempt)
-        return;
-    if (open.commit)
-        return m_slots.giveBack(*attempt, SlotPool::Use::InDoubt, turn.now.monoMs);
-    release(*attempt, held, turn);
-    m_slots.giveBack(*attempt, SlotPool::Use::NoCommit, turn.now.monoMs);
-}
-
-/// Repeats a release that has failed, until LockSettler ends that lock anyway.
-void Transactions::release(const Attempt &attempt, const std::vector<QByteArray> &keys,
-                           const Turn &turn, std::optional<qint64> sinceMs)
-{
-    const qint64 firstMs = sinceMs.value_or(turn.now.monoMs);
-    if (keys.empty() || turn.now.monoMs - firstMs >= LockSettler::kPatienceMs)
-        return;
-    std::vector<WriteRequest> steps;
-    steps.reserve(keys.size());
-    for (const QByteArray &key : keys)
-        steps.push_back(releaseStep(key, attempt));
-    const auto then = [=, this](const WriteGroup::Outcome &outcomes, const Turn &) {
-        std::vector<QByteArray> left;
-        for (std::size_t i = 0; i < keys.size(); ++i) {
-            if (outcomes[i].status != WriteOutcome::Status::Done)
-                left.push_back(keys[i]);
+    // A missing key may have had a value when the check began, if the watermark has moved since.
+    // If it was missing in the check before, that value would have a later clock than that check.
+    const auto then = [this, joint, keys, limit = m_node.purgeLimit(),
+                       clock = m_clock.at(turn.now)](const Turn &later) {
+        const bool isSure = m_node.purgeLimit() == limit;
+        const quint64 earlierClock = std::exchange(joint->unsureClock, isSure ? 0 : clock);
+        for (const Place place : isSure ? std::span<const Place>() : *keys) {
+            Workspace::Key &key = place->second;
+            const bool wasMissing =
+                std::exchange(key.unsureCheck, joint->checks) == joint->checks - 1;
+            if (key.hold == Workspace::Hold::None &&
+                !(wasMissing && m_node.purgeLimit() < earlierClock))
+                key.check = 0;
         }
-        if (!left.empty())
-            m_sender.afterPause(
-                [=, this](const Turn &next) { release(attempt, left, next, firstMs); });
+        proceed(joint, later);
     };
-    m_sender.write(std::move(steps), StepSender::defaultOptions(), then, turn);
+    for (const Transaction &open : joint->members)
+        open->obstacle = Obstacle::Members;
+    m_sender.read({keys->size(), requestAt, take}, optionsOf(*joint, turn).timeoutMs, then, turn);
+}
+
+/// Ends an attempt that has not committed, and never will.
+void Transactions::endJoint(const Shared &joint, const Turn &turn)
+{
+    releaseHeld(*joint, turn);
+    if (const auto attempt = std::exchange(joint->attempt, std::nullopt))
+        m_slots.giveBack(*attempt, SlotPool::Use::NoCommit, turn.now.monoMs);
+    joint->phase = Joint::Phase::Decided;
+    m_joints.remove(joint);
+    dropClaims(*joint);
 }
 
 } // namespace dynakv::core

@@ -13,20 +13,40 @@ bool LockSettler::isOrphan(const Attempt &attempt, qint64 nowMs) const
            !m_leases.isReachable(attempt.node, nowMs);
 }
 
-void LockSettler::tick(const Turn &turn)
+/// Whether the coordinator says that \a attempt is large or slow, and still runs.
+bool LockSettler::stillRuns(const Attempt &attempt, const std::vector<quint64> &own) const
+{
+    const Link *const link = m_node.links.to(attempt.node);
+    return attempt.node == m_node.state.node
+               ? std::ranges::contains(own, shortIdOf(attempt))
+               : link != nullptr &&
+                     std::ranges::contains(link->last.routing.longAttempts, shortIdOf(attempt));
+}
+
+void LockSettler::tick(const std::vector<quint64> &ownLongAttempts, const Turn &turn)
 {
     constexpr std::size_t kSettlingMax = 256;
     const qint64 nowMs = turn.now.monoMs;
     std::vector<HeldLock> locks = m_judge.awaitedLocks(); // This node's table may lack those.
+    const std::size_t awaitedCount = locks.size();
     std::ranges::move(m_node.records.locks({}), std::back_inserter(locks));
     std::map<Attempt, qint64> seenMs;
+    std::map<Attempt, bool> isOld;
     std::map<Attempt, Keys> due;
-    for (const auto &[key, attempt] : locks) {
-        const auto known = m_seenMs.find(attempt);
-        const qint64 ageMs =
-            nowMs - (seenMs[attempt] = known == m_seenMs.end() ? nowMs : known->second);
-        if (ageMs >= kOrphanMs && (ageMs >= kPatienceMs || isOrphan(attempt, nowMs)) &&
-            m_homes.isHome(slotOf(key).partition))
+    for (std::size_t i = 0; i < locks.size(); ++i) {
+        const auto &[key, attempt] = locks[i];
+        const auto [verdict, isNew] = isOld.try_emplace(attempt);
+        if (isNew) {
+            const auto known = m_seenMs.find(attempt);
+            const bool isGone = isOrphan(attempt, nowMs);
+            const bool isLong = !isGone && stillRuns(attempt, ownLongAttempts);
+            // Its coordinator gets the usual time to release the keys afterwards.
+            seenMs[attempt] = known == m_seenMs.end() || isLong ? nowMs : known->second;
+            verdict->second = nowMs - seenMs[attempt] >= (isGone ? kOrphanMs : kPatienceMs);
+        }
+        if (i < awaitedCount && stillRuns(attempt, ownLongAttempts))
+            m_judge.noteLongLock(key);
+        if (verdict->second && m_homes.isHome(slotOf(key).partition))
             due[attempt].insert(key);
     }
     m_seenMs = std::move(seenMs);
@@ -38,35 +58,35 @@ void LockSettler::tick(const Turn &turn)
 
 void LockSettler::settle(const Attempt &attempt, const Keys &keys, const Turn &turn)
 {
-    const auto isDone = [](const WriteOutcome &each) {
-        return each.status == WriteOutcome::Status::Done;
+    const auto release = [=, this](std::vector<QByteArray> rest, const Turn &now) {
+        m_sender.release(
+            attempt, std::move(rest),
+            [=, this](const auto &left, const Turn &later) {
+                ended(attempt, keys, left.empty(), later);
+            },
+            now);
     };
-    const WriteRequest options = StepSender::defaultOptions();
-    const auto written = [=, this](const WriteGroup::Outcome &outcomes, const Turn &later) {
-        ended(attempt, keys, std::ranges::all_of(outcomes, isDone), later);
-    };
-    const auto finished = [=, this](const WriteOutcome &weakest, const Turn &later) {
-        if (isDone(weakest))
-            m_sender.write({emptyStep(attempt)}, options, written, later);
+    // A release changes nothing after the finish of its key.
+    const auto finished = [=, this](const WriteOutcome &outcome, const Turn &later) {
+        Keys rest = keys;
+        rest.insert(slotKeyOf(attempt.node, attempt.slot));
+        if (outcome.status == WriteOutcome::Status::Done)
+            release({rest.begin(), rest.end()}, later);
         else
             ended(attempt, keys, false, later);
     };
-    const auto decided = [=, this](const WriteGroup::Outcome &outcomes, const Turn &later) {
-        if (!isDone(outcomes.front()) || outcomes.front().records.empty())
+    const auto decided = [=, this](const WriteOutcome &outcome, const Turn &later) {
+        if (outcome.status != WriteOutcome::Status::Done || outcome.records.empty())
             return ended(attempt, keys, false, later);
-        const Record &slot = outcomes.front().records.front();
-        const auto commit = lockOf(slot.context) == attempt
-                                ? Commit::fromBytes(Slot::of(slot).commit)
-                                : std::nullopt;
-        if (commit)
-            return m_sender.finish(attempt, *commit, options, finished, later);
-        // It has not committed, or all its keys are finished, so that a release changes nothing.
-        std::vector<WriteRequest> steps;
-        for (const QByteArray &key : keys)
-            steps.push_back(isSlotKey(key) ? emptyStep(attempt) : releaseStep(key, attempt));
-        m_sender.write(std::move(steps), options, written, later);
+        const Record &slot = outcome.records.front();
+        // It has not committed, or all its keys are finished.
+        if (lockOf(slot.context) != attempt)
+            return release({keys.begin(), keys.end()}, later);
+        if (auto commit = Commit::fromBytes(Slot::of(slot).commit))
+            return m_sender.finish(attempt, *std::move(commit), finished, later);
+        ended(attempt, keys, false, later); // A commit that cannot be read is never dropped.
     };
-    m_sender.write({settleStep(attempt)}, options, decided, turn);
+    m_sender.write(settleStep(attempt), StepSender::defaultOptions(), decided, turn);
 }
 
 void LockSettler::ended(const Attempt &attempt, const Keys &keys, bool isDone, const Turn &turn)

@@ -28,7 +28,8 @@ public:
     {
     }
 
-    void tick(const Turn &turn);
+    /// \a ownLongAttempts: see Transactions::longAttempts().
+    void tick(const std::vector<quint64> &ownLongAttempts, const Turn &turn);
     /// Counts the attempts whose locks this node has settled.
     [[nodiscard]] qint64 settledCount() const { return m_settledCount; }
 
@@ -36,6 +37,7 @@ private:
     using Keys = std::set<QByteArray>;
 
     [[nodiscard]] bool isOrphan(const Attempt &attempt, qint64 nowMs) const;
+    [[nodiscard]] bool stillRuns(const Attempt &attempt, const std::vector<quint64> &own) const;
     void settle(const Attempt &attempt, const Keys &keys, const Turn &turn);
     void ended(const Attempt &attempt, const Keys &keys, bool isDone, const Turn &turn);
 

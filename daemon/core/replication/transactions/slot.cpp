@@ -20,13 +20,25 @@ QByteArray notNull(const QByteArray &bytes)
 
 } // namespace
 
+qsizetype Commit::bytesOf(const QByteArray &key, const Change &change)
+{
+    constexpr qsizetype kFixedBytes = 3 * 4 + 1 + 8;
+    return kFixedBytes + key.size() + change.contentType.size() + change.value.size();
+}
+
+/// An empty key comes before each signature but the first.
 QByteArray Commit::toBytes() const
 {
     QByteArray bytes;
     QDataStream out(&bytes, QIODevice::WriteOnly);
     out.setVersion(kStreamVersion);
-    out << tag.clock << tag.writer << author.token << notNull(author.name);
-    for (const auto &[key, change] : changes) {
+    std::optional<std::size_t> last;
+    for (const auto &[key, change, signature] : entries) {
+        if (last && last != signature)
+            out << QByteArray("");
+        if (const auto &[tag, author] = signatures[signature];
+            std::exchange(last, signature) != signature)
+            out << tag.clock << tag.writer << author.token << notNull(author.name);
         out << key << static_cast<quint8>(change.kind) << change.expiresAtMs
             << notNull(change.contentType) << notNull(change.value);
     }
@@ -39,20 +51,27 @@ std::optional<Commit> Commit::fromBytes(const QByteArray &bytes)
     QDataStream in(bytes);
     in.setVersion(kStreamVersion);
     Commit commit;
-    in >> commit.tag.clock >> commit.tag.writer >> commit.author.token >> commit.author.name;
-    while (!in.atEnd() && commit.changes.size() < limits::kTransactionKeysMax) {
+    while (!in.atEnd() && in.status() == QDataStream::Ok) {
         QByteArray key;
+        if (!commit.signatures.empty())
+            in >> key;
+        if (key.isEmpty()) {
+            auto &[tag, author] = commit.signatures.emplace_back();
+            in >> tag.clock >> tag.writer >> author.token >> author.name;
+            if (author.name.size() > limits::kTokenNameBytesMax)
+                return std::nullopt;
+            continue;
+        }
         quint8 kind = 0;
         Change change;
-        in >> key >> kind >> change.expiresAtMs >> change.contentType >> change.value;
+        in >> kind >> change.expiresAtMs >> change.contentType >> change.value;
         change.kind = static_cast<Change::Kind>(kind);
-        if (key.isEmpty() || key.size() > limits::kKeyBytesMax || change.expiresAtMs < 0 ||
+        if (key.size() > limits::kKeyBytesMax || change.expiresAtMs < 0 ||
             change.contentType.size() > limits::kContentTypeBytesMax)
             return std::nullopt;
-        commit.changes[key] = std::move(change);
+        commit.entries.push_back({key, std::move(change), commit.signatures.size() - 1});
     }
-    if (in.status() != QDataStream::Ok || !in.atEnd() || commit.changes.empty() ||
-        commit.author.name.size() > limits::kTokenNameBytesMax)
+    if (in.status() != QDataStream::Ok || commit.entries.empty())
         return std::nullopt;
     return commit;
 }

@@ -3,41 +3,45 @@
 
 namespace dynakv::core {
 
-void SlotPool::take(quint8 partition, int timeoutMs, Taken then, const Turn &turn)
+/// The commit is quickest at a slot whose home is this node.
+PartitionSet SlotPool::bestPartitions(qint64 nowMs) const
 {
-    std::vector<Attempt> &free = m_partitions[partition].free;
-    if (free.empty())
-        return claim(partition, timeoutMs, std::move(then), turn);
-    Attempt attempt = free.back();
-    free.pop_back();
-    ++attempt.counter;
-    then(attempt, {}, turn);
+    PartitionSet homes;
+    PartitionSet reached;
+    for (std::size_t i = 0; i < kPartitionCount; ++i)
+        homes[i] = m_homes.isHome(static_cast<quint8>(i));
+    for (std::size_t i = 0; i < kPartitionCount && homes.none(); ++i)
+        reached[i] = m_leases.reachesMajority(static_cast<quint8>(i), nowMs);
+    return homes.any() ? homes : reached.any() ? reached : ~PartitionSet();
 }
 
-/// A slot is in the partition that the hash of its key names. So each run of this node finds the
-/// same slots, in the same order.
-quint64 SlotPool::takeUnclaimed(quint8 partition)
+void SlotPool::take(int timeoutMs, Taken then, const Turn &turn)
 {
-    Partition &own = m_partitions[partition];
-    while (own.unclaimed.empty()) {
-        const quint64 number = own.nextNumber++;
-        if (slotOf(slotKeyOf(m_node.state.node, number)).partition == partition) {
-            own.unclaimed.push_back(number);
-            m_partitionOfSlot[number] = partition;
-        }
+    const PartitionSet best = bestPartitions(turn.now.monoMs);
+    const auto free = std::find_if(m_free.rbegin(), m_free.rend(), [&](const Attempt &each) {
+        return best[m_claimed.at(each.slot)];
+    });
+    if (free != m_free.rend()) {
+        Attempt attempt = *free;
+        m_free.erase(std::next(free).base());
+        ++attempt.counter;
+        return then(attempt, {}, turn);
     }
-    const quint64 number = own.unclaimed.back();
-    own.unclaimed.pop_back();
-    return number;
+    // A slot is in the partition that the hash of its key names. So each run of this node finds the
+    // same slots, in the same order.
+    for (quint64 slot = 0;; ++slot) {
+        const quint8 partition = slotOf(slotKeyOf(m_node.state.node, slot)).partition;
+        if (best[partition] && m_claimed.emplace(slot, partition).second)
+            return claim(slot, timeoutMs, std::move(then), turn);
+    }
 }
 
-void SlotPool::claim(quint8 partition, int timeoutMs, Taken then, const Turn &turn)
+void SlotPool::claim(quint64 number, int timeoutMs, Taken then, const Turn &turn)
 {
-    Attempt attempt{m_node.state.node, takeUnclaimed(partition), 0, 1, m_node.config.bootId};
+    Attempt attempt{m_node.state.node, number, 0, 1, m_node.config.bootId};
     WriteRequest options = StepSender::defaultOptions();
     options.timeoutMs = timeoutMs;
-    auto claimed = [=, this](const WriteGroup::Outcome &outcomes, const Turn &later) mutable {
-        const WriteOutcome &outcome = outcomes.front();
+    auto claimed = [=, this](const WriteOutcome &outcome, const Turn &later) mutable {
         const auto record =
             outcome.records.empty() ? std::nullopt : std::optional(outcome.records.front());
         const Slot slot = Slot::of(record);
@@ -49,13 +53,15 @@ void SlotPool::claim(quint8 partition, int timeoutMs, Taken then, const Turn &tu
             giveBack(attempt, Use::InDoubt, end.now.monoMs);
             then(std::nullopt, last, end);
         };
-        const auto commit = Commit::fromBytes(slot.commit);
-        if (outcome.status == WriteOutcome::Status::Done && commit && isLocked(*record))
-            m_sender.finish(*lockOf(record->context), *commit, options, ended, later);
-        else
-            ended(outcome, later);
+        auto commit = Commit::fromBytes(slot.commit);
+        if (outcome.status != WriteOutcome::Status::Done || !record || !isLocked(*record))
+            return ended(outcome, later);
+        if (commit)
+            return m_sender.finish(*lockOf(record->context), *std::move(commit), ended, later);
+        // It cannot be read. Its slot is never used again, because that would replace it.
+        then(std::nullopt, {.status = WriteOutcome::Status::TooFewReplicas}, later);
     };
-    m_sender.write({claimStep(attempt)}, options, claimed, turn);
+    m_sender.write(claimStep(attempt), options, claimed, turn);
 }
 
 void SlotPool::giveBack(const Attempt &attempt, Use use, qint64 nowMs, qsizetype commitBytes)
@@ -64,10 +70,10 @@ void SlotPool::giveBack(const Attempt &attempt, Use use, qint64 nowMs, qsizetype
     // memory.
     constexpr qint64 kIdleMs = 1000;
     constexpr qsizetype kIdleBytesMax = qsizetype{16} * 1024;
-    Partition &own = m_partitions[m_partitionOfSlot.at(attempt.slot)];
     if (use == Use::InDoubt)
-        return own.unclaimed.push_back(attempt.slot);
-    own.free.push_back(attempt);
+        m_claimed.erase(attempt.slot);
+    else
+        m_free.push_back(attempt);
     if (use == Use::Finished)
         m_finished[attempt.slot] = {attempt, nowMs + (commitBytes > kIdleBytesMax ? 0 : kIdleMs)};
 }
@@ -75,18 +81,14 @@ void SlotPool::giveBack(const Attempt &attempt, Use use, qint64 nowMs, qsizetype
 void SlotPool::tick(const Turn &turn)
 {
     // If this step fails, LockSettler does it.
-    std::vector<WriteRequest> steps;
     std::erase_if(m_finished, [&](const auto &each) {
         const auto &[attempt, dueMs] = each.second;
-        if (turn.now.monoMs < dueMs || steps.size() == kGroupWritesMax)
-            return false;
-        steps.push_back(emptyStep(attempt));
-        return true;
+        if (turn.now.monoMs >= dueMs)
+            m_sender.write(
+                emptyStep(attempt), StepSender::defaultOptions(), [](const auto &, const Turn &) {},
+                turn);
+        return turn.now.monoMs >= dueMs;
     });
-    if (!steps.empty())
-        m_sender.write(
-            std::move(steps), StepSender::defaultOptions(), [](const auto &, const Turn &) {},
-            turn);
 }
 
 } // namespace dynakv::core

@@ -21,33 +21,32 @@ public:
         InDoubt, ///< The slot may have a commit that is not finished.
     };
 
-    SlotPool(const NodeContext &node, StepSender &sender)
+    SlotPool(const NodeContext &node, StepSender &sender, const Homes &homes, const Leases &leases)
         : Part(node)
         , m_sender(sender)
+        , m_homes(homes)
+        , m_leases(leases)
     {
     }
 
-    /// Begins an attempt in a slot of \a partition. \a then may be called before this returns.
-    void take(quint8 partition, int timeoutMs, Taken then, const Turn &turn);
-    /// \a commitBytes is the size of the values in a finished commit.
+    /// Begins an attempt in a slot whose partition has a majority now. \a then may be called before
+    /// this returns.
+    void take(int timeoutMs, Taken then, const Turn &turn);
+    /// \a commitBytes is the size of a finished commit.
     void giveBack(const Attempt &attempt, Use use, qint64 nowMs, qsizetype commitBytes = 0);
     /// Drops the changes from slots that are not in use, because they may be secret.
     void tick(const Turn &turn);
 
 private:
-    struct Partition
-    {
-        std::vector<Attempt> free = {}; ///< The last attempt of each claimed slot.
-        std::vector<quint64> unclaimed = {};
-        quint64 nextNumber = 0; ///< Where the search for another slot goes on.
-    };
-
-    quint64 takeUnclaimed(quint8 partition);
-    void claim(quint8 partition, int timeoutMs, Taken then, const Turn &turn);
+    [[nodiscard]] PartitionSet bestPartitions(qint64 nowMs) const;
+    void claim(quint64 number, int timeoutMs, Taken then, const Turn &turn);
 
     StepSender &m_sender;
-    std::map<quint8, Partition> m_partitions;
-    std::map<quint64, quint8> m_partitionOfSlot;
+    const Homes &m_homes;
+    const Leases &m_leases;
+    std::vector<Attempt> m_free; ///< The last attempt of each claimed slot that is free.
+    std::map<quint64, quint8>
+        m_claimed; ///< The partition of each slot that is claimed, or being so.
     /// The finished commit that each slot still holds, and when it is dropped.
     std::map<quint64, std::pair<Attempt, qint64>> m_finished;
 };

@@ -104,9 +104,7 @@ void SnapshotLister::tryAgain(Open open, ListingOutcome outcome, const Turn &tur
     std::set<QByteArray> keys{page.locked.begin(), page.locked.end()};
     for (const ListedKey &row : page.listing.keys)
         keys.insert(row.key);
-    // The locks of only some keys would stop their writers for nothing.
-    if (++open.failures == kFailuresBeforeLocks && open.held.empty() && !keys.empty() &&
-        keys.size() <= base::limits::kTransactionKeysMax)
+    if (++open.failures == kFailuresBeforeLocks && open.held.empty() && !keys.empty())
         listUnderLocks(open, keys, turn);
     else if (!open.held.empty() && !page.locked.empty())
         open.answer(std::move(outcome), turn); // It must not wait for a lock while it holds one.
@@ -142,20 +140,16 @@ void SnapshotLister::listUnderLocks(const Open &open, const std::set<QByteArray>
         Open inner = open;
         inner.held = *held;
         inner.answer = [held, done](ListingOutcome outcome, const Turn &later) {
-            TransactionResult result;
-            if (outcome.page && !outcome.page->locked.empty()) {
-                held->insert(outcome.page->locked.begin(), outcome.page->locked.end());
-                result.neededKeys = {held->begin(), held->end()};
-            }
-            result.reply = std::move(outcome);
-            done(std::move(result), later);
+            const auto more = outcome.page ? outcome.page->locked : std::vector<QByteArray>();
+            held->insert(more.begin(), more.end());
+            done(std::move(outcome), more, later);
         };
         listAgain(inner, now);
     };
     const auto then = [this, open](TransactionOutcome outcome, const Turn &later) {
         if (outcome.written.status == WriteOutcome::Status::Done)
             open.answer(std::any_cast<ListingOutcome>(std::move(outcome.reply)), later);
-        else // The keys may be too many or too large.
+        else // Below kJoinLevel, the keys may be too many or too large.
             m_sender.afterPause([this, open](const Turn &next) { listAgain(open, next); });
     };
     const auto timeoutMs = static_cast<int>(open.deadlineMs - turn.now.monoMs);

@@ -10,8 +10,7 @@ namespace dynakv::core {
 ///
 /// A page is a snapshot if no key below its prefix was locked when it began, and the page before it
 /// shows the same transactions. Each of those had then committed, and so it had finished. If that
-/// fails twice, it holds the locks of the listed keys while it lists, if they fit into a
-/// transaction.
+/// fails twice, it holds the locks of the listed keys while it lists.
 class SnapshotLister
 {
 public:

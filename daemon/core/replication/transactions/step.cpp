@@ -59,14 +59,19 @@ StepResult runLock(const WriteRequest &write, const std::optional<Record> &recor
 {
     if (record && isLocked(*record))
         return endedWith(WriteOutcome::Status::ConditionFailed);
-    if (record && record->value.size() > write.arguments[kOwnArguments + 1])
+    const bool isLarge = record && record->value.size() > write.arguments[kOwnArguments + 1];
+    if (isLarge && write.arguments[kOwnArguments + 2] == 0)
         return endedWith(WriteOutcome::Status::Rejected);
     Record next = record.value_or(Record{write.key, RecordKind::Tombstone});
     if (next.kind == RecordKind::Tombstone)
         next.expiresAtMs = 0;
     next.takeOver(ballot);
     setLock(next, attemptOf(write));
-    return {{.records = {next}}, next, record.has_value()};
+    StepResult result{{.records = {next}}, std::move(next), record.has_value()};
+    if (isLarge)
+        result.outcome.reply =
+            QByteArray::number(std::exchange(result.outcome.records.front().value, {}).size());
+    return result;
 }
 
 /// Rule 6.
@@ -134,21 +139,23 @@ StepResult runOnSlot(const WriteRequest &write, const std::optional<Record> &rec
 
 } // namespace
 
-WriteRequest lockStep(const QByteArray &key, const Attempt &attempt, bool waits, qsizetype bytesMax)
+WriteRequest lockStep(const QByteArray &key, const Attempt &attempt, bool waits, qsizetype bytesMax,
+                      bool mayOmit)
 {
-    return stepOf("lock", key, attempt, {waits ? 1U : 0U, static_cast<quint64>(bytesMax)});
+    return stepOf("lock", key, attempt,
+                  {waits ? 1U : 0U, static_cast<quint64>(bytesMax), mayOmit ? 1U : 0U});
 }
 
-WriteRequest finishStep(const QByteArray &key, const Attempt &attempt, const Commit &commit,
-                        const Change &change)
+WriteRequest finishStep(const Attempt &attempt, const Commit &commit, std::size_t entry)
 {
+    const auto &[key, change, signature] = commit.entries[entry];
+    const auto &[tag, author] = commit.signatures[signature];
     WriteRequest write =
-        stepOf("finish", key, attempt,
-               {commit.tag.clock, commit.tag.writer, static_cast<quint64>(change.kind)});
+        stepOf("finish", key, attempt, {tag.clock, tag.writer, static_cast<quint64>(change.kind)});
     write.value = change.value;
     write.contentType = change.contentType;
     write.expiresAtMs = change.expiresAtMs;
-    write.author = commit.author;
+    write.author = author;
     return write;
 }
 
@@ -213,7 +220,7 @@ StepResult runStep(const WriteRequest &write, const std::optional<Record> &recor
     if (isSlotKey(write.key)) {
         for (const char *name : {"commit", "claim", "settle", "empty"}) {
             // The slot adds its own fields to the value.
-            if (isStep(write, name) && write.value.size() <= 2 * base::limits::kTransactionBytesMax)
+            if (isStep(write, name) && write.value.size() <= base::limits::kValueBytesMax - 1024)
                 return runOnSlot(write, record, ballot);
         }
     } else if (isLockStep(write)) {

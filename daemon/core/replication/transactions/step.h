@@ -11,11 +11,25 @@ namespace dynakv::core {
 /// What an attempt has decided.
 struct Commit
 {
-    Version tag = {};
-    Author author = {};
-    std::map<QByteArray, Change> changes =
-        {}; ///< For each key of the attempt, also unchanged ones.
+    /// One transaction of the attempt.
+    struct Signature
+    {
+        Version tag = {};
+        Author author = {};
+    };
+    /// The last state of a key.
+    struct Entry
+    {
+        QByteArray key = {};
+        Change change = {};
+        std::size_t signature = 0; ///< Its index.
+    };
 
+    std::vector<Signature> signatures = {};
+    std::vector<Entry> entries = {}; ///< At least one. Sorted by their signatures.
+
+    /// Returns what an entry adds to toBytes().
+    static qsizetype bytesOf(const QByteArray &key, const Change &change);
     [[nodiscard]] QByteArray toBytes() const;
     static std::optional<Commit> fromBytes(const QByteArray &bytes);
 };
@@ -37,12 +51,12 @@ struct Slot
 /// @name The steps
 /// @{
 /// Locks \a key, and returns its record. If it has another lock, it waits or ends with
-/// ConditionFailed. Rejected if its value has more than \a bytesMax.
-WriteRequest lockStep(const QByteArray &key, const Attempt &attempt, bool waits,
-                      qsizetype bytesMax);
-/// Applies \a change and removes the lock, if \a key still has that of \a attempt.
-WriteRequest finishStep(const QByteArray &key, const Attempt &attempt, const Commit &commit,
-                        const Change &change);
+/// ConditionFailed. WriteOutcome::existed tells whether it has waited. A value of more than
+/// \a bytesMax is Rejected. With \a mayOmit it is left out instead, and the reply is its size.
+WriteRequest lockStep(const QByteArray &key, const Attempt &attempt, bool waits, qsizetype bytesMax,
+                      bool mayOmit = false);
+/// Applies the \a entry of \a commit and removes the lock, if its key still has that of \a attempt.
+WriteRequest finishStep(const Attempt &attempt, const Commit &commit, std::size_t entry);
 /// Removes the lock of an attempt that has not committed and never will.
 WriteRequest releaseStep(const QByteArray &key, const Attempt &attempt);
 /// Raises the epoch of the slot of \a attempt, and returns its record.

@@ -6,22 +6,118 @@
 
 namespace dynakv::core {
 
-void StepSender::write(std::vector<WriteRequest> steps, const WriteRequest &options, Written then,
+template <typename Request>
+struct StepSender::Sending : Step<Request>
+{
+    WriteRequest options = {};
+    qint64 deadlineMs = 0;
+    Task then = {};
+    std::size_t begun = 0;
+    std::size_t open = 0; ///< The groups of updates, or the reads, that are under way.
+
+    [[nodiscard]] int leftMs(const Turn &turn) const
+    {
+        return static_cast<int>(
+            std::min<qint64>(deadlineMs - turn.now.monoMs, base::limits::kRequestTimeoutMsMax));
+    }
+    /// Refuses the requests that have not begun, if the time is up.
+    void expire(const Turn &turn)
+    {
+        for (; leftMs(turn) <= 0 && begun < this->count; ++begun)
+            this->take(begun, overloadOf(Request(), "there was no time left for this key"));
+    }
+};
+
+WriteRequest StepSender::defaultOptions(std::size_t keys, qsizetype bytes)
+{
+    WriteRequest options{.concern = {WriteConcern::Kind::Quorum}};
+    options.timeoutMs += static_cast<int>(extraMsFor(keys, bytes));
+    return options;
+}
+
+void StepSender::write(Step<WriteRequest> step, const WriteRequest &options, Task then,
                        const Turn &turn)
 {
-    for (WriteRequest &step : steps) {
-        step.concern = options.concern;
-        step.durability = options.durability;
-        step.timeoutMs = std::max(options.timeoutMs, 1);
-        step.client = options.client;
+    const qint64 deadlineMs = turn.now.monoMs + std::max(options.timeoutMs, 1);
+    writeNext(std::make_shared<Sending<WriteRequest>>(
+                  Sending<WriteRequest>{std::move(step), options, deadlineMs, std::move(then)}),
+              turn);
+}
+
+void StepSender::writeNext(const std::shared_ptr<Sending<WriteRequest>> &sending, const Turn &turn)
+{
+    constexpr std::size_t kGroupsAtOnce = 2;
+    const WriteRequest &options = sending->options;
+    sending->expire(turn);
+    while (sending->open < kGroupsAtOnce && sending->begun < sending->count) {
+        const std::size_t first = sending->begun;
+        Job<WriteGroup> group;
+        std::vector<WriteRequest> &writes = group.what.writes;
+        writes.reserve(std::min(sending->count - first, kGroupWritesMax));
+        for (qsizetype bytes = 0; sending->begun < sending->count &&
+                                  writes.size() < kGroupWritesMax && bytes < kGroupBytesMax &&
+                                  std::ssize(writes) * sending->replyBytes < kReplyBytesMax;) {
+            WriteRequest &write = writes.emplace_back(sending->requestAt(sending->begun++));
+            write.concern = options.concern;
+            write.durability = options.durability;
+            write.timeoutMs = sending->leftMs(turn);
+            write.client = options.client;
+            bytes += bytesOf(write);
+        }
+        ++sending->open;
+        group.answer = [this, sending, first](WriteGroup::Outcome outcomes, const Turn &) {
+            soon([this, sending, first, outcomes = std::move(outcomes)](const Turn &later) mutable {
+                for (std::size_t i = 0; i < outcomes.size(); ++i)
+                    sending->take(first + i, std::move(outcomes[i]));
+                --sending->open;
+                writeNext(sending, later);
+            });
+        };
+        m_router.route(std::move(group), Origin::Batch, turn);
     }
-    auto answer = [this, then = std::move(then)](WriteGroup::Outcome outcomes,
-                                                 const Turn &) mutable {
-        soon([then = std::move(then), outcomes = std::move(outcomes)](const Turn &later) {
-            then(outcomes, later);
-        });
-    };
-    m_router.route({{std::move(steps)}, std::move(answer)}, Origin::Batch, turn);
+    if (sending->open == 0)
+        soon(std::move(sending->then));
+}
+
+void StepSender::write(WriteRequest update, const WriteRequest &options, Ended then,
+                       const Turn &turn)
+{
+    const auto result = std::make_shared<WriteOutcome>();
+    write(
+        {1, [update = std::move(update)](std::size_t) { return update; },
+         [result](std::size_t, WriteOutcome outcome) { *result = std::move(outcome); }},
+        options, [result, then = std::move(then)](const Turn &later) { then(*result, later); },
+        turn);
+}
+
+void StepSender::read(Step<ReadRequest> step, int timeoutMs, Task then, const Turn &turn)
+{
+    const qint64 deadlineMs = turn.now.monoMs + std::max(timeoutMs, 1);
+    readNext(std::make_shared<Sending<ReadRequest>>(
+                 Sending<ReadRequest>{std::move(step), {}, deadlineMs, std::move(then)}),
+             turn);
+}
+
+/// The answer to a read never comes before the call has returned.
+void StepSender::readNext(const std::shared_ptr<Sending<ReadRequest>> &sending, const Turn &turn)
+{
+    sending->expire(turn);
+    // A read with an expected version usually returns no value.
+    for (std::size_t atOnce = 48; sending->open < atOnce && sending->begun < sending->count;) {
+        const std::size_t index = sending->begun++;
+        ReadRequest request = sending->requestAt(index);
+        request.timeoutMs = sending->leftMs(turn);
+        atOnce = request.expected ? kGroupWritesMax : atOnce;
+        ++sending->open;
+        const auto answer = [this, sending, index](ReadOutcome outcome, const Turn &later) {
+            sending->take(index, std::move(outcome));
+            --sending->open;
+            readNext(sending, later);
+        };
+        m_reads.read({std::move(request), answer}, true, turn);
+    }
+    if (sending->open == 0)
+        soon(std::move(sending->then));
 }
 
 void StepSender::read(ReadGroup group, Read then, const Turn &turn)
@@ -35,24 +131,40 @@ void StepSender::read(ReadGroup group, Read then, const Turn &turn)
     m_reads.read(Job<ReadGroup>{std::move(group), std::move(answer)}, turn);
 }
 
-void StepSender::finish(const Attempt &attempt, const Commit &commit, const WriteRequest &options,
-                        Ended then, const Turn &turn)
+void StepSender::finish(const Attempt &attempt, Commit commit, Ended then, const Turn &turn)
 {
-    std::vector<WriteRequest> steps;
-    steps.reserve(commit.changes.size());
-    for (const auto &[key, change] : commit.changes)
-        steps.push_back(finishStep(key, attempt, commit, change));
-    const auto weakest = [then = std::move(then)](const WriteGroup::Outcome &all,
-                                                  const Turn &later) {
-        then(*std::ranges::min_element(all, {},
-                                       [](const WriteOutcome &each) {
-                                           return std::tuple(each.status ==
-                                                                 WriteOutcome::Status::Done,
-                                                             each.durability, each.acked);
-                                       }),
-             later);
+    const auto all = std::make_shared<const Commit>(std::move(commit));
+    const auto result = std::make_shared<WriteOutcome>();
+    const auto take = [result](std::size_t, WriteOutcome outcome) {
+        if (outcome.status != WriteOutcome::Status::Done)
+            *result = std::move(outcome);
     };
-    write(std::move(steps), options, weakest, turn);
+    qsizetype bytes = 0;
+    for (const Commit::Entry &entry : all->entries)
+        bytes += entry.change.value.size();
+    write(
+        {all->entries.size(),
+         [attempt, all](std::size_t i) { return finishStep(attempt, *all, i); }, take},
+        defaultOptions(all->entries.size(), bytes),
+        [result, then = std::move(then)](const Turn &later) { then(*result, later); }, turn);
+}
+
+void StepSender::release(const Attempt &attempt, std::vector<QByteArray> keys,
+                         std::function<void(const std::vector<QByteArray> &, const Turn &)> then,
+                         const Turn &turn)
+{
+    const auto all = std::make_shared<const std::vector<QByteArray>>(std::move(keys));
+    const auto left = std::make_shared<std::vector<QByteArray>>();
+    const auto stepAt = [attempt, all](std::size_t i) {
+        return isSlotKey((*all)[i]) ? emptyStep(attempt) : releaseStep((*all)[i], attempt);
+    };
+    const auto take = [all, left](std::size_t i, const WriteOutcome &outcome) {
+        if (outcome.status != WriteOutcome::Status::Done)
+            left->push_back((*all)[i]);
+    };
+    write(
+        {all->size(), stepAt, take}, defaultOptions(all->size()),
+        [left, then = std::move(then)](const Turn &later) { then(*left, later); }, turn);
 }
 
 bool StepSender::proceed(const Turn &turn)

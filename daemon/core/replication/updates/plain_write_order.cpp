@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/updates/plain_write_order.h"
 
+#include "daemon/core/data/transaction.h"
 #include "daemon/core/replication/routing/router.h"
 
 #include <algorithm>
@@ -46,7 +47,9 @@ void PlainWriteOrder::followUpdates(Job<WriteGroup> job, Origin origin, const Tu
             outcome.version = *update.stampedVersion();
             return settleOutbid({job.answer, {outcome}, {update}, {0}, deadlineMs}, later);
         }
-        if (!hasTime || !isRefusal(outcome.status))
+        // A stream of writes that replace its locks would keep a long transaction from ending.
+        if (!hasTime || !isRefusal(outcome.status) ||
+            (update.is<OrderedWrite>() && outcome.detail.endsWith(kLongTransaction)))
             return job.answer({std::move(outcome)}, later);
         job.what.writes.front().timeoutMs = static_cast<int>(deadlineMs - later.now.monoMs);
         m_writes.write(std::move(job), later);

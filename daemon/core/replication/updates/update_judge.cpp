@@ -262,6 +262,7 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
             answerFirst(queue, queue.waiting, *std::move(refused), turn);
         } else {
             update.outcome = std::move(step->outcome);
+            update.outcome.existed |= update.wasParked && isLockStep(update.what);
             update.isChange = step->next.has_value();
             keepsValue &= !step->next || needsNoSpace;
             if (hasHistory && step->next && !step->keepsValue &&

@@ -62,6 +62,8 @@ public:
     [[nodiscard]] std::vector<HeldLock> awaitedLocks() const;
     /// Refuses the updates that wait for the lock of \a key, because it cannot be settled now.
     void refuseParked(const QByteArray &key, const Turn &turn);
+    /// The lock that the updates of \a key wait for is that of a large or slow transaction.
+    void noteLongLock(const QByteArray &key) { m_queues.at(key).longLock = m_queues.at(key).lock; }
     /// Returns the clock of the oldest ballot whose round is under way, or the greatest number.
     [[nodiscard]] quint64 oldestBallot() const;
     /// Returns the partitions that have updates here.
@@ -101,9 +103,10 @@ private:
         quint8 partition = 0;
         quint64 ballotClock = 0; ///< Of its current round. 0: that has no ballot.
         Updates parked = {};
-        Attempt lock = {};        ///< The lock that they wait for.
-        Version lockVersion = {}; ///< The record that had it.
-        bool wakes = false;       ///< That lock may be gone, so the next round takes them again.
+        Attempt lock = {};                    ///< The lock that they wait for.
+        std::optional<Attempt> longLock = {}; ///< See noteLongLock().
+        Version lockVersion = {};             ///< The record that had it.
+        bool wakes = false; ///< That lock may be gone, so the next round takes them again.
     };
     using Queues = std::map<QByteArray, Queue>;
     /// The rounds of one Effort.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/data/transaction.h"
 #include "daemon/core/replication/transactions/step.h"
 #include "daemon/core/replication/updates/update_judge.h"
 
@@ -231,7 +232,9 @@ void UpdateJudge::tick(const Turn &turn)
         std::erase_if(queue.parked, [&](const Update &each) {
             if (nowMs < each.deadlineMs && m_homes.isHome(queue.partition))
                 return false;
-            late.emplace_back(each.answer, refusalOf(each.what, kStillLocked));
+            late.emplace_back(each.answer,
+                              refusalOf(each.what, queue.longLock == queue.lock ? kLongTransaction
+                                                                                : kStillLocked));
             return true;
         });
         const bool isParked = queue.state == Queue::State::Parked;

@@ -73,6 +73,20 @@ bool ClusterMemory::hasSpaceForCache(quint8 partition, qint64 bytes, qint64 unfi
     return std::ranges::all_of(voters, hasSpace);
 }
 
+bool ClusterMemory::hasSpaceFor(qint64 bytes) const
+{
+    const auto fits = [bytes](quint32 usedPermille, qint64 limitBytes) {
+        return limitBytes <= 0 ||
+               usedPermille + bytes * 1000 / limitBytes <= OwnMemory::kLimitPermille;
+    };
+    return fits(m_node.ownMemory.usedPermille(), m_node.config.memoryBytesMax) &&
+           std::ranges::all_of(m_node.links.byPeer(), [&](const auto &each) {
+               const Link &link = *each.second;
+               return fits(link.last.space.memoryUsedPermille, link.theirs->memoryBytesMax) ||
+                      !counts(link);
+           });
+}
+
 /// With a history, the old value would stay.
 bool ClusterMemory::shrinks(const WriteRequest &write) const
 {

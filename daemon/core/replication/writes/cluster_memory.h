@@ -23,6 +23,8 @@ public:
     /// the values that this node has accepted, and that other members may still lack.
     [[nodiscard]] std::optional<QByteArray> refusalOf(const WriteRequest &write,
                                                       qint64 unfinishedBytes) const;
+    /// Whether each member stays within its limit with \a bytes more.
+    [[nodiscard]] bool hasSpaceFor(qint64 bytes) const;
     /// Whether a member was full at the last tick.
     [[nodiscard]] bool isFull() const { return m_isFull; }
     /// A peer uses \a permille of its limit.

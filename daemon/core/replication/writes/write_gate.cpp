@@ -81,6 +81,17 @@ std::optional<WriteOutcome> WriteGate::refusalForSpace(const WriteRequest &write
                                   "failing disk; nothing was changed"};
 }
 
+std::optional<WriteOutcome> WriteGate::refusalForBytes(qint64 bytes) const
+{
+    if (m_clusterMemory.hasSpaceFor(bytes))
+        return std::nullopt;
+    return WriteOutcome{.status = WriteOutcome::Status::NoSpace,
+                        .detail = "the memory of a member has no space for " +
+                                  QByteArray::number(bytes) + " more bytes. This node has " +
+                                  explainMemory(m_node.records.memoryUse()) +
+                                  "; nothing was changed"};
+}
+
 std::optional<WriteOutcome> WriteGate::refusalToPropose(const WriteRequest &write, bool keepsValue,
                                                         const Turn &turn) const
 {

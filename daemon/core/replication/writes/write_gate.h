@@ -32,6 +32,8 @@ public:
     [[nodiscard]] std::optional<WriteOutcome> refusalForSpace(const WriteRequest &write,
                                                               bool isConditional, bool keepsValue,
                                                               const Turn &turn) const;
+    /// Returns why a member could not store \a bytes more within its limit.
+    [[nodiscard]] std::optional<WriteOutcome> refusalForBytes(qint64 bytes) const;
     /// Returns why this node cannot propose \a write as the judge of its key.
     [[nodiscard]] std::optional<WriteOutcome>
     refusalToPropose(const WriteRequest &write, bool keepsValue, const Turn &turn) const;

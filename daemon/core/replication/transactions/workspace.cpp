@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/transactions/workspace.h"
+
+#include "daemon/core/replication/transactions/step.h"
+
+#include <tuple>
+
+namespace dynakv::core {
+namespace {
+
+/// What a function can see of a record. The lock of a missing key is a tombstone without a tag.
+auto visibleStateOf(const std::optional<Record> &record)
+{
+    const bool isValue = record && record->kind == RecordKind::Value;
+    return std::tuple(isValue, record ? tagOf(*record) : Version{},
+                      isValue ? record->expiresAtMs : 0);
+}
+
+bool countRead(Workspace::Run &run, qsizetype bytes)
+{
+    const auto &memory = run.request->memory;
+    run.readBytes += bytes;
+    run.lacksMemory |= memory && !memory->reserve(run.ownBytes + run.readBytes);
+    return !run.lacksMemory;
+}
+
+} // namespace
+
+bool Workspace::learn(Place place, std::optional<Record> record, qsizetype valueBytes)
+{
+    Key &key = place->second;
+    const bool differs = key.isKnown && visibleStateOf(key.record) != visibleStateOf(record);
+    if (differs)
+        discardRuns();
+    const bool keepsValue =
+        !differs && key.record && record && record->value.size() < key.record->value.size();
+    if (!keepsValue)
+        key.record = std::move(record);
+    key.valueBytes = valueBytes;
+    key.isKnown = key.isRead = true;
+    return differs;
+}
+
+void Workspace::run(std::span<Run *const> runs, const std::function<bool()> &hasTime)
+{
+    if (m_runCount == 0)
+        m_draft = {};
+    do {
+        runNext(*runs[m_runCount]);
+    } while (++m_runCount < runs.size() && hasTime());
+}
+
+void Workspace::runNext(Run &run)
+{
+    using Need = TransactionInput::Need;
+    run = {run.request, run.ownBytes};
+    newMark();
+    m_blindCount = 0;
+    // A wrong guess can make a script go on forever. Each run may guess twice as much as the last.
+    constexpr std::size_t kBlindMin = 256;
+    const std::size_t blindMax = kBlindMin + keys.size();
+    Place last;
+    const TransactionInput::Find stored = [&](const QByteArray &, Need need) -> const Record * {
+        const auto &record = last->second.record;
+        if (need == Need::Value && record && !readValue(last, run)) {
+            run.isIncomplete = last->second.isWanted = true;
+            ++m_blindCount;
+        }
+        return record ? &*record : nullptr;
+    };
+    const auto find = [&](const QByteArray &key, Need need) {
+        last = use(key, run);
+        return m_draft.find(key, need, stored);
+    };
+    const auto isInVain = [&] { return run.lacksMemory || m_blindCount > blindMax; };
+    run.result =
+        run.request->function({std::cref(find), std::cref(isInVain), wallMs, effort, purgeLimit});
+    run.isIncomplete |= m_blindCount > (run.result.needsMoreEffort ? 0 : blindMax);
+    if (run.isIncomplete || run.lacksMemory || run.result.needsMoreEffort)
+        run.result.changes.clear();
+    takeChanges(run);
+}
+
+Workspace::Place Workspace::use(const QByteArray &name, Run &run)
+{
+    constexpr qsizetype kKeyBytes = 384; // An estimate of its entries in maps.
+    const auto place = placeOf(name);
+    Key &key = place->second;
+    if (std::exchange(key.mark, m_lastMark) == m_lastMark)
+        return place;
+    run.used.push_back(place);
+    countRead(run, name.size() + kKeyBytes);
+    if (!std::exchange(key.isKnown, true)) {
+        key.record = m_table.find(name);
+        if (key.record && key.record->isExpired(wallMs))
+            key.record = Record{name, RecordKind::Tombstone, tagOf(*key.record)};
+        key.valueBytes = key.record ? key.record->value.size() : 0;
+        if (key.valueBytes > kKeyBytes) // It may need no value, and this one is not counted.
+            key.record->value = {};
+    }
+    m_blindCount += key.record || key.isRead || m_hasAllKeys ? 0U : 1U;
+    return place;
+}
+
+/// Gives the record of a key its value. A tag stands for one value, so this node's copy will do.
+bool Workspace::readValue(Place place, Run &run)
+{
+    Key &key = place->second;
+    if (std::exchange(key.valueMark, m_lastMark) != m_lastMark && !countRead(run, key.valueBytes))
+        return false;
+    if (key.record->value.size() == key.valueBytes)
+        return true;
+    auto own = run.lacksMemory ? std::nullopt : m_table.find(place->first);
+    if (!own || own->kind != RecordKind::Value || tagOf(*own) != tagOf(*key.record))
+        return false;
+    key.record->value = std::move(own->value);
+    return true;
+}
+
+void Workspace::takeChanges(Run &run)
+{
+    for (const auto &[name, change] : run.result.changes) {
+        const Key &key = use(name, run)->second;
+        run.commitBytes += Commit::bytesOf(name, change);
+        if (change.kind != Change::Kind::Expiry) {
+            const auto earlier = m_draft.entries().find(name);
+            const bool isDrafted = earlier != m_draft.entries().end() &&
+                                   earlier->second.change.kind != Change::Kind::Expiry;
+            const qsizetype oldBytes =
+                isDrafted ? earlier->second.change.value.size() : key.valueBytes;
+            run.growthBytes += change.value.size() - oldBytes + (oldBytes == 0 ? name.size() : 0);
+            run.takesOut |= change.value.size() < oldBytes;
+        }
+        m_draft.add(name, change, m_runCount);
+    }
+    countRead(run, std::max<qsizetype>(run.commitBytes - run.request->bytes, 0));
+}
+
+} // namespace dynakv::core
