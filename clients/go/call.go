@@ -39,11 +39,12 @@ type request struct {
 	onlyReads      bool // A transaction without changes, which can be repeated.
 	acceptsStale   bool
 	receipt        *Receipt
+	extraTime      time.Duration // In addition to the Timeout of the client.
 }
 
 // request returns the answer that the safety policy allows. It leaves a node without a majority.
 func (c *Client) request(ctx context.Context, r request) (result answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout+r.extraTime)
 	defer cancel()
 	silence := timeLeft(ctx) / 3
 	if !r.isRepeatable {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 )
 
 const linesType = "application/x-ndjson"
@@ -42,6 +43,8 @@ func (c *Client) Transaction(ctx context.Context, operations []Operation, option
 		batch.onlyReads = batch.onlyReads && (operation.Op == "get" || operation.Op == "check")
 	}
 	batch.body = body.Bytes()
+	// A node takes more time for a large transaction, and may be silent for a third of the limit.
+	batch.extraTime = 3 * time.Duration(len(operations)+body.Len()/1000) * time.Millisecond
 	result, err := c.request(ctx, batch)
 	if err != nil {
 		var refusal *Error

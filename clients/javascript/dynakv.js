@@ -614,7 +614,9 @@ export class Client {
     const body = operations.map(lineOf).join("");
     const request = { key: operations[0].key, method: "POST", path, body, headers: { "Content-Type": LINES_TYPE } };
     const onlyReads = operations.every(({ op }) => op === "get" || op === "check");
-    const answer = await this.#request(request, undefined, onlyReads);
+    // A node takes more time for a large transaction, and may be silent for a third of the limit.
+    const limit = limitOf(this.#timeoutMs + 3 * (operations.length + body.length / 1000));
+    const answer = await this.#request(request, limit, onlyReads);
     const lines = answer?.lines?.filter(({ status }) => status === 200 || status === 404);
     if (lines?.length !== operations.length) {
       throw new OutcomeUnknown("unavailable", "the response lacks the result of an operation");

@@ -503,8 +503,10 @@ class Client:
             return []
         body = "".join(_line_of(**each) for each in operations).encode()
         only_reads = all(each.get("op") in ("get", "check") for each in operations)
+        # A node takes more time for a large transaction, and may be silent for a third of the limit.
+        limit = _Limit.of(self._timeout + 0.003 * (len(operations) + len(body) / 1000))
         try:
-            answer = self._request(None, operations[0]["key"], "POST", _target("/v1/batch", atomic="true", r=r, w=w),
+            answer = self._request(limit, operations[0]["key"], "POST", _target("/v1/batch", atomic="true", r=r, w=w),
                                    body, {"Content-Type": _LINES_TYPE}, is_repeatable=only_reads)
         except Error as error:
             error.key = error.line and operations[error.line - 1]["key"]

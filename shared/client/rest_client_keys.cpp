@@ -163,8 +163,12 @@ void RestClient::batch(const QByteArray &lines, QObject *context,
                     .isWaivable = true};
     addParameter(request.target, "w", m_policy.bulkReplicas());
     addParameter(request.target, "atomic", isAtomic ? "true" : "");
-    const auto read = [count = lines.count('\n')](
-                          const Response &response) -> base::Result<std::vector<LineResult>> {
+    const qsizetype count = lines.count('\n');
+    // A node gives a transaction 1 ms more for each key, and for each 2,000 bytes of old and new
+    // values. The old ones are taken to be as large as the new ones.
+    if (isAtomic)
+        request.extraWaitMs = static_cast<int>(count + lines.size() / 1000);
+    const auto read = [count](const Response &response) -> base::Result<std::vector<LineResult>> {
         auto answers = readLines(response);
         if (answers && static_cast<qsizetype>(answers->size()) != count)
             return base::Error{base::ErrorCode::Invalid,

@@ -417,9 +417,14 @@ class ClientTests:
                                ("bad_line", operation("check", "app/k"))]:
             self.assertEqual(self.transaction(operation("put", "app/first", value=1), failing),
                              {"error": error, "line": 2, "key": failing["key"]})
-        too_many = [operation("put", f"app/{number}", value=1) for number in range(257)]
-        self.assertEqual(self.transaction(*too_many), "transaction_too_large")
+        too_large = [operation("put", f"app/{number}", value="x" * 1_000_000) for number in range(16)]
+        self.assertEqual(self.transaction(*too_large), "transaction_too_large")
         self.assertEqual(self.call("count", "app/"), 1)
+
+    def test_transaction_takes_thousands_of_keys(self):
+        self.connect_to_cluster(1)
+        results = self.transaction(*[operation("put", f"app/{number}", value=1) for number in range(3000)])
+        self.assertEqual((len(results), len({version for _, version in results})), (3000, 1))
 
     def test_transaction_keeps_raw_values_and_numbers(self):
         self.connect_to_cluster(1)
