@@ -212,7 +212,7 @@ void ClusterSetupTest::newNodeStartsWithTheOptionsOfTheOthers()
 {
     startNode(true,
               QStringLiteral("--zone=east --max-memory=200M --max-memory=300M --durability=sync "
-                             "--redis-multi-key-transactions --no-retiring=no --log-format=json")
+                             "--no-retiring --log-format=json")
                   .split(u' '));
     openClusterPage();
     VERIFY_SOON(m_driver->window().session().status().self().redisPort != 0);
@@ -231,7 +231,7 @@ void ClusterSetupTest::newNodeStartsWithTheOptionsOfTheOthers()
     QVERIFY(redisOption.startsWith(u"--redis-port="));
     QVERIFY(redisOption.section(u'=', 1).toInt() > m_redis.port);
     QCOMPARE(words.mid(3).join(u' '), u"--cluster-secret-file cluster.secret --zone=west "
-                                      "--max-memory=300M --redis-multi-key-transactions");
+                                      "--max-memory=300M --no-retiring");
 
     DaemonProcess &added = m_cluster->add(); // The offered ports may belong to another test.
     added.protect();
