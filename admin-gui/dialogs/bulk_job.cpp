@@ -283,7 +283,7 @@ void BulkJob::write(std::vector<bulk::Change> changes)
         writer->stop("you stopped it");
         showWritten(*writer);
     });
-    writer->addTogether(std::move(changes), std::move(m_premise));
+    writer->addTogether(std::move(changes), std::move(m_premise), m_target->status().featureLevel);
 }
 
 /// Tells the caches of the clients that all keys of the prefix are back.

@@ -207,9 +207,9 @@ void PreviewDialog::showCounts()
         ->setText(displayCount(all, tr("&Apply 1 change"), tr("&Apply %1 changes")));
     m_apply->setEnabled(all > 0 && !m_isReadOnly);
     // Beyond the limit, any that many changes give the reason.
-    const bool isMany = std::cmp_greater(all, base::limits::kUnjoinedKeysMax);
+    const bool isMany = std::cmp_greater(all, base::limits::kBatchLinesMax);
     const QByteArray why = m_whyInSteps(
-        isMany ? std::vector<bulk::Change>(base::limits::kUnjoinedKeysMax + 1) : chosen());
+        isMany ? std::vector<bulk::Change>(base::limits::kBatchLinesMax + 1) : chosen());
     setRole(m_help, hidden > 0 && !m_isReadOnly ? "bad" : "muted")
         ->setText(
             m_isReadOnly ? tr("This connection is read only, so you can only compare.")

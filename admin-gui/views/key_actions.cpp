@@ -197,7 +197,7 @@ void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray 
         isMove ? Verb{tr("Rename"), tr("Renamed")} : Verb{tr("Duplicate"), tr("Duplicated")};
     const auto copy = [=, this](const QByteArray &key) {
         newChange(verb, Scope(Ranges{range}), range.isFolder() ? QByteArray() : key)
-            ->copy(key, isMove);
+            ->copy(key, isMove, m_session.status().featureLevel);
     };
     refusePartialPrefix(m_page, isMove ? Ranges{range} : Ranges(), [=, this] {
         askForNewName(m_page, m_session, verb.title, range, delimiter, copy);

@@ -100,7 +100,7 @@ void ChangeWriter::addAll(std::vector<Change> changes)
     QTimer::singleShot(0, this, &ChangeWriter::progressed);
 }
 
-void ChangeWriter::addTogether(std::vector<Change> changes, Premise premise)
+void ChangeWriter::addTogether(std::vector<Change> changes, Premise premise, qint64 featureLevel)
 {
     const auto hasExpired = [nowMs = m_wallMs()](const Change &each) {
         return each.hasExpired(nowMs);
@@ -113,6 +113,7 @@ void ChangeWriter::addTogether(std::vector<Change> changes, Premise premise)
         return addAll({});
     m_together = std::move(changes);
     m_premise = std::move(premise);
+    m_featureLevel = featureLevel;
     m_unchecked = premiseAfter(m_together, m_premise);
     checkTogether();
 }
@@ -133,11 +134,12 @@ void ChangeWriter::checkTogether()
 void ChangeWriter::sendTogether()
 {
     const Premise none;
-    const Premise &checked = fitsIntoTransaction(m_together, m_premise) ? m_premise : none;
+    const bool isWhole = fitsIntoTransaction(m_together, m_featureLevel, m_premise);
+    const Premise &checked = isWhole ? m_premise : none;
     if (m_together.size() + checked.unchanged.size() < 2 || m_client.policy().isWaived ||
-        !fitsIntoTransaction(m_together))
+        !(isWhole || fitsIntoTransaction(m_together, m_featureLevel)))
         return addAll(std::exchange(m_together, {}));
-    const auto ended = [this, isWhole = &checked != &none](const TransactionEnd &end) {
+    const auto ended = [this, isWhole](const TransactionEnd &end) {
         --m_inFlight;
         // The listing of a plan that prunes needs the unchanged keys.
         if (end.kind == TransactionEnd::Kind::Done && isWhole && !m_premise.isUnforeseen)

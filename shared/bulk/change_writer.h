@@ -65,11 +65,11 @@ public:
     /// they are done.
     void addAll(std::vector<Change> changes);
     /// Writes nothing unless all \a changes and their \a premise are still as planned. Then it
-    /// writes them in one transaction, which checks the unchanged keys again if they fit. If no
-    /// transaction is possible, it goes on like addAll(). If the transaction has not checked all of
-    /// the premise, that is read again afterwards, see overtakenAt(). Call it only once, and
-    /// nothing else that adds records.
-    void addTogether(std::vector<Change> changes, Premise premise = {});
+    /// writes them in one transaction, which checks the unchanged keys again if they fit at the
+    /// cluster's \a featureLevel. If no transaction is possible, it goes on like addAll(), so ask
+    /// whyInSteps() first. If the transaction has not checked all of the premise, that is read
+    /// again afterwards, see overtakenAt(). Call it only once, and nothing else that adds records.
+    void addTogether(std::vector<Change> changes, Premise premise, qint64 featureLevel);
     /// Counts the next record as done, without writing it.
     void skip();
     /// Stops sending. Open requests still finish, see isIdle(). Only the first reason counts.
@@ -135,6 +135,7 @@ private:
     std::deque<Change> m_queued;    ///< See addAll().
     std::vector<Change> m_together; ///< See addTogether().
     Premise m_premise;
+    qint64 m_featureLevel = 1;
     std::optional<Premise> m_unchecked; ///< What the writes do not check of m_premise.
     QByteArray m_overtakenAt;
     std::deque<Slot> m_slots; ///< The records after the first m_done.

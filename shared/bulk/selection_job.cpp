@@ -5,6 +5,9 @@
 #include "shared/client/api.h"
 #include "shared/client/node_job.h"
 
+#include <QTimer>
+
+#include <algorithm>
 #include <utility>
 
 namespace dynakv::bulk {
@@ -35,6 +38,19 @@ client::Value valueUntil(const client::Value &value, qint64 expiresAtMs)
             .isRaw = value.isRaw,
             .contentType = value.contentType,
             .expiresAtMs = expiresAtMs};
+}
+
+/// Returns a source that yields \a changes.
+Source pagesOf(std::vector<Change> changes)
+{
+    return [changes = std::move(changes),
+            next = std::size_t{0}](const client::Callback<Page> &take) mutable {
+        Page page;
+        while (next < changes.size() && !page.isFull())
+            page.add(changes[next++]);
+        page.isLast = next == changes.size();
+        take({std::move(page)});
+    };
 }
 
 } // namespace
@@ -74,82 +90,125 @@ void SelectionJob::find(const client::ListQuery &search, const std::shared_ptr<M
     });
 }
 
-void SelectionJob::copy(const QByteArray &name, bool isMove)
+void SelectionJob::copy(const QByteArray &name, bool isMove, qint64 featureLevel)
 {
-    forEachPage(queryForValues(), [=, this](const Listed &page, const Next &next) {
-        const bool isAll = page.isLast && m_report.done + m_report.leftAlone == 0;
-        const client::Selection::Range &range = m_selection.ranges.front();
-        Writes copies;
-        Sources sources;
-        for (const auto &[entry, value] : page.keys) {
-            const QByteArray key = name + entry.key.sliced(range.name.size());
-            if (range.isPrefix() ? key.startsWith(range.name) : key == range.name) {
-                leaveAlone(entry.key, "its new name is among the selected keys");
-            } else if (m_selection.excludes(key)) {
-                leaveAlone(entry.key, "its new name belongs to another database");
-            } else {
-                copies.push_back({key, valueUntil(value, entry.expiresAtMs.value_or(0))});
-                sources.push_back({entry, value});
-            }
-        }
-        const std::size_t keys = copies.size() * (isMove ? 2 : 1);
-        if (isAll && keys > 1 && keys <= base::limits::kUnjoinedKeysMax &&
-            !m_client.policy().isWaived)
-            copyTogether(copies, sources, isMove, next);
-        else
-            copyInSteps(copies, sources, isMove, next);
-    });
-}
-
-void SelectionJob::copyTogether(const Writes &copies, const Sources &sources, bool isMove,
-                                const Next &next)
-{
-    Page page{.isLast = true};
-    for (const CheckedWriter::Write &each : copies)
-        page.add({each.key, each.value});
-    auto *const planner = new Planner(
-        m_client, {client::commonPrefix(copies.front().key, copies.back().key)},
-        [page](const client::Callback<Page> &take) { take({page}); }, this);
-    planner->next([=, this](const client::Result<Page> &compared) {
-        planner->deleteLater();
-        const auto isUnread = [](const Change &each) { return each.kind == Change::Kind::Unread; };
-        if (!compared.ok() || std::ranges::any_of(compared.value->changes, isUnread))
-            return copyInSteps(copies, sources, isMove, next); // That names the error.
-        std::vector<Change> changes;
-        QByteArrayList taken;
-        for (std::size_t i = 0; i < copies.size(); ++i) {
-            const Change &copy = compared.value->changes[i];
-            client::Value old = sources[i].value;
-            old.version = sources[i].entry.version;
-            if (copy.kind == Change::Kind::Update)
-                taken += sources[i].entry.key;
-            if (copy.kind == Change::Kind::Create)
-                changes.push_back(copy);
-            if (copy.kind != Change::Kind::Update && isMove)
-                changes.push_back({.key = sources[i].entry.key, .before = old});
-        }
-        if (changes.empty() || !fitsIntoTransaction(changes))
-            return copyInSteps(copies, sources, isMove, next);
-        writeTogether(m_client, changes, this, [=, this](const TransactionEnd &end) {
-            using Kind = TransactionEnd::Kind;
-            if (end.kind == Kind::Impossible)
-                return copyInSteps(copies, sources, isMove, next);
-            if (end.kind != Kind::Done) {
-                m_report.error = {end.kind == Kind::Conflict ? kChangedByOther : end.why, end.key,
-                                  end.kind == Kind::Unknown};
-                return next();
-            }
-            for (const QByteArray &key : taken)
-                leaveAlone(key, kNameIsTaken);
-            m_report.done += std::ssize(copies) - taken.size();
+    if (m_client.policy().isWaived)
+        return copyInSteps(name, isMove);
+    const auto sources = std::make_shared<Sources>();
+    const auto gather = [=, this](const Listed &page, const Next &next) {
+        sources->insert(sources->end(), page.keys.begin(), page.keys.end());
+        qsizetype bytes = 0;
+        for (const client::ListedValue &each : *sources)
+            bytes += each.value.bytes.size();
+        if (std::ssize(*sources) * (isMove ? 2 : 1) <= base::limits::kBatchLinesMax &&
+            bytes <= base::limits::kCommitBytesMax)
             next();
-        });
+        else
+            copyInSteps(name, isMove);
+    };
+    m_reader = std::make_unique<client::SelectionReader>(m_client, m_selection, queryForValues());
+    readPages(gather, [=, this] { copyTogether(*sources, name, isMove, featureLevel); });
+}
+
+QByteArray SelectionJob::newNameOf(const QByteArray &key, const QByteArray &name) const
+{
+    return name + key.sliced(m_selection.ranges.front().name.size());
+}
+
+QByteArray SelectionJob::whyNoCopyAt(const QByteArray &key) const
+{
+    const client::Selection::Range &range = m_selection.ranges.front();
+    if (range.isPrefix() ? key.startsWith(range.name) : key == range.name)
+        return "its new name is among the selected keys";
+    return m_selection.excludes(key) ? "its new name belongs to another database" : "";
+}
+
+void SelectionJob::copyTogether(const Sources &sources, const QByteArray &name, bool isMove,
+                                qint64 featureLevel)
+{
+    std::vector<Change> copies;
+    for (const auto &[entry, value] : sources) {
+        if (const QByteArray key = newNameOf(entry.key, name); whyNoCopyAt(key).isEmpty())
+            copies.push_back({key, valueUntil(value, entry.expiresAtMs.value_or(0))});
+    }
+    const std::size_t count = copies.size();
+    if (count * (isMove ? 2 : 1) < 2)
+        return copyInSteps(name, isMove);
+    const QByteArray prefix = client::commonPrefix(copies.front().key, copies.back().key);
+    auto *const planner = new Planner(m_client, {prefix}, pagesOf(std::move(copies)), this);
+    planner->planAll(0, [=, this](const client::Result<Plan> &plan) {
+        planner->deleteLater();
+        // A plan leaves out reserved names. The steps name that error, and all others.
+        if (!plan.ok() ||
+            plan.value->changes.size() + plan.value->premise.unchanged.size() != count)
+            return copyInSteps(name, isMove);
+        proceed([&] { commitCopies(sources, *plan.value, name, isMove, featureLevel); });
     });
 }
 
-void SelectionJob::copyInSteps(const Writes &copies, const Sources &sources, bool isMove,
-                               const Next &next)
+void SelectionJob::commitCopies(const Sources &sources, const Plan &plan, const QByteArray &name,
+                                bool isMove, qint64 featureLevel)
 {
+    std::vector<Change> changes;
+    std::vector<std::pair<QByteArray, QByteArray>> left;
+    for (const auto &[entry, value] : sources) {
+        const QByteArray key = newNameOf(entry.key, name);
+        const auto copy = std::ranges::lower_bound(plan.changes, key, {}, &Change::key);
+        const bool differs = copy != plan.changes.end() && copy->key == key;
+        const QByteArray why = differs && copy->before ? kNameIsTaken : whyNoCopyAt(key);
+        if (!why.isEmpty()) {
+            left.emplace_back(entry.key, why);
+            continue;
+        }
+        if (differs)
+            changes.push_back(*copy);
+        if (isMove)
+            changes.emplace_back(Change{.key = entry.key, .before = value}).before->version =
+                entry.version;
+    }
+    if (changes.empty() || !fitsIntoTransaction(changes, featureLevel, plan.premise))
+        return copyInSteps(name, isMove);
+    const auto ended = [=, this, count = std::ssize(sources)](const TransactionEnd &end) {
+        using Kind = TransactionEnd::Kind;
+        if (end.kind == Kind::Impossible)
+            return copyInSteps(name, isMove);
+        if (end.kind == Kind::Done) {
+            for (const auto &[key, why] : left)
+                leaveAlone(key, why);
+            m_report.done += count - std::ssize(left);
+        } else {
+            m_report.error = {end.kind == Kind::Conflict ? kChangedByOther : end.why, end.key,
+                              end.kind == Kind::Unknown};
+        }
+        Q_EMIT finished();
+    };
+    writeTogether(m_client, changes, this, ended, plan.premise);
+}
+
+void SelectionJob::copyInSteps(const QByteArray &name, bool isMove)
+{
+    const Step step = [=, this](const Listed &page, const Next &next) {
+        copyPage(page, name, isMove, next);
+    };
+    // This replaces the reader, which may be the caller.
+    QTimer::singleShot(0, this,
+                       [this, step] { proceed([&] { forEachPage(queryForValues(), step); }); });
+}
+
+void SelectionJob::copyPage(const Listed &page, const QByteArray &name, bool isMove,
+                            const Next &next)
+{
+    Writes copies;
+    Sources sources;
+    for (const auto &[entry, value] : page.keys) {
+        const QByteArray key = newNameOf(entry.key, name);
+        if (const QByteArray why = whyNoCopyAt(key); !why.isEmpty()) {
+            leaveAlone(entry.key, why);
+        } else {
+            copies.push_back({key, valueUntil(value, entry.expiresAtMs.value_or(0))});
+            sources.push_back({entry, value});
+        }
+    }
     m_writer.write(copies, [=, this](const Writes &written, const auto &error) {
         std::vector<base::api::KeyEntry> copied;
         for (std::size_t i = 0; i < written.size(); ++i) {

@@ -42,8 +42,8 @@ public:
     void find(const client::ListQuery &search, const std::shared_ptr<Matches> &matches);
     /// Copies each key with its expiry. In the new name, \a name replaces that of the only range.
     /// With \a isMove, deletes each key that has its copy. An equal key counts as a copy. If all of
-    /// that fits into a transaction, it is one.
-    void copy(const QByteArray &name, bool isMove);
+    /// that fits into a transaction at the cluster's \a featureLevel, it is one.
+    void copy(const QByteArray &name, bool isMove, qint64 featureLevel);
     /// Lets the keys expire after \a seconds, or never if that is 0.
     void setExpiry(qint64 seconds);
     /// Deletes each single key if it has the version of its range, and all keys of the prefixes.
@@ -74,8 +74,16 @@ private:
     void proceed(const Next &next);
     void write(Writes writes, const Next &next);
     using Sources = std::vector<client::ListedValue>;
-    void copyTogether(const Writes &copies, const Sources &sources, bool isMove, const Next &next);
-    void copyInSteps(const Writes &copies, const Sources &sources, bool isMove, const Next &next);
+    [[nodiscard]] QByteArray newNameOf(const QByteArray &key, const QByteArray &name) const;
+    /// Returns why no copy may have the name \a key. Empty if it may.
+    [[nodiscard]] QByteArray whyNoCopyAt(const QByteArray &key) const;
+    void copyTogether(const Sources &sources, const QByteArray &name, bool isMove,
+                      qint64 featureLevel);
+    void commitCopies(const Sources &sources, const Plan &plan, const QByteArray &name, bool isMove,
+                      qint64 featureLevel);
+    /// Lists the selection from its start, and copies it page by page.
+    void copyInSteps(const QByteArray &name, bool isMove);
+    void copyPage(const Listed &page, const QByteArray &name, bool isMove, const Next &next);
     void removeCopied(const std::vector<base::api::KeyEntry> &copied, const Next &next);
     void renew(const std::shared_ptr<QByteArrayList> &keys, qint64 seconds, const Next &next);
     void removeRanges(std::size_t first);

@@ -8,9 +8,13 @@
 /// Writes the changes of a plan together, so that no reader sees only some of them.
 namespace dynakv::bulk {
 
-/// Returns whether a node takes \a changes as one transaction, if all members are upgraded. It
-/// also has to hold the unchanged keys of \a premise.
-bool fitsIntoTransaction(const std::vector<Change> &changes, const Premise &premise = {});
+/// Returns the limit of a transaction at \a featureLevel that \a changes exceed, together with the
+/// checks of the unchanged keys of \a premise, as a clause. Empty if there is none.
+QByteArray exceededLimit(const std::vector<Change> &changes, qint64 featureLevel,
+                         const Premise &premise = {});
+/// Returns whether \a changes exceed no limit, and are all of a kind that a transaction can have.
+bool fitsIntoTransaction(const std::vector<Change> &changes, qint64 featureLevel,
+                         const Premise &premise = {});
 /// Returns why several \a changes would not be one transaction, as a clause. Empty if they would.
 QByteArray whyInSteps(const std::vector<Change> &changes, const base::api::ClusterStatus &status,
                       const client::SafetyPolicy &policy);

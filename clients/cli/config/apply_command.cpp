@@ -64,7 +64,8 @@ ExitCode deploy(Session &session, const ApplyOptions &options, bulk::Source sour
     planOptions.written = [&](const std::vector<bulk::Change> &changes) {
         if (const QByteArray command = wayBack(session, options.prefix, changes);
             !command.isEmpty())
-            print("To take this back: " + oneLine(command) + '\n');
+            print("To take this back: " + oneLine(command) +
+                  (options.plan.allowsSteps ? " --in-steps\n" : "\n"));
     };
     const ExitCode code = carryOut(session, planOptions, [&](QObject *context, const auto &done) {
         auto *const planner =
@@ -136,6 +137,8 @@ Command applyCommand()
             "Hidden files are skipped, and so\nare those that a .dynakvignore names. In one file "
             "of JSON, YAML, .env or .properties, each\nsetting becomes a key.\n"
             "Nothing is written if a file is invalid, or if a node would refuse a key.\n"
+            "The changes are one transaction. More than 10,000 changes or 15 MiB need "
+            "--in-steps.\n"
             "It prints the differences, and asks in a terminal. To delete keys, a script "
             "needs --yes.\nIf another client "
             "changes one of the compared keys meanwhile, nothing is written, and the exit\ncode is "
@@ -151,6 +154,7 @@ Command applyCommand()
                     showValuesOption(options->plan.wantsValues),
                     toggle("prune", options->prunes, "also delete the keys that the source lacks"),
                     yesOption(options->plan.isConfirmed),
+                    inStepsOption(options->plan.allowsSteps),
                     {.name = "as-text",
                      .form = Option::List,
                      .store = into(options->asText, console::asPath),

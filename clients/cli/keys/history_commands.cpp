@@ -397,6 +397,8 @@ Command revertCommand()
             "A deleted key returns without one.\n"
             "A KEY that ends with / is a folder, and needs a time. Keys that were created since "
             "are deleted.\nFor that, a script needs --yes.\n"
+            "The changes are one transaction. More than 10,000 changes or 15 MiB need "
+            "--in-steps.\n"
             "A key whose history has no version of that time is left alone, and the exit code is "
             "1.",
         .options = {keyOption(options->key),
@@ -409,6 +411,7 @@ Command revertCommand()
                     ifVersionOption(options->write),
                     dryRunOption(options->plan.isDryRun),
                     showValuesOption(options->plan.wantsValues),
+                    inStepsOption(options->plan.allowsSteps),
                     yesOption(options->plan.isConfirmed)},
         .examples = {{"revert flags/beta", "take the last change back"},
                      {"revert config/shop --to 2h", "go back to the value of two hours ago"},

@@ -79,6 +79,13 @@ Option showValuesOption(bool &wantsValues)
                   "show the values that differ even if standard output is not a terminal");
 }
 
+Option inStepsOption(bool &allowsSteps)
+{
+    return toggle("in-steps", allowsSteps,
+                  "if the changes are too large for one transaction, make them in steps. Programs "
+                  "can then see a part of them");
+}
+
 Option folderOption(QByteArray &prefix)
 {
     // `config` would also name the keys of `config-old/`.

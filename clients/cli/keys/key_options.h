@@ -20,6 +20,7 @@ Option prefixOption(QByteArray &prefix);
 Option yesOption(bool &isConfirmed);
 Option dryRunOption(bool &isDryRun);
 Option showValuesOption(bool &wantsValues);
+Option inStepsOption(bool &allowsSteps);
 /// A required PREFIX that is a folder: it ends with a separator such as `/`.
 Option folderOption(QByteArray &prefix);
 /// `--partial-prefix`, see failIfPartial().

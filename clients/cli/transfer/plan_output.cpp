@@ -36,7 +36,7 @@ QByteArray otherDifferences(const client::Value &before, const client::Value &af
     return lines;
 }
 
-ExitCode writeChanges(Session &session, const bulk::Plan &plan)
+ExitCode writeChanges(Session &session, const bulk::Plan &plan, qint64 featureLevel)
 {
     const qint64 total = std::ssize(plan.changes);
     bulk::ChangeWriter writer(session.client(), bulk::WriteMode::AsPlanned, [] { return 0; });
@@ -55,7 +55,7 @@ ExitCode writeChanges(Session &session, const bulk::Plan &plan)
         if (writer.isIdle())
             loop.quit();
     });
-    writer.addTogether(plan.changes, plan.premise);
+    writer.addTogether(plan.changes, plan.premise, featureLevel);
     loop.exec();
     const bulk::WriteCounts &counts = writer.counts();
     const qint64 done = counts.written + counts.deleted;
@@ -209,11 +209,17 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
     for (const auto &[key, why] : plan.leftAlone)
         printNote(key + " is left alone, because " + why);
     print(counts.text());
-    if (const QByteArray why = bulk::whyInSteps(plan.changes, *status, session.client().policy());
-        !why.isEmpty())
-        print("The keys change in steps, so programs can see a part of the change: " + why + ".\n");
     if (!isPossible)
         return fail(ExitCode::Refused, "the nodes would refuse these changes; nothing was changed");
+    if (const QByteArray why = bulk::whyInSteps(plan.changes, *status, session.client().policy());
+        !why.isEmpty()) {
+        const QByteArray limit = bulk::exceededLimit(plan.changes, status->featureLevel);
+        if (!limit.isEmpty() && !options.allowsSteps)
+            return fail(ExitCode::Refused,
+                        limit + ", so nothing was changed. --in-steps makes these changes, but "
+                                "programs can then see a part of them");
+        print("The keys change in steps, so programs can see a part of the change: " + why + ".\n");
+    }
     const ExitCode complete = plan.leftAlone.empty() ? ExitCode::Done : ExitCode::SomeRefused;
     if (counts.isEmpty() || options.isDryRun)
         return counts.isEmpty() ? complete : ExitCode::Differs;
@@ -223,7 +229,7 @@ ExitCode carryOut(Session &session, const PlanOptions &options,
         (deletes ? ", and delete " + countText(counts.deleted, "key") : QByteArray()) + '?';
     if (!isConfirmed(deletes ? Effect::Loss : Effect::Change, question, options.isConfirmed))
         return ExitCode::Usage;
-    const ExitCode written = writeChanges(session, plan);
+    const ExitCode written = writeChanges(session, plan, status->featureLevel);
     if (written == ExitCode::Done && options.written)
         options.written(plan.changes);
     return written == ExitCode::Done ? complete : written;

@@ -39,13 +39,15 @@ struct PlanOptions
     bool isDryRun = false;
     bool isConfirmed = false;
     bool wantsValues = false; ///< See showsValues().
+    bool allowsSteps = false; ///< Otherwise changes beyond one transaction are refused.
     /// Gets the changes after all of them were written.
     std::function<void(const std::vector<bulk::Change> &)> written = {};
 };
 
 /// Waits for the plan that \a makePlan passes to its callback, and prints it. Fails if a
-/// node would refuse a part of it. Then asks for a confirmation, and writes the keys if all
-/// that the plan has read is still the same: in one transaction if that is possible.
+/// node would refuse a part of it, or if it is too large for a transaction and steps are not
+/// allowed. Then asks for a confirmation, and writes the keys if all that the plan has read is
+/// still the same: in one transaction if that is possible.
 ExitCode carryOut(Session &session, const PlanOptions &options,
                   const std::function<void(QObject *, client::Callback<bulk::Plan>)> &makePlan);
 

@@ -24,6 +24,9 @@ using namespace dynakv::test;
 
 namespace {
 
+/// A rename of so many keys goes in steps.
+constexpr int kBeyondOneRename = 5200;
+
 /// Counts a key up through its own node, whenever the window waits for something.
 class BusyCounter
 {
@@ -61,6 +64,7 @@ private Q_SLOTS:
     void initTestCase() { m_theme.apply(Theme::Choice::Light); }
     void renameAndDuplicateStayInTheirDatabase();
     void restKeyIsNotRenamedIntoADatabase();
+    void renameOfSeveralPagesIsOneTransaction();
     void renameLosesNoWriteOfABusyKey();
     void renameGoesOnAfterItsNodeHasDied();
     void closingTheWindowStopsARenameBetweenPages();
@@ -174,15 +178,33 @@ void KeyCommandsTest::restKeyIsNotRenamedIntoADatabase()
     QCOMPARE(keysUnder("").join(','), "old/0/a,redis/b");
 }
 
+void KeyCommandsTest::renameOfSeveralPagesIsOneTransaction()
+{
+    writeMany("old/#", 1200);
+    const QByteArrayList names = keysUnder("old/");
+    connectWindow();
+    actions().duplicate({"old/", {}, 1200}, true, "/");
+    enter("newName", QStringLiteral("new"));
+    VERIFY_SOON(status().startsWith(u"Renamed"));
+    QCOMPARE(keysUnder("new/"), names);
+    QCOMPARE(keysUnder("old/"), QByteArrayList());
+    const auto versionOf = [this](const QByteArray &key) {
+        const QJsonObject page = rest().get("/v1/keys?majority=true&prefix=" + key).object();
+        return page[u"keys"][0][u"version"].toString();
+    };
+    QVERIFY(!versionOf("new/10000").isEmpty());
+    QCOMPARE(versionOf("new/11199"), versionOf("new/10000"));
+}
+
 void KeyCommandsTest::renameLosesNoWriteOfABusyKey()
 {
-    writeMany("redis/0/cart:#", 1200, R"("ttl":9000,)");
+    writeMany("redis/0/cart:#", kBeyondOneRename, R"("ttl":9000,)");
     const QByteArrayList carts = keysUnder("redis/0/cart:");
     BusyCounter writer(rest(), "redis/0/cart:busy");
     connectWindow();
-    actions().duplicate({"redis/0/cart:", {}, 1201}, true, ":");
+    actions().duplicate({"redis/0/cart:", {}, kBeyondOneRename + 1}, true, ":");
     enter("newName", QStringLiteral("basket:"));
-    // The second page has been requested by now, so its copy of the busy key can be old.
+    // The job reads ahead, so its copy of the busy key can be old.
     onFirstProgress([&] { writer.write(); }, Qt::DirectConnection);
     VERIFY_SOON(status().startsWith(u"Renamed") ||
                 m_driver->questionText().endsWith(u"Both keys exist."));
@@ -194,10 +216,10 @@ void KeyCommandsTest::renameLosesNoWriteOfABusyKey()
 
 void KeyCommandsTest::renameGoesOnAfterItsNodeHasDied()
 {
-    writeMany("old/#", 1200);
+    writeMany("old/#", kBeyondOneRename);
     const QByteArrayList names = keysUnder("old/");
     connectWindow();
-    actions().duplicate({"old/", {}, 1200}, true, "/");
+    actions().duplicate({"old/", {}, kBeyondOneRename}, true, "/");
     enter("newName", QStringLiteral("new"));
     onFirstProgress([this] { m_cluster->node(0).killHard(); }, Qt::DirectConnection);
     VERIFY_SOON(status().startsWith(u"Renamed") || !m_driver->questionText().isEmpty());
@@ -208,10 +230,10 @@ void KeyCommandsTest::renameGoesOnAfterItsNodeHasDied()
 
 void KeyCommandsTest::closingTheWindowStopsARenameBetweenPages()
 {
-    writeMany("old/#", 1200);
+    writeMany("old/#", kBeyondOneRename);
     const QByteArrayList names = keysUnder("old/");
     connectWindow();
-    actions().duplicate({"old/", {}, 1200}, true, "/");
+    actions().duplicate({"old/", {}, kBeyondOneRename}, true, "/");
     enter("newName", QStringLiteral("new"));
     onFirstProgress([this] { QVERIFY(!m_driver->window().close()); }, Qt::DirectConnection);
     VERIFY_SOON(m_driver->questionText().startsWith(u"You stopped it."));
@@ -370,12 +392,11 @@ void KeyCommandsTest::previewSaysWhenKeysChangeInSteps()
                            .clusterId = "unknown",
                            .name = QStringLiteral("Production")});
     QVERIFY(production.rest(0).putValue("only", "1"));
-    for (int i = 0; i < 256; ++i)
-        write("k" + QByteArray::number(i), "2");
+    writeMany("k#", 10'000);
     connectWindow();
     command("Key: Compare");
     confirm("another cluster");
-    QCOMPARE(previewRows().size(), 257);
+    QCOMPARE(previewRows().size(), 10'001);
     QVERIFY(label("previewHelp").startsWith("Red is the current value"));
     m_driver->find<QAbstractButton>("previewDeleted").click();
     QVERIFY(label("previewHelp").startsWith("The keys change in steps"));

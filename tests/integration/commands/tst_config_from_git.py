@@ -147,7 +147,7 @@ class ConfigFromGit(CommandTest):
         output = process.stdout.read()
         return process.wait(), output
 
-    def check_that_each_read_key_counts(self, more):
+    def check_that_each_read_key_counts(self, more, *options):
         """Deploys a folder with more files while another client writes one key, for each kind of key."""
         write({"changed": "2", "created": "2", "lines.json": "[\n2]", "same": "1"} | more, "git")
         for verb, key, *value in [("put", "changed", "3"), ("put", "created", "3"), ("put", "pruned", "3"),
@@ -158,11 +158,11 @@ class ConfigFromGit(CommandTest):
             expected = self.values("c/") | {key: 3}
             if not value:
                 del expected[key]
-            code, output = self.confirm_after((verb, f"c/{key}", *value), "apply", "git", "c/", "--prune")
+            code, output = self.confirm_after((verb, f"c/{key}", *value), "apply", "git", "c/", "--prune", *options)
             self.assertEqual((code, output.count(f"c/{key} was changed by another client")), (3, 1), output)
             self.assertIn("no key was changed", output)
             self.assertEqual(self.values("c/"), expected)
-        code, output = self.confirm_after(("put", "c/.spared", "3"), "apply", "git", "c/", "--prune")
+        code, output = self.confirm_after(("put", "c/.spared", "3"), "apply", "git", "c/", "--prune", *options)
         self.assertEqual(code, 0, output)
         self.assertEqual(set(self.values("c/")), {".spared", *read("git")})
         return output
@@ -175,7 +175,57 @@ class ConfigFromGit(CommandTest):
 
     def test_deployment_in_steps_is_checked_too(self):
         self.start_cluster(size=1)
-        self.assertIn("in steps", self.check_that_each_read_key_counts({f"k{i}": "1" for i in range(300)}))
+        more = {f"large{i}": "x" * 1_000_000 for i in range(16)}
+        self.assertIn("in steps", self.check_that_each_read_key_counts(more, "--in-steps"))
+
+    def versions(self, prefix):
+        return {json.loads(row)["version"] for row in self.dynakv("list", prefix, "--json").splitlines()}
+
+    def test_changes_beyond_one_transaction_need_an_option(self):
+        self.start_cluster(size=1)
+        self.dynakv("history", "--keep", "10", "c/")
+        self.dynakv("put", "clock", "1")
+        revert = ("revert", "c/", "--to", self.time_of("clock"), "--yes")
+        write({"many.json": json.dumps({f"k{i}": 1 for i in range(10_001)})})
+        for command, before, after in (("apply", "many.json", "c/"), 0, 10_001), (revert, 10_001, 0):
+            for options in (), ("--dry-run",):
+                self.assertRegex(self.expect(4, *command, *options), "at most 10,000 keys.*--in-steps")
+            self.assertIn("change in steps", self.expect(DIFFERS, *command, "--dry-run", "--in-steps"))
+            self.assertEqual(len(self.values("c/")), before)
+            self.assertIn("change in steps", self.expect(0, *command, "--in-steps"))
+            self.assertEqual(len(self.values("c/")), after)
+
+    def test_largest_deployments_are_one_transaction(self):
+        self.start_cluster(size=1)
+        write({"many.json": json.dumps({f"k{i}": 1 for i in range(10_000)})})
+        # A change counts with its key, its value and 21 bytes, so these are exactly 15 MiB.
+        write({f"k{i:02}": '["' + "x" * (2**20 - 30) + '"]' for i in range(15)}, "large")
+        for source, prefix in ("many.json", "m/"), ("large", "l/"):
+            self.assertNotIn("in steps", self.expect(0, "apply", source, prefix))
+            self.assertEqual(len(self.versions(prefix)), 1)
+
+    def test_simultaneous_deployments_leave_no_mixture(self):
+        """Each changes another half of the keys, so only the checks of the unchanged keys can stop one."""
+        self.start_cluster()
+        for count in 300, 3000:
+            prefix = f"c{count}/"
+            sources = {f"{half}.json": {f"k{i}": int(i % 2 == half) for i in range(count)} for half in range(3)}
+            write({name: json.dumps(settings) for name, settings in sources.items()})
+            self.expect(0, "apply", "2.json", prefix)
+            keyboards, processes = [], []
+            for half in range(2):
+                keyboard, terminal = pty.openpty()
+                access = ["--node", real_nodes.ADDRESSES[half], *ACCESS[2:]]
+                processes.append(self.start("dynakv", "apply", f"{half}.json", prefix, *access, stdin=terminal,
+                                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+                next(line for line in processes[-1].stdout if " to create, " in line)
+                keyboards.append(keyboard)
+            for keyboard in keyboards:
+                os.write(keyboard, b"y\n")
+            outputs = [process.stdout.read() for process in processes]
+            codes = [process.wait() for process in processes]
+            self.assertEqual(sorted(codes), [0, 3], outputs)
+            self.assertEqual(self.values(prefix), sources[f"{codes.index(0)}.json"])
 
     def test_small_change_of_a_large_folder_stays_one_transaction(self):
         self.start_cluster(size=1)

@@ -93,6 +93,7 @@ private Q_SLOTS:
     void lastOfEqualKeysWins();
     void transactionChecksUnchangedKeys();
     void premiseBeyondATransactionIsReadAgain();
+    void limitsOfATransactionFollowTheFeatureLevel();
 
 private:
     std::unique_ptr<ChangeWriter> makeWriter(const base::Endpoint &node,
@@ -449,7 +450,7 @@ void TestChangeWriter::transactionChecksUnchangedKeys()
     const auto writer = makeWriter(node.endpoint(), WriteMode::AsPlanned);
     const QSignalSpy conflicts(writer.get(), &ChangeWriter::conflicted);
     writer->addTogether({{.key = "new", .after = client::Value{.bytes = "2"}}},
-                        {.unchanged = {{"absent", {}}, {"same", {"v1", 1}}}});
+                        {.unchanged = {{"absent", {}}, {"same", {"v1", 1}}}}, 3);
     QVERIFY(idles(*writer));
     QVERIFY(transaction.contains(R"({"op":"check","key":"absent","if_none_match":"*"})"));
     QVERIFY(transaction.contains(R"({"op":"check","key":"same","if_match":"v1"})"));
@@ -481,11 +482,34 @@ void TestChangeWriter::premiseBeyondATransactionIsReadAgain()
         for (int i = 0; i < 300; ++i)
             premise.unchanged["k" + QByteArray::number(i)] = {};
         const auto writer = makeWriter(node.endpoint(), WriteMode::AsPlanned);
-        writer->addTogether({{.key = "new", .after = client::Value{.bytes = "2"}}}, premise);
+        writer->addTogether({{.key = "new", .after = client::Value{.bytes = "2"}}}, premise, 2);
         QVERIFY(idles(*writer));
         QCOMPARE(writer->counts().written, 1);
         QCOMPARE(writer->overtakenAt(), isOvertaken ? "k7" : "");
     }
+}
+
+void TestChangeWriter::limitsOfATransactionFollowTheFeatureLevel()
+{
+    using bulk::exceededLimit;
+    constexpr qsizetype kMiB = 1 << 20;
+    const auto puts = [](std::size_t count, qsizetype bytes, bool isRaw = false) {
+        const client::Value value{.bytes = '"' + QByteArray(bytes - 2, 'x') + '"', .isRaw = isRaw};
+        return std::vector<bulk::Change>(count, {.key = "k", .after = value});
+    };
+    const bulk::Premise large{.unchanged = {{"same", {"v1", 20 * kMiB}}}};
+    QCOMPARE(exceededLimit(puts(10'000, 2), 3), "");
+    QVERIFY(exceededLimit(puts(10'001, 2), 3).contains("10,000 keys"));
+    QVERIFY(exceededLimit(puts(10'000, 2), 3, large).contains("10,000 keys"));
+    QCOMPARE(exceededLimit(puts(15, kMiB - 22), 3, large), "");
+    QVERIFY(exceededLimit(puts(15, kMiB - 21), 3).contains("15 MiB"));
+    QCOMPARE(exceededLimit(puts(11, kMiB, true), 3), "");
+    QVERIFY(exceededLimit(puts(12, kMiB, true), 3).contains("16 MiB"));
+
+    QCOMPARE(exceededLimit(puts(256, kMiB / 256), 2), "");
+    QVERIFY(exceededLimit(puts(257, 2), 2).contains("256 keys"));
+    QVERIFY(exceededLimit(puts(2, kMiB / 2 + 1), 2).contains("1 MiB"));
+    QVERIFY(exceededLimit(puts(1, 2), 2, large).contains("1 MiB"));
 }
 
 QTEST_GUILESS_MAIN(TestChangeWriter)
