@@ -28,7 +28,7 @@ TASKS = {
             ("repair", "repair", []), ("compact", "compact", []), ("delete --prefix", DELETE, []),
             ("restore", "restore backup --overwrite", [BACKUP, DELETE]),
             ("import", "import export --overwrite", [EXPORT, DELETE]),
-            ("apply", "apply files p/ --yes", [PULL, DELETE])],
+            ("apply", "apply files p/ --yes --in-steps", [PULL, DELETE])],
 }
 PUBLISHED = {(LARGE, label) for label in ("list", "export", "backup", "unchanged import", "delete --prefix")}
 PUBLISHED.add((SMALL, "pull"))

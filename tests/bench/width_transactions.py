@@ -57,7 +57,7 @@ def one_node_rows():
 
 ROWS_BY_NODES = {
     3: [mset("three nodes, 2 random keys", ["key:#"] * 2),
-        mset("three nodes, 10 random keys", ["key:#"] * 10),
+        mset("three nodes, 10 random keys", [f"key{index}:#" for index in range(10)]),
         mset("three nodes, the same 2 keys", HOT_KEYS[:2]),
         mset("three nodes, the same 2 keys, all clients at one node", HOT_KEYS[:2], nodes_with_clients=1),
         Row("three nodes, the order script", ORDER, ORDER_KEYS),

@@ -67,7 +67,9 @@ private Q_SLOTS:
              "notifications=1"},
             {"config set maxmemory 1", "other=1"},
             {"multi\nflushdb\nexec", "not_in_transaction=1"},
-            {"multi\n" + QByteArray("ping\n").repeated(1001) + "exec", "transaction_limit=1"},
+            {"multi\n" + QByteArray("echo " + QByteArray(60'000, 'x') + '\n').repeated(280) +
+                 "exec",
+             "transaction_limit=1"},
             {"multi\nget a\nset a " + large + "\nset a " + large + "\nexec", "value_size=2"},
             {script("return redis.call('xadd')"), "XADD=1"},
             {script("return redis.pcall('xadd')"), "XADD=1"},
@@ -75,8 +77,8 @@ private Q_SLOTS:
             {"multi\n" + hiding + '\n' + script("redis.call('xadd')") + "\nexec", "XADD=3"},
             {script("redis.pcall('keys', '*')"), "not_in_script=1"},
             {script("redis.pcall('setrange', KEYS[1], 500, 'x')"), "value_size=1"},
-            {script("for i=1,300 do redis.pcall('get', i) end"), "transaction_limit=1"},
-            // This script runs twice, because it needs the highest effort.
+            {script("for i=1,300 do redis.pcall('get', i) end redis.pcall('xadd')"), "XADD=1"},
+            // This script runs three times, because it needs the highest effort.
             {script("redis.pcall('xadd') while true do end"), "XADD=1 script_limit=1"}};
         for (int row = 0; const auto &[input, counted] : rows)
             QTest::addRow("%d", row++) << input << counted;

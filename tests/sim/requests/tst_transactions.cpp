@@ -108,7 +108,7 @@ private Q_SLOTS:
             }
         }
         const ListingOutcome outcome = bench.listingResult(listing).outcome;
-        qInfo() << longestMs;
+        QVERIFY2(longestMs < 1000, QByteArray::number(longestMs).constData());
         QVERIFY2(outcome.page && !outcome.isStale, outcome.detail.constData());
         QCOMPARE(outcome.page->listing.keys.size(), 402U);
     }

@@ -29,10 +29,14 @@ QuorumReader::Reads::iterator QuorumReader::open(ReadJob read, qint64 nowMs)
     const qint64 deadlineMs = nowMs + read.what.timeoutMs;
     ReadOutcome outcome{.replicas = m_node.placement.replicasOf(read.what.key)};
     outcome.required = m_node.placement.requiredOf(read.what.concern, outcome.replicas);
-    return m_reads.emplace_hint(m_reads.end(), ++m_node.ids,
-                                Open{{std::move(read.what), deadlineMs, std::move(outcome)},
-                                     std::move(read.answer),
-                                     nowMs});
+    const auto at = m_reads.try_emplace(m_reads.end(), ++m_node.ids);
+    Open &open = at->second;
+    open.read = std::move(read.what);
+    open.deadlineMs = deadlineMs;
+    open.outcome = std::move(outcome);
+    open.answer = std::move(read.answer);
+    open.beganMs = nowMs;
+    return at;
 }
 
 void QuorumReader::begin(ReadJob read, const std::vector<LinkId> &links, bool isReady,
@@ -55,7 +59,7 @@ void QuorumReader::begin(ReadJob read, const std::vector<LinkId> &links, bool is
             open.spares.push_back(link);
             continue;
         }
-        open.awaited.insert(link);
+        open.awaited.append(link);
         turn.send(link, request);
         request.wantsRecord = false;
     }
@@ -72,11 +76,11 @@ void QuorumReader::begin(PromiseJob job, const std::vector<LinkId> &links, bool 
     Open &open = at->second;
     open.promise = std::move(job.what);
     if (isReady) {
-        open.awaited.insert(kOwnLink);
+        open.awaited.append(kOwnLink);
         m_acceptor.prepare(kOwnLink, prepare, turn);
     }
     for (const LinkId link : links) {
-        open.awaited.insert(link);
+        open.awaited.append(link);
         m_prepares.add(link, prepare, prepare.key.size());
     }
     proceed(at, turn);
@@ -92,7 +96,7 @@ void QuorumReader::sendPrepares(const Turn &turn)
 void QuorumReader::askSpares(Reads::iterator at, const Turn &turn)
 {
     for (const LinkId link : std::exchange(at->second.spares, {})) {
-        at->second.awaited.insert(link);
+        at->second.awaited.append(link);
         turn.send(link, CopyRequest{at->first, at->second.read.key, true});
     }
 }
@@ -147,7 +151,7 @@ void QuorumReader::answered(LinkId link, const Promise &promise, const Turn &tur
 void QuorumReader::take(LinkId link, Answer answer, const Turn &turn)
 {
     const auto at = m_reads.find(answer.id);
-    if (at == m_reads.end() || at->second.awaited.erase(link) == 0)
+    if (at == m_reads.end() || !at->second.awaited.removeOne(link))
         return;
     at->second.answers[link] = std::move(answer);
     proceed(at, turn);
@@ -209,7 +213,7 @@ void QuorumReader::linkLost(LinkId link, const Turn &turn)
         Open &open = at->second;
         std::erase(open.spares, link);
         // Its record cannot be fetched now, so its answer no longer counts.
-        const std::size_t lost = open.answers.erase(link) + open.awaited.erase(link);
+        const std::size_t lost = open.answers.erase(link) + (open.awaited.removeOne(link) ? 1 : 0);
         if (open.fetch && open.fetch->link == link)
             endFetch(open);
         if (lost > 0)
@@ -247,8 +251,8 @@ void QuorumReader::expire(const Turn &turn)
 /// gets half of the remaining time.
 bool QuorumReader::isLate(Open &open, qint64 nowMs)
 {
-    const std::size_t others = open.answers.size() + open.awaited.size() - 1;
-    if (!open.fetch || others < static_cast<std::size_t>(open.outcome.required))
+    const qsizetype others = std::ssize(open.answers) + open.awaited.size() - 1;
+    if (!open.fetch || others < open.outcome.required)
         return false;
     if (open.fetch->dueMs == 0)
         open.fetch->dueMs = nowMs + (open.deadlineMs - nowMs) / 2;
@@ -408,9 +412,9 @@ void QuorumReader::settle(Reads::iterator at, const Turn &turn)
 
 bool QuorumReader::deliver(const Turn &turn)
 {
-    std::vector<Open> ended = std::exchange(m_ended, {});
-    for (Open &open : ended)
-        open.answer(std::move(static_cast<Found &>(open)), turn);
+    const auto ended = std::exchange(m_ended, {});
+    for (const Reads::node_type &each : ended)
+        each.mapped().answer(std::move(static_cast<Found &>(each.mapped())), turn);
     return !ended.empty();
 }
 

@@ -4,9 +4,10 @@
 #include "daemon/core/replication/replica/acceptor.h"
 #include "daemon/core/replication/reads/leases.h"
 
+#include <QVarLengthArray>
+
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -101,7 +102,7 @@ private:
         ReadJob::Answer answer = {};
         qint64 beganMs = 0;
         std::optional<PromiseRequest> promise = {}; ///< Nothing for a read.
-        std::set<LinkId> awaited = {};              ///< Asked for their version.
+        QVarLengthArray<LinkId, 4> awaited = {};    ///< Asked for their version.
         std::map<LinkId, Answer> answers = {};
         std::optional<Fetch> fetch = {};
         /// The stamp of the record in the outcome, once that is known.
@@ -126,7 +127,7 @@ private:
     void endFetch(Open &open);
     void choose(Reads::iterator at, std::optional<Record> newest, const Turn &turn);
     void settle(Reads::iterator at, const Turn &turn);
-    void finish(Reads::iterator at) { m_ended.push_back(std::move(m_reads.extract(at).mapped())); }
+    void finish(Reads::iterator at) { m_ended.push_back(m_reads.extract(at)); }
     void fail(Reads::iterator at, ReadOutcome::Status status, const char *detail);
 
     Acceptor &m_acceptor;
@@ -134,7 +135,7 @@ private:
     Reads m_reads = {}; ///< The reads by the id of their messages.
     Outbox<Prepare> m_prepares = {};
     qint64 m_fetchBytes = 0;
-    std::vector<Open> m_ended = {};
+    std::vector<Reads::node_type> m_ended = {};
 };
 
 } // namespace dynakv::core

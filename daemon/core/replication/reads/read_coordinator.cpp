@@ -41,8 +41,9 @@ void ReadCoordinator::ask(Question question, const Turn &turn)
     const quint8 partition =
         std::visit([](const auto &job) { return slotOf(job.what.key).partition; }, question);
     std::vector<LinkId> links;
-    links.reserve(kCopiesDefault);
-    for (const Link *const link : m_voters.linksOf(partition)) {
+    const auto voters = m_voters.linksOf(partition);
+    links.reserve(voters.size());
+    for (const Link *const link : voters) {
         if (m_voters.isCaughtUp(*link))
             links.push_back(link->id);
     }

@@ -16,6 +16,15 @@ namespace {
 constexpr const char *kNoHome =
     "no member that has this key could take the write in time; nothing was changed, try again";
 
+/// A group whose parts are under way. Its answer can hold all its writes, so a copy for each part
+/// would cost the square of its size.
+struct Whole
+{
+    std::size_t missing = 0;
+    WriteGroup::Outcome outcomes = {};
+    Job<WriteGroup>::Answer answer = {};
+};
+
 /// Splits \a group by the result of \a partOf for each write. Passes each part and that result to
 /// \a handle. The group is answered when all parts are.
 void scatter(Job<WriteGroup> group, auto partOf, auto handle)
@@ -29,19 +38,12 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
         parts[partOf(writes[place], place)].push_back(place);
     if (parts.size() == 1)
         return handle(parts.begin()->first, group);
-    // The answer can hold the whole group, so a copy for each part would cost the square of its
-    // size.
-    struct Whole
-    {
-        std::size_t missing = 0;
-        WriteGroup::Outcome outcomes = {};
-        Job<WriteGroup>::Answer answer = {};
-    };
     const auto all = std::make_shared<Whole>(
         Whole{parts.size(), WriteGroup::Outcome(count), std::move(group.answer)});
     const int timeoutMs = writes.front().timeoutMs;
     for (const auto &[name, indexes] : parts) {
         Job<WriteGroup> part;
+        part.what.writes.reserve(indexes.size());
         for (const std::size_t place : indexes)
             part.what.writes.push_back(std::move(writes[place]));
         part.what.writes.front().timeoutMs = timeoutMs;
@@ -75,7 +77,8 @@ void Router::handle(Requested<WriteGroup> &group, const Turn &turn)
     route({std::move(group.what), answerTo<WriteGroup>(group.request)}, Origin::Batch, turn);
 }
 
-/// Whether this node can store plain \a writes together, and none has to wait at its home.
+/// Whether this node can store plain \a writes together, and none has to wait at its home. No
+/// update can outbid a write of the home itself.
 bool Router::mayShareCommit(const std::vector<WriteRequest> &writes, const Turn &turn) const
 {
     const quint8 group = m_node.placement.groupOf(writes.front().key);
@@ -84,7 +87,8 @@ bool Router::mayShareCommit(const std::vector<WriteRequest> &writes, const Turn 
            std::ranges::none_of(writes, [&](const WriteRequest &write) {
                const auto held = hasLocks ? m_node.records.find(write.key) : std::nullopt;
                return m_node.placement.groupOf(write.key) != group || (held && isLocked(*held)) ||
-                      m_order.followsUpdates(write, turn);
+                      (!m_homes.isHome(slotOf(write.key).partition) &&
+                       m_order.followsUpdates(write, turn));
            });
 }
 
@@ -234,11 +238,11 @@ void Router::writeArrived(const Turn &turn)
 /// Coordinates plain writes, and judges updates.
 void Router::distribute(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
-    constexpr std::size_t kFirstGroup = std::size_t{1} << 30;
+    constexpr std::size_t kFirstGroup = 1;
     const bool isSingle = group.what.writes.size() == 1;
-    // An update is a part of its own. The others are one part for each group.
-    const auto partOf = [this](const WriteRequest &write, std::size_t place) {
-        return write.isJudged() ? place : kFirstGroup + m_node.placement.groupOf(write.key);
+    // The updates are one part. The others are one part for each group.
+    const auto partOf = [this](const WriteRequest &write, std::size_t) {
+        return write.isJudged() ? 0 : kFirstGroup + m_node.placement.groupOf(write.key);
     };
     scatter(std::move(group), partOf, [&](std::size_t name, Job<WriteGroup> &part) {
         if (name < kFirstGroup)
@@ -253,20 +257,31 @@ void Router::distribute(Job<WriteGroup> group, Origin origin, const Turn &turn)
     });
 }
 
-/// Gives a single update to the judge, or refuses it.
-void Router::judge(Job<WriteGroup> write, const Turn &turn)
+/// Gives each update to the judge, or refuses it. All have the time-out of the first.
+void Router::judge(Job<WriteGroup> group, const Turn &turn)
 {
-    const WriteRequest &update = write.what.writes.front();
-    const quint8 partition = slotOf(update.key).partition;
-    auto refused = m_gate.refusalOf(update, true, turn);
-    if (!refused && !m_homes.isHome(partition))
-        refused = noMajority("this node reaches too few", m_node.placement.replicasOf(partition));
-    if (refused)
-        return write.answer({*std::move(refused)}, turn);
-    const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
-        answer({std::move(outcome)}, later);
-    };
-    m_judge.add({std::move(write.what.writes.front()), then}, turn);
+    std::vector<WriteRequest> &updates = group.what.writes;
+    const auto all = std::make_shared<Whole>(
+        Whole{updates.size(), WriteGroup::Outcome(updates.size()), std::move(group.answer)});
+    const int timeoutMs = updates.front().timeoutMs;
+    for (std::size_t place = 0; place < updates.size(); ++place) {
+        const auto then = [all, place](WriteOutcome outcome, const Turn &later) {
+            all->outcomes[place] = std::move(outcome);
+            if (--all->missing == 0)
+                all->answer(std::move(all->outcomes), later);
+        };
+        WriteRequest &update = updates[place];
+        update.timeoutMs = timeoutMs;
+        const quint8 partition = slotOf(update.key).partition;
+        auto refused = m_gate.refusalOf(update, true, turn);
+        if (!refused && !m_homes.isHome(partition))
+            refused =
+                noMajority("this node reaches too few", m_node.placement.replicasOf(partition));
+        if (refused)
+            then(*std::move(refused), turn);
+        else
+            m_judge.add({std::move(update), then}, turn);
+    }
 }
 
 } // namespace dynakv::core

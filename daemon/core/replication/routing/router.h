@@ -62,7 +62,7 @@ private:
     void retry(Unrouted group, const Turn &turn);
     void writeArrived(const Turn &turn);
     void distribute(Job<WriteGroup> group, Origin origin, const Turn &turn);
-    void judge(Job<WriteGroup> write, const Turn &turn);
+    void judge(Job<WriteGroup> group, const Turn &turn);
 
     HybridClock &m_clock;
     Homes &m_homes;

@@ -54,7 +54,8 @@ bool Transactions::place(const Transaction &open)
     Joint *joint = nullptr;
     bool isBlocked = false;
     for (const QByteArray &key : open->declared) {
-        Joint *const owner = m_claims.value(key, joint);
+        const auto claimed = m_claims.find(key);
+        Joint *const owner = claimed == m_claims.end() ? joint : claimed->second;
         isBlocked = m_awaited.contains(key) || (joint != nullptr && owner != joint);
         if (isBlocked)
             break;
@@ -94,7 +95,7 @@ bool Transactions::place(const Transaction &open)
 /// Returns the first declared key for which \a open will probably have to wait. Empty: none.
 QByteArray Transactions::contendedKeyOf(const Open &open) const
 {
-    if (open.denied.empty() && m_hotKeys.isEmpty())
+    if (open.denied.empty() && m_hotKeys.empty())
         return {};
     const auto key = std::ranges::find_if(open.declared, [&](const QByteArray &each) {
         return open.denied.contains(each) || m_hotKeys.contains(each);
@@ -152,7 +153,7 @@ void Transactions::claim(Joint &joint, const Open &open)
 void Transactions::dropClaims(Joint &joint)
 {
     for (const QByteArray &key : std::exchange(joint.claimed, {}))
-        m_claims.remove(key);
+        m_claims.erase(key);
     placeSoon();
 }
 

@@ -158,7 +158,7 @@ void Transactions::lock(const Shared &joint, const std::vector<Place> &keys, boo
                         StepSender::Task then, const Turn &turn)
 {
     using Status = WriteOutcome::Status;
-    constexpr qsizetype kHotKeysMax = 1024;
+    constexpr std::size_t kHotKeysMax = 1024;
     const auto places = std::make_shared<const std::vector<Place>>(keys);
     // A value that the lock leaves out comes from this node's table, or from a read.
     const bool mayOmit = mayJoin();
@@ -188,7 +188,7 @@ void Transactions::lock(const Shared &joint, const std::vector<Place> &keys, boo
         if (waits && outcome.existed && joint->members.size() > 1)
             m_hotKeys.insert(place->first);
         else if (waits)
-            m_hotKeys.remove(place->first);
+            m_hotKeys.erase(place->first);
         Record &record = outcome.records.front();
         const qsizetype bytes = record.value.size() + outcome.reply.toLongLong();
         joint->lockClock = std::max(joint->lockClock, record.version.clock);
@@ -200,8 +200,11 @@ void Transactions::lock(const Shared &joint, const std::vector<Place> &keys, boo
     };
     for (const Transaction &open : waits ? std::span<Transaction>() : joint->members)
         open->obstacle = Obstacle::Members;
-    m_sender.write({keys.size(), stepAt, take, shareBytes}, optionsOf(*joint, turn),
-                   std::move(then), turn);
+    WriteRequest options = optionsOf(*joint, turn);
+    // A node that is alone has all locks in one file, before the commit whose sync covers them.
+    if (m_node.members.memberCount() == 1)
+        options.durability = std::min(m_node.config.durability, Durability::Os);
+    m_sender.write({keys.size(), stepAt, take, shareBytes}, options, std::move(then), turn);
 }
 
 void Transactions::takeSlot(const Shared &joint, const Turn &turn)

@@ -4,8 +4,8 @@
 #include "daemon/core/replication/transactions/slot_pool.h"
 #include "daemon/core/replication/transactions/workspace.h"
 
-#include <QHash>
-#include <QSet>
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 
 #include <list>
 #include <memory>
@@ -202,11 +202,12 @@ private:
     const WriteGate &m_gate;
     SlotPool m_slots;
     std::map<RequestId, Transaction> m_open;
-    std::map<RequestId, Transaction> m_waiting; ///< Those that wait for an attempt.
-    QSet<QByteArray> m_awaited;                 ///< Their declared keys.
-    std::list<Shared> m_joints;                 ///< The attempts that are not decided.
-    QHash<QByteArray, Joint *> m_claims;        ///< The attempt that has each declared key.
-    QSet<QByteArray> m_hotKeys; ///< Several transactions have waited for them the last time.
+    std::map<RequestId, Transaction> m_waiting;    ///< Those that wait for an attempt.
+    absl::btree_set<QByteArray> m_awaited;         ///< Their declared keys.
+    std::list<Shared> m_joints;                    ///< The attempts that are not decided.
+    absl::btree_map<QByteArray, Joint *> m_claims; ///< The attempt that has each declared key.
+    absl::btree_set<QByteArray>
+        m_hotKeys; ///< Several transactions have waited for them the last time.
     bool m_placesSoon = false;
     std::map<Ticket, Shared> m_computations;
     std::list<std::weak_ptr<Joint>> m_withSlots;

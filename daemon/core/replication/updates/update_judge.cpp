@@ -302,15 +302,19 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
     return false;
 }
 
-/// Returns why this node cannot store \a next with the options of \a write.
-std::optional<WriteOutcome> UpdateJudge::refusalToStore(WriteRequest write, const Record &next,
-                                                        bool keepsValue, const Turn &turn) const
+/// Returns why this node cannot store \a next with these \a options.
+std::optional<WriteOutcome> UpdateJudge::refusalToStore(const WriteRequest &options,
+                                                        const Record &next, bool keepsValue,
+                                                        const Turn &turn) const
 {
-    write.kind = next.kind;
-    write.value = next.value;
-    write.contentType = next.contentType;
-    write.ttlMs.reset();
-    write.expiresAtMs = next.expiresAtMs;
+    const WriteRequest write{.key = options.key,
+                             .kind = next.kind,
+                             .value = next.value,
+                             .contentType = next.contentType,
+                             .concern = options.concern,
+                             .durability = options.durability,
+                             .timeoutMs = options.timeoutMs,
+                             .expiresAtMs = next.expiresAtMs};
     if (auto refused = m_refusal(write, keepsValue, turn); refused || !keepsValue)
         return refused;
     // A value that stays needs memory if this node has missed it.

@@ -147,8 +147,9 @@ private:
     void compute(Queues::iterator at, std::size_t size, const Found &found, const Turn &turn);
     bool runRound(Queues::iterator at, UpdateRound &round, const NextStep &nextStep,
                   const Found &found, const Turn &turn);
-    [[nodiscard]] std::optional<WriteOutcome>
-    refusalToStore(WriteRequest write, const Record &next, bool keepsValue, const Turn &turn) const;
+    [[nodiscard]] std::optional<WriteOutcome> refusalToStore(const WriteRequest &options,
+                                                             const Record &next, bool keepsValue,
+                                                             const Turn &turn) const;
     [[nodiscard]] WriteRequest optionsOf(const Updates &updates, const Turn &turn) const;
     void finishRound(Queues::iterator at, const WriteOutcome &stored, const Turn &turn);
     [[nodiscard]] WriteOutcome undecided(const QByteArray &key) const;

@@ -285,6 +285,8 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
                                        const std::vector<Recipient> &recipients, const Turn &turn)
 {
     std::vector<SentPush> pushes;
+    if (recipients.empty())
+        return pushes;
     Pending &pending = write->second;
     constexpr WriteConcern kOneCopy{WriteConcern::Kind::Count, 1};
     const bool isAwaited = pending.state != State::Abandoned &&
