@@ -30,7 +30,7 @@ KeyHandler lpush, rpush, lpop, rpop, llen, lrange, lindex, lset, lrem, ltrim, lp
     linsert, lpos;
 // sort_command.cpp
 KeyHandler sort;
-// split_commands.cpp
+// several_keys.cpp
 SessionHandler readSeveral;
 // expiry_commands.cpp
 KeyHandler expire, pexpire, expireat, pexpireat, ttl, pttl, expiretime, pexpiretime, persist;

@@ -159,6 +159,7 @@ void Pipeline::fillFirst(QByteArray reply)
 /// The tasks of the run that have no reply wait again.
 void Pipeline::endRun()
 {
+    m_stepsMax = std::min(m_stepsMax + m_stepsMax / 8 + 1, kAnswersMax);
     m_run = {};
     sendFinished();
     m_host.progressed();

@@ -83,9 +83,8 @@ private:
         Answer *answer = nullptr;
         qsizetype bytes = 0;         ///< Its share of commandBytes().
         qsizetype neededBytes = 0;   ///< The space for the replies that an earlier run has lacked.
-        bool sharesNoCommit = false; ///< It has been in a run of that way, which was refused.
-        bool sharesNoTransaction = false; ///< The same.
-        int longWaits = 0;                ///< See Store::isWorthRepeating().
+        bool sharesNoCommit = false; ///< It has been among plain writes that could not.
+        int longWaits = 0;           ///< See Store::isWorthRepeating().
     };
     /// The first tasks, which run together.
     struct Run
@@ -129,7 +128,7 @@ private:
     std::deque<Answer> m_answers = {};
     std::deque<Waiting> m_tasks = {};
     Run m_run = {};
-    /// Limit for the tasks of a transaction. It shrinks if one has ended before its last task.
+    /// Limit for the tasks of a transaction. It shrinks if one is refused or ends early.
     std::size_t m_stepsMax = kAnswersMax;
     bool m_isPublishing = false;
     bool m_isAbandoned = false;

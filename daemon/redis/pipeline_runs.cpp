@@ -107,7 +107,7 @@ Pipeline::Run Pipeline::runAsTransaction() const
         bytes += task.bytes;
         freeBytes += replyBytesOf(task);
         scripts += task.program.effort == core::Effort::Light ? 0 : 1;
-        if (task.sharesNoTransaction || task.prefix.isEmpty() || (task.isWrite && !isWrite) ||
+        if (task.prefix.isEmpty() || (task.isWrite && !isWrite) ||
             task.program.effort > core::Effort::Short || scripts > kScriptsMax ||
             std::max(bytes, freeBytes) > kReadBytesMax)
             break;
@@ -245,7 +245,7 @@ void Pipeline::transact()
 {
     const bool isWrite = m_tasks.front().isWrite;
     TransactionProgram all{.replyBytesMax = isWrite ? m_run.freeBytes : kReadBytesMax};
-    core::TransactionRequest request{.mayLock = isWrite || m_run.tasks == 1};
+    core::TransactionRequest request{.isBundle = m_run.tasks > 1};
     all.steps.reserve(m_run.tasks);
     for (std::size_t i = 0; i < m_run.tasks; ++i) {
         Waiting &task = m_tasks[i];
@@ -275,16 +275,15 @@ void Pipeline::transacted(const Store::Transacted &got, const QByteArray &error)
         bytes += step.replies.size();
     const bool lacksSpace =
         error.isEmpty() && !m_tasks.front().isWrite && !m_host.reserveReplies(m_replyBytes + bytes);
-    if (m_run.tasks > 1 && (got.mayPassAlone || lacksSpace)) {
-        for (std::size_t i = 0; i < m_run.tasks; ++i)
-            m_tasks[i].sharesNoTransaction = true;
+    if (m_run.tasks > 1 && (got.isRefused || lacksSpace)) {
+        m_stepsMax = m_run.tasks / 4; // So at last each task runs alone, and gets its own error.
     } else if (!error.isEmpty()) {
         return fail(error);
     } else if (got.steps.empty() || lacksSpace) {
         repeatWith(std::max(got.neededBytes, bytes));
     } else {
-        m_stepsMax = std::min(2 * (got.steps.size() < m_run.tasks ? got.steps.size() : m_stepsMax),
-                              kAnswersMax);
+        if (got.steps.size() < m_run.tasks)
+            m_stepsMax = got.steps.size();
         for (const TransactionProgram::Done &step : got.steps) {
             const Waiting &task = m_tasks.front();
             if (task.wide && task.wide->script != 0)

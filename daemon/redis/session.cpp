@@ -10,6 +10,7 @@
 namespace dynakv::redis {
 namespace {
 
+constexpr qsizetype kWatchBytes = Task::kBytes + base::limits::kKeyBytesMax;
 constexpr qsizetype kKeptReplyBytes = 4096;
 
 } // namespace
@@ -115,7 +116,7 @@ qsizetype Session::commandBytes() const
                        std::ssize(state.transaction->furtherKeys)) *
                           Task::kBytes
                 : 0) +
-           std::ssize(state.watches) * Task::kBytes +
+           std::ssize(state.watches) * kWatchBytes +
            (state.subscriber ? state.subscriber->nameBytes() : 0);
 }
 
@@ -125,9 +126,10 @@ bool Session::reserveFor(const Command &command, const Args &args)
     m_lastBytes = bytesOf(args);
     const qsizetype tasks = command.keyStep > 0 ? std::ssize(args) / command.keyStep : 1;
     const qsizetype copies = state.transaction ? Task::kTransactionCopies : 1;
+    const qsizetype eachBytes = command.onSession == handlers::watch ? kWatchBytes : Task::kBytes;
     // EXEC and DISCARD give memory back, so they must not wait for any.
     return (command.has(Command::NotQueued) && args.size() == 1) ||
-           m_memory.reserve(commandBytes() + copies * m_lastBytes + tasks * Task::kBytes);
+           m_memory.reserve(commandBytes() + copies * m_lastBytes + tasks * eachBytes);
 }
 
 void Session::sweep(qint64 nowMs, qint64 msMax)

@@ -274,11 +274,7 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
             return then({{}, true}, "ERR " + written.detail);
         if (written.status == Status::Done)
             return give(std::any_cast<TransactionProgram::Run>(std::move(outcome.reply)));
-        // After a time-out, each step would wait as long again.
-        then({{},
-              written.status == Status::NoSpace || written.status == Status::NotReady ||
-                  written.detail == base::Reservation::kRefusal},
-             errorOf(written));
+        then({{}, core::isRefusal(written.status)}, errorOf(written));
     };
     if (!request.reads)
         return submit(std::move(request), take);

@@ -35,7 +35,7 @@ public:
     /// The result of a transaction.
     struct Transacted : TransactionProgram::Run
     {
-        bool mayPassAlone = false; ///< It was refused, but some of its steps may not be.
+        bool isRefused = false; ///< There is an error, and nothing was changed.
     };
 
     /// The client's token. It signs the writes, and pays for the memory.

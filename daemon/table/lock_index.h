@@ -6,6 +6,7 @@
 #include <atomic>
 #include <map>
 #include <mutex>
+#include <ranges>
 #include <vector>
 
 namespace dynakv::table {
@@ -20,10 +21,13 @@ public:
     void set(QByteArrayView key, QByteArrayView context)
     {
         const std::scoped_lock guard(m_mutex);
-        if (const auto attempt = core::lockOf(context))
-            m_locks.insert_or_assign(key.toByteArray(), *attempt);
-        else
-            m_locks.erase(QByteArray::fromRawData(key.data(), key.size()));
+        if (const auto old = m_locks.extract(QByteArray::fromRawData(key.data(), key.size()));
+            old && --m_counts[old.mapped()] == 0)
+            m_counts.erase(old.mapped());
+        if (const auto attempt = core::lockOf(context)) {
+            m_locks.emplace(key.toByteArray(), *attempt);
+            ++m_counts[*attempt];
+        }
         m_isEmpty = m_locks.empty();
         ++m_changes;
     }
@@ -38,10 +42,17 @@ public:
             found.push_back({at->first, at->second});
         return found;
     }
+    [[nodiscard]] std::vector<core::Attempt> attempts() const
+    {
+        const std::scoped_lock guard(m_mutex);
+        const auto all = std::views::keys(m_counts);
+        return {all.begin(), all.end()};
+    }
 
 private:
     mutable std::mutex m_mutex;
     std::map<QByteArray, core::Attempt> m_locks;
+    std::map<core::Attempt, std::size_t> m_counts;
     std::atomic<bool> m_isEmpty = true;
     std::atomic<quint64> m_changes = 0;
 };

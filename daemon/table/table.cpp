@@ -327,6 +327,11 @@ std::vector<core::HeldLock> Table::locks(const QByteArray &prefix) const
     return hasLocks() ? m_impl->locks.below(prefix) : std::vector<core::HeldLock>();
 }
 
+std::vector<core::Attempt> Table::lockingAttempts() const
+{
+    return m_impl->locks.attempts();
+}
+
 quint64 Table::lockChanges() const
 {
     return m_impl->locks.changes();

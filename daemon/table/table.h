@@ -80,6 +80,7 @@ public:
                    const std::function<bool(const core::RecordView &)> &visit) const override;
     [[nodiscard]] bool hasLocks() const override;
     [[nodiscard]] std::vector<core::HeldLock> locks(const QByteArray &prefix) const override;
+    [[nodiscard]] std::vector<core::Attempt> lockingAttempts() const override;
     [[nodiscard]] qint64 recordCount() const override;
     [[nodiscard]] qint64 liveCount() const override;
     [[nodiscard]] qint64 byteCount() const override;

@@ -101,6 +101,14 @@ public:
     /// Returns the locks of the keys that begin with \a prefix, in key order. Slots can have one
     /// too.
     [[nodiscard]] virtual std::vector<HeldLock> locks(const QByteArray &prefix) const = 0;
+    /// Returns the attempts of all locks. One can come several times. In a table, this is cheap.
+    [[nodiscard]] virtual std::vector<Attempt> lockingAttempts() const
+    {
+        std::vector<Attempt> attempts;
+        for (const HeldLock &each : locks({}))
+            attempts.push_back(each.attempt);
+        return attempts;
+    }
     /// Returns what ListedPage::locked is for \a query.
     [[nodiscard]] std::vector<QByteArray> lockedKeys(const ListQuery &query) const
     {

@@ -54,7 +54,9 @@ struct TransactionRequest
     /// If set, it first tries without locks, with such reads. That ends if the function has
     /// changes.
     std::optional<ReadConcern> reads = {};
-    bool mayLock = true; ///< Otherwise it is refused if those reads are not enough.
+    /// It only bundles requests that its client can also send one by one. So it is refused if those
+    /// reads are not enough, at its second conflict, and if it adds any value to a full node.
+    bool isBundle = false;
     WriteConcern concern = kDefaultWriteConcern;
     std::optional<Durability> durability = {};
     int timeoutMs = 3000; ///< A large or slow transaction gets more, up to a minute.

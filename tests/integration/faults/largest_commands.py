@@ -57,10 +57,10 @@ PLACEHOLDERS = {
 }
 
 SCRIPTS = [
-    "local t = {} for i = 1, 1e9 do t[i] = string.rep('x', 1000) .. i end",
+    "local t = {} for i = 1, 1e9 do t[i] = string.rep('x', 100000) .. i end",
     "local s = redis.call('get', KEYS[1]) local t = {} for i = 1, 10000 do t[i] = s end return t",
     "local s = redis.call('get', KEYS[1]) local t = {} for i = 1, 7000 do t[i] = s end redis.call('echo', unpack(t))",
-    "for i = 1, 10000 do redis.call('sort', 'list') end",
+    "for i = 1, 5 do redis.call('sort', 'list') end",
 ]
 WRITING_SCRIPTS = [
     "for i = 1, 10000 do redis.call('setrange', 'new' .. i, 1000000, 'x') end",

@@ -125,6 +125,49 @@ private Q_SLOTS:
         QVERIFY(crowd.hasNoFailure());
     }
 
+    void bundleGivesUpAtItsSecondConflict()
+    {
+        QFETCH_GLOBAL(const int, nodes);
+        TransactionBench bench(1, 0, nodes);
+        bench.beginSlowly(settingAll({"a"}, "1"), 300);
+        bench.beginSlowly(settingAll({"b"}, "1"), 1500);
+        TransactionRequest bundle = settingAll({"a", "b", "c"}, "2");
+        bundle.isBundle = true;
+        QCOMPARE(bench.statusOf(1, bundle), WriteStatus::NotReady);
+        QCOMPARE(bench.statusOf(1, bundle), WriteStatus::Done);
+    }
+
+    void chainOfKeysIsFollowed()
+    {
+        QFETCH_GLOBAL(const int, nodes);
+        TransactionBench bench(1, 0, nodes);
+        for (int i = 0; i < 300; ++i)
+            bench.put(0, keyOf(i), keyOf(i + 1), kAll);
+        bench.run(1000);
+        const auto follows = [](const TransactionInput &input) {
+            QByteArray key = keyOf(0);
+            while (const Record *const link = input.live(key))
+                key = link->value;
+            return TransactionResult{.reply = key};
+        };
+        const auto outcome = bench.ended(bench.transact(1, {{}, follows, {}, ReadConcern{}}));
+        QCOMPARE(outcome.written.detail, "");
+        QCOMPARE(std::any_cast<QByteArray>(outcome.reply), keyOf(300));
+    }
+
+    void slowTransactionWithoutAThreadKeepsNoKey()
+    {
+        QFETCH_GLOBAL(const int, nodes);
+        TransactionBench bench(1, 0, nodes);
+        bench.setComputeMs([](Effort) { return 5000; });
+        for (const char *const key : {"x", "y", "p/a"}) {
+            TransactionRequest slow = settingAll({key}, "1");
+            slow.effort = Effort::Slow;
+            bench.transact(0, slow);
+        }
+        QCOMPARE(bench.statusOf(0, settingAll(twoKeys(), "2")), WriteStatus::Done);
+    }
+
     void missingKeysStoreNothing()
     {
         QFETCH_GLOBAL(const int, nodes);
@@ -283,7 +326,10 @@ private Q_SLOTS:
                                       {"p/b", {Change::Kind::Value, QByteArray(120, '1')}}}};
         };
         const std::size_t adds = bench.transact(1, settingAll(twoKeys(), QByteArray(600, '1')));
+        const std::size_t bundle =
+            bench.transact(1, {.keys = twoKeys(), .function = moves, .isBundle = true});
         const std::size_t drains = bench.transact(1, {twoKeys(), moves});
+        QCOMPARE(bench.ended(bundle).written.status, WriteStatus::NoSpace);
         QCOMPARE(bench.ended(adds).written.status, WriteStatus::NoSpace);
         QCOMPARE(bench.ended(drains).written.status, WriteStatus::Done);
     }

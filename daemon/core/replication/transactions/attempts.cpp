@@ -174,6 +174,8 @@ bool Transactions::lacksKey(const Joint &joint, const Transaction &open,
             end(open, {why}, turn);
             return true;
         }
+        if (why.status == Status::ConditionFailed && !obstacle && givesUp(open, turn))
+            return true;
         if (why.status == Status::ConditionFailed && !open->denied.insert(key->first).second)
             deniedTwice.push_back(key->first);
         obstacle = std::max(obstacle.value_or(Obstacle::Load),
@@ -246,6 +248,7 @@ std::vector<Workspace::Place> Transactions::usedKeys(Joint &joint)
 /// Reads the values and the records that the incomplete runs have lacked.
 void Transactions::fetch(const Shared &joint, const Turn &turn)
 {
+    constexpr qint64 kFetchMs = 20;
     const auto keys = std::make_shared<std::vector<Place>>(usedKeys(*joint));
     std::erase_if(*keys, [](Place key) {
         return !key->second.isWanted && (key->second.isRead || key->second.record);
@@ -269,6 +272,9 @@ void Transactions::fetch(const Shared &joint, const Turn &turn)
             record->value = {};
         joint->isSnapshot &= !joint->space.learn(place, std::move(record), bytes);
     };
+    // A chain of keys takes a round trip and a run for each.
+    for (const Transaction &open : joint->members)
+        allowTime(*open, open->extraMs + kFetchMs);
     joint->space.discardRuns();
     m_sender.read({keys->size(), requestAt, take}, optionsOf(*joint, turn).timeoutMs,
                   thenProceed(joint), turn);
@@ -293,6 +299,7 @@ void Transactions::check(const Shared &joint, std::vector<Place> used, const Tur
         } else if (outcome.isAsExpected ||
                    (isHeld ? record && lockOf(record->context) == joint->attempt : !record)) {
             place->second.check = number;
+            place->second.isRead = true;
         } else if (isHeld) {
             giveUp(*joint, place, {.status = WriteOutcome::Status::Failed});
         } else {

@@ -14,7 +14,7 @@ std::optional<WriteOutcome> Transactions::refusalForSpace(const Open &open, qsiz
 {
     constexpr qsizetype kLittleBytes = 4096;
     const Workspace::Run &run = open.run;
-    const bool drains = run.takesOut && run.growthBytes <= kLittleBytes;
+    const bool drains = run.takesOut && run.growthBytes <= kLittleBytes && !open.what.isBundle;
     for (const auto &[key, change] : run.result.changes) {
         if (drains || change.kind != Change::Kind::Value)
             continue;

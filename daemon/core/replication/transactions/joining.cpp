@@ -79,11 +79,11 @@ bool Transactions::place(const Transaction &open)
         open->obstacle = Obstacle::Transactions;
         m_conflictCount += std::exchange(open->hasWaited, true) ? 0 : 1;
     }
-    if (isBlocked || joint == nullptr) {
-        for (const QByteArray &key : open->declared)
-            m_awaited.insert(key);
+    // The slow thread can be busy for a minute, and the others must not wait for that.
+    if (isBlocked || (joint == nullptr && open->what.effort != Effort::Slow))
+        m_awaited.insert(open->declared.begin(), open->declared.end());
+    if (isBlocked || joint == nullptr)
         return false;
-    }
     joint->members.push_back(open);
     joint->effort = std::max(joint->effort, open->what.effort);
     joint->keyCount += std::max<std::size_t>(open->declared.size(), 1);
@@ -155,6 +155,16 @@ void Transactions::dropClaims(Joint &joint)
     for (const QByteArray &key : std::exchange(joint.claimed, {}))
         m_claims.erase(key);
     placeSoon();
+}
+
+/// Refuses \a open, which was denied a key, if it is a bundle and that is not the first time.
+bool Transactions::givesUp(const Transaction &open, const Turn &turn)
+{
+    if (!open->what.isBundle || open->denied.empty())
+        return false;
+    ++m_conflictCount;
+    end(open, refusalOf(open->what, "other transactions have its keys"), turn);
+    return true;
 }
 
 /// Rule 15. The caller removes \a open from its attempt.

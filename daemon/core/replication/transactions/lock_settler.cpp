@@ -28,28 +28,33 @@ void LockSettler::tick(const std::vector<quint64> &ownLongAttempts, const Turn &
     constexpr std::size_t kSettlingMax = 256;
     const qint64 nowMs = turn.now.monoMs;
     std::vector<HeldLock> locks = m_judge.awaitedLocks(); // This node's table may lack those.
-    const std::size_t awaitedCount = locks.size();
-    std::ranges::move(m_node.records.locks({}), std::back_inserter(locks));
-    std::map<Attempt, qint64> seenMs;
-    std::map<Attempt, bool> isOld;
-    std::map<Attempt, Keys> due;
-    for (std::size_t i = 0; i < locks.size(); ++i) {
-        const auto &[key, attempt] = locks[i];
-        const auto [verdict, isNew] = isOld.try_emplace(attempt);
-        if (isNew) {
-            const auto known = m_seenMs.find(attempt);
-            const bool isGone = isOrphan(attempt, nowMs);
-            const bool isLong = !isGone && stillRuns(attempt, ownLongAttempts);
-            // Its coordinator gets the usual time to release the keys afterwards.
-            seenMs[attempt] = known == m_seenMs.end() || isLong ? nowMs : known->second;
-            verdict->second = nowMs - seenMs[attempt] >= (isGone ? kOrphanMs : kPatienceMs);
-        }
-        if (i < awaitedCount && stillRuns(attempt, ownLongAttempts))
+    std::vector<Attempt> attempts = m_node.records.lockingAttempts();
+    for (const auto &[key, attempt] : locks) {
+        attempts.push_back(attempt);
+        if (stillRuns(attempt, ownLongAttempts))
             m_judge.noteLongLock(key);
-        if (verdict->second && m_homes.isHome(slotOf(key).partition))
-            due[attempt].insert(key);
+    }
+    std::map<Attempt, qint64> seenMs;
+    std::set<Attempt> old;
+    for (const Attempt &attempt : attempts) {
+        const auto known = m_seenMs.find(attempt);
+        const bool isGone = isOrphan(attempt, nowMs);
+        // Its coordinator gets the usual time to release the keys afterwards.
+        const bool isLong = !isGone && stillRuns(attempt, ownLongAttempts);
+        seenMs[attempt] = known == m_seenMs.end() || isLong ? nowMs : known->second;
+        if (nowMs - seenMs[attempt] >= (isGone ? kOrphanMs : kPatienceMs) &&
+            !m_settling.contains(attempt))
+            old.insert(attempt);
     }
     m_seenMs = std::move(seenMs);
+    if (old.empty())
+        return;
+    std::ranges::move(m_node.records.locks({}), std::back_inserter(locks));
+    std::map<Attempt, Keys> due;
+    for (const auto &[key, attempt] : locks) {
+        if (old.contains(attempt) && m_homes.isHome(slotOf(key).partition))
+            due[attempt].insert(key);
+    }
     for (const auto &[attempt, keys] : due) {
         if (m_settling.size() < kSettlingMax && m_settling.insert(attempt).second)
             settle(attempt, keys, turn);

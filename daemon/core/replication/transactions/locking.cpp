@@ -115,11 +115,6 @@ void Transactions::takeDenials(Joint &joint, const std::vector<Place> &asked, co
         return key->second.hold == Workspace::Hold::Unusable &&
                joint.failures.at(key->first).status == WriteOutcome::Status::ConditionFailed;
     });
-    removeIf(joint, [](const Transaction &) { return false; });
-    if (denied.empty() || joint.members.empty()) {
-        joint.window = std::max(joint.window, 2 * asked.size());
-        return;
-    }
     const auto firstDeniedOf = [&denied](const Transaction &open) {
         return std::ranges::find_if(denied,
                                     [&open](Place key) { return open->declares(key->first); });
@@ -127,18 +122,24 @@ void Transactions::takeDenials(Joint &joint, const std::vector<Place> &asked, co
     const auto isDenied = [&](const Transaction &open) {
         return firstDeniedOf(open) != denied.end();
     };
+    removeIf(joint, [&](const Transaction &open) { return isDenied(open) && givesUp(open, turn); });
+    if (denied.empty() || joint.members.empty()) {
+        joint.window = std::max(joint.window, 2 * asked.size());
+        return;
+    }
     const Transaction first = joint.members.front();
     if (!isDenied(first) || (first->leaves == 0 && !std::ranges::all_of(joint.members, isDenied)))
         return;
     const Place awaited = *firstDeniedOf(first);
-    first->denied.insert(awaited->first);
     ++m_conflictCount;
     // It gives back the keys behind that one. A smaller window loses less the next time.
     const auto passed = static_cast<std::size_t>(std::ranges::find(asked, awaited) - asked.begin());
     joint.window = std::max(2 * passed, kWindowMin);
     removeIf(joint, [&](const Transaction &open) {
-        if (open->declares(awaited->first))
+        if (open->declares(awaited->first)) {
+            open->denied.insert(awaited->first);
             return false;
+        }
         if (isDenied(open))
             open->denied.insert((*firstDeniedOf(open))->first);
         leave(open, Obstacle::Transactions, turn);

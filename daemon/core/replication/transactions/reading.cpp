@@ -21,6 +21,7 @@ void Transactions::readWithoutLocks(const Transaction &open, const Turn &turn)
 void Transactions::proceedWithoutLocks(const Shared &joint, const Turn &turn)
 {
     constexpr int kDifferencesMax = 2;
+    constexpr int kDiscoveriesMax = 8;
     const Transaction open = joint->members.front();
     if (open->stage == Stage::Ended)
         return;
@@ -42,6 +43,9 @@ void Transactions::proceedWithoutLocks(const Shared &joint, const Turn &turn)
     if (!run.result.changes.empty())
         return takeLocksInstead(joint, turn);
     if (!std::ranges::all_of(run.used, [](Place key) { return key->second.isRead; })) {
+        // Each pass reads all keys, so they must not follow a long chain.
+        if (++joint->discoveries > kDiscoveriesMax)
+            return takeLocksInstead(joint, turn);
         joint->space.discardRuns();
         return readPass(joint, turn);
     }
@@ -106,7 +110,7 @@ void Transactions::readPass(const Shared &joint, const Turn &turn)
 void Transactions::takeLocksInstead(const Shared &joint, const Turn &turn)
 {
     const Transaction open = joint->members.front();
-    if (!open->what.mayLock)
+    if (open->what.isBundle)
         return end(open, refusalOf(open->what, "its keys have changed while they were read"), turn);
     std::vector<QByteArray> keys;
     for (const QByteArray &key : open->what.likelyKeys) {

@@ -56,10 +56,14 @@ void Transactions::declare(Open &open, const std::vector<QByteArray> &keys) cons
 
 void Transactions::allowTimeFor(Open &open, std::size_t keys, qsizetype bytes)
 {
+    allowTime(open, open.what.effort == Effort::Slow ? base::limits::kRequestTimeoutMsMax
+                                                     : StepSender::extraMsFor(keys, bytes));
+}
+
+void Transactions::allowTime(Open &open, qint64 extraMs)
+{
     const qint64 extraMsMax = std::max(base::limits::kRequestTimeoutMsMax - open.what.timeoutMs, 0);
-    const qint64 wantedMs =
-        open.what.effort == Effort::Slow ? extraMsMax : StepSender::extraMsFor(keys, bytes);
-    open.extraMs = std::clamp(wantedMs, open.extraMs, extraMsMax);
+    open.extraMs = std::clamp(extraMs, open.extraMs, extraMsMax);
 }
 
 void Transactions::end(const Transaction &open, TransactionOutcome outcome, const Turn &turn)

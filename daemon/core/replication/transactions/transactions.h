@@ -124,6 +124,7 @@ private:
         std::map<QByteArray, WriteOutcome> failures = {};
         int checks = 0;
         int differences = 0;     ///< Rule 10: how often a pass has differed from the one before.
+        int discoveries = 0;     ///< Rule 10: how often a run has used further keys.
         bool isSnapshot = false; ///< Rule 10: the last two agree.
         quint64 passLimit = 0;   ///< NodeContext::purgeLimit() when the last pass began.
         quint64 unsureClock = 0; ///< When a check began that a purge has made unsure. 0: none.
@@ -137,6 +138,7 @@ private:
     void begin(const Transaction &open, const Turn &turn);
     void declare(Open &open, const std::vector<QByteArray> &keys) const;
     static void allowTimeFor(Open &open, std::size_t keys, qsizetype bytes);
+    static void allowTime(Open &open, qint64 extraMs);
     void end(const Transaction &open, TransactionOutcome outcome, const Turn &turn);
     void endBeyond(const Transaction &open, const QByteArray &limit, const Turn &turn);
     void timeOut(const Transaction &open, const Turn &turn);
@@ -154,6 +156,7 @@ private:
     Shared newJoint(Joint::Phase phase);
     void claim(Joint &joint, const Open &open);
     void dropClaims(Joint &joint);
+    bool givesUp(const Transaction &open, const Turn &turn);
     void leave(const Transaction &open, Obstacle obstacle, const Turn &turn);
     static bool removeIf(Joint &joint, const std::function<bool(const Transaction &)> &goes);
 

@@ -30,6 +30,7 @@ bool Workspace::learn(Place place, std::optional<Record> record, qsizetype value
 {
     Key &key = place->second;
     const bool differs = key.isKnown && visibleStateOf(key.record) != visibleStateOf(record);
+    m_hasGuessedBadly |= differs && !key.record && !key.isRead && key.hold == Hold::None;
     if (differs)
         discardRuns();
     const bool keepsValue =
@@ -75,7 +76,8 @@ void Workspace::runNext(Run &run)
     const auto isInVain = [&] { return run.lacksMemory || m_blindCount > blindMax; };
     run.result =
         run.request->function({std::cref(find), std::cref(isInVain), wallMs, effort, purgeLimit});
-    run.isIncomplete |= m_blindCount > (run.result.needsMoreEffort ? 0 : blindMax);
+    run.isIncomplete |=
+        m_blindCount > (run.result.needsMoreEffort || m_hasGuessedBadly ? 0 : blindMax);
     if (run.isIncomplete || run.lacksMemory || run.result.needsMoreEffort)
         run.result.changes.clear();
     takeChanges(run);

@@ -89,6 +89,7 @@ private:
 
     const RecordSource &m_table;
     bool m_hasAllKeys;
+    bool m_hasGuessedBadly = false; ///< A key that this node lacks has existed.
     Draft m_draft;
     std::size_t m_runCount = 0;
     quint64 m_lastMark = 0;
