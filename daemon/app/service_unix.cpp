@@ -49,9 +49,13 @@ void prepareProcess()
     ::mallopt(M_MMAP_THRESHOLD, kLargeBytes);
     ::mallopt(M_TRIM_THRESHOLD, kLargeBytes);
     // Each thread would get a heap of its own, which takes 64 MiB of `ulimit -v` even if it is
-    // empty.
-    if (rlimit space = {}; ::getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY)
-        ::mallopt(M_ARENA_MAX, 1 + static_cast<int>(std::min<rlim_t>(space.rlim_cur >> 30, 64)));
+    // empty. `ulimit -d` counts the most that such a heap has ever had, as after a slow script.
+    rlimit space = {};
+    rlimit data = {};
+    if (::getrlimit(RLIMIT_AS, &space) == 0 && ::getrlimit(RLIMIT_DATA, &data) == 0) {
+        if (const rlim_t bytes = std::min(space.rlim_cur, data.rlim_cur); bytes != RLIM_INFINITY)
+            ::mallopt(M_ARENA_MAX, 1 + static_cast<int>(std::min<rlim_t>(bytes >> 30, 64)));
+    }
 #endif
     console::forbidCoreDumps();
     rlim_t target = 65536;

@@ -43,7 +43,7 @@ class FailingWrites(unittest.TestCase):
         self.assertEqual(self.counted_for(redis.pipeline, harmless), 0)
         failing = [["APPEND", "a", HALF], ["RPUSH", "b", HALF], ["SET", "k" * 2000, 1]]
         self.assertEqual(self.counted_for(redis.pipeline, failing), 3)
-        transaction = [["MULTI"], ["APPEND", "a", 1], ["RPUSH", "b", 1], ["EXEC"]]
+        transaction = [["MULTI"], *(["COPY", "a", n] for n in range(27)), ["EXEC"]]
         self.assertEqual(self.counted_for(redis.pipeline, transaction * 2), 2)
         self.expect_in_status("EXEC of a Redis client, because the transaction is too large")
 
@@ -55,7 +55,7 @@ class FailingWrites(unittest.TestCase):
         gets = "".join(line("get", str(n)) for n in range(300))
         puts = "".join(line("put", str(n), value=1) for n in range(300))
         requests = [
-            (0, "POST", "/v1/batch?atomic=true", gets),
+            (0, "POST", "/v1/batch?atomic=true", line("get", "a") * 30),
             (0, "POST", "/v1/batch", gets * 40),
             (1, "PUT", "/key/b?raw", HALF * 2),
             (1, "PUT", "/key/" + "k" * 2000 + "?raw", "1"),
@@ -63,7 +63,7 @@ class FailingWrites(unittest.TestCase):
             (1, "POST", "/v1/batch", line("merge", "a", patch={"b": HALF})),
             (1, "POST", "/v1/batch?atomic=true", line("merge", "a", patch={"b": HALF})),
             (1, "POST", "/v1/batch", puts * 40),
-            (1, "POST", "/v1/batch?atomic=true", puts),
+            (1, "POST", "/v1/batch?atomic=true", "".join(line("put", str(n), value=HALF) for n in range(27))),
         ]
         for count, *request in requests:
             self.assertEqual(self.counted_for(self.node.ask, *request), count, str(request)[:100])

@@ -125,7 +125,7 @@ bool Transactions::review(Joint &joint, const Turn &turn)
     std::size_t keys = 0;
     qsizetype commitBytes = 0;
     qsizetype earlierBytes = 0;
-    return removeIf(joint, [&](const Transaction &open) {
+    const auto goes = [&](const Transaction &open) {
         const Workspace::Run &run = open->run;
         if (lacksKey(joint, open, run.used, turn) || isBeyondLimits(joint, open, turn))
             return true;
@@ -151,6 +151,18 @@ bool Transactions::review(Joint &joint, const Turn &turn)
         earlierBytes += run.commitBytes + std::max<qsizetype>(run.growthBytes, 0);
         allowTimeFor(*open, run.used.size(), run.readBytes + run.commitBytes);
         return false;
+    };
+    // A run that has seen the changes of one that goes is judged when it has been repeated.
+    const quint64 stale = joint.space.newMark();
+    return removeIf(joint, [&](const Transaction &open) {
+        const Workspace::Run &run = open->run;
+        const bool isStale =
+            std::ranges::any_of(run.used, [stale](Place key) { return key->second.mark == stale; });
+        if (!isStale && !goes(open))
+            return false;
+        for (const auto &[key, change] : run.result.changes)
+            joint.space.placeOf(key)->second.mark = stale;
+        return !isStale;
     });
 }
 

@@ -174,7 +174,6 @@ void Transactions::leave(const Transaction &open, Obstacle obstacle, const Turn 
     open->stage = Stage::Open;
     open->obstacle = open->leftFor = obstacle;
     open->isPaused = obstacle == Obstacle::Members;
-    open->run = {&open->what, open->run.ownBytes};
     m_conflictCount +=
         obstacle == Obstacle::Transactions || obstacle == Obstacle::PlainWrites ? 1 : 0;
     lineUp(open, turn);

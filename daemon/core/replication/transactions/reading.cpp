@@ -121,7 +121,6 @@ void Transactions::takeLocksInstead(const Shared &joint, const Turn &turn)
     // The other locks that it has met are probably those of the same attempt.
     if (!open->denied.empty())
         open->denied = {*open->denied.begin()};
-    open->run = {&open->what, open->run.ownBytes};
     lineUp(open, turn);
 }
 
