@@ -10,6 +10,7 @@
 #include <QLoggingCategory>
 
 #include <algorithm>
+#include <span>
 #include <type_traits>
 
 Q_LOGGING_CATEGORY(lcNode, "dynakv.cluster.node")

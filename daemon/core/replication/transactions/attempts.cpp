@@ -170,7 +170,6 @@ bool Transactions::review(Joint &joint, const Turn &turn)
 bool Transactions::lacksKey(const Joint &joint, const Transaction &open,
                             const std::vector<Place> &keys, const Turn &turn)
 {
-    using Status = WriteOutcome::Status;
     constexpr int kPatientLeaves = 3;
     std::optional<Obstacle> obstacle;
     std::vector<QByteArray> deniedTwice;
@@ -276,10 +275,10 @@ void Transactions::fetch(const Shared &joint, const Turn &turn)
         const qsizetype bytesMax = std::exchange(key.isWanted, false) ? key.valueBytes : 0;
         const qsizetype bytes = record ? record->value.size() : 0;
         if (outcome.status != ReadOutcome::Status::Done)
-            return giveUp(*joint, place, {.status = WriteOutcome::Status::TooFewReplicas});
+            return giveUp(*joint, place, {.status = Status::TooFewReplicas});
         if (key.hold == Workspace::Hold::Held &&
             (!record || lockOf(record->context) != joint->attempt))
-            return giveUp(*joint, place, {.status = WriteOutcome::Status::Failed});
+            return giveUp(*joint, place, {.status = Status::Failed});
         if (bytes > std::max(bytesMax, StepSender::kFreeValueBytes))
             record->value = {};
         joint->isSnapshot &= !joint->space.learn(place, std::move(record), bytes);
@@ -307,13 +306,13 @@ void Transactions::check(const Shared &joint, std::vector<Place> used, const Tur
         auto &record = outcome.record;
         const bool isHeld = place->second.hold == Workspace::Hold::Held;
         if (outcome.status != ReadOutcome::Status::Done) {
-            giveUp(*joint, place, {.status = WriteOutcome::Status::TooFewReplicas});
+            giveUp(*joint, place, {.status = Status::TooFewReplicas});
         } else if (outcome.isAsExpected ||
                    (isHeld ? record && lockOf(record->context) == joint->attempt : !record)) {
             place->second.check = number;
             place->second.isRead = true;
         } else if (isHeld) {
-            giveUp(*joint, place, {.status = WriteOutcome::Status::Failed});
+            giveUp(*joint, place, {.status = Status::Failed});
         } else {
             const qsizetype bytes = record->value.size();
             if (bytes > StepSender::kFreeValueBytes)

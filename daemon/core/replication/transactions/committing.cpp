@@ -60,7 +60,6 @@ void Transactions::commit(const Shared &joint, const Turn &turn)
 /// Rule 5. Only the slot can say that a commit has failed which may have reached it.
 void Transactions::sendCommit(const Shared &joint, const Turn &turn)
 {
-    using Status = WriteOutcome::Status;
     const auto leaveInDoubt = [this, joint](const Turn &now) {
         m_slots.giveBack(*std::exchange(joint->attempt, std::nullopt), SlotPool::Use::InDoubt,
                          now.now.monoMs);
@@ -122,7 +121,7 @@ void Transactions::committed(const Shared &joint, const WriteOutcome &stored, co
         key.isUnfinished = true;
     }
     joint->unfinished.resize(joint->commit->entries.size());
-    std::ranges::iota(joint->unfinished, 0U);
+    std::iota(joint->unfinished.begin(), joint->unfinished.end(), 0U);
     joint->phase = Joint::Phase::Decided;
     releaseHeld(*joint, turn);
     finish(joint, turn);
@@ -151,7 +150,7 @@ void Transactions::finish(const Shared &joint, const Turn &turn)
         return finishStep(*joint->attempt, *joint->commit, (*due)[i]);
     };
     const auto take = [joint, due, weakest](std::size_t i, WriteOutcome outcome) {
-        if (outcome.status != WriteOutcome::Status::Done)
+        if (outcome.status != Status::Done)
             return joint->unfinished.push_back((*due)[i]);
         joint->space.placeOf(joint->commit->entries[(*due)[i]].key)->second.isUnfinished = false;
         if (!*weakest || std::pair(outcome.durability, outcome.acked) <

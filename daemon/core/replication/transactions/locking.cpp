@@ -86,7 +86,7 @@ void Transactions::waitFor(const Shared &joint, Place key, quint64 declaredMark,
     const auto hasFailed = std::make_shared<bool>(false);
     const auto take = [surplus, hasFailed](std::size_t i, const WriteOutcome &outcome) {
         Workspace::Key &released = (*surplus)[i]->second;
-        if (outcome.status != WriteOutcome::Status::Done) {
+        if (outcome.status != Status::Done) {
             *hasFailed = true;
             return;
         }
@@ -113,7 +113,7 @@ void Transactions::takeDenials(Joint &joint, const std::vector<Place> &asked, co
     std::vector<Place> denied;
     std::ranges::copy_if(asked, std::back_inserter(denied), [&joint](Place key) {
         return key->second.hold == Workspace::Hold::Unusable &&
-               joint.failures.at(key->first).status == WriteOutcome::Status::ConditionFailed;
+               joint.failures.at(key->first).status == Status::ConditionFailed;
     });
     const auto firstDeniedOf = [&denied](const Transaction &open) {
         return std::ranges::find_if(denied,
@@ -158,7 +158,6 @@ void Transactions::takeDenials(Joint &joint, const std::vector<Place> &asked, co
 void Transactions::lock(const Shared &joint, const std::vector<Place> &keys, bool waits,
                         StepSender::Task then, const Turn &turn)
 {
-    using Status = WriteOutcome::Status;
     constexpr std::size_t kHotKeysMax = 1024;
     const auto places = std::make_shared<const std::vector<Place>>(keys);
     // A value that the lock leaves out comes from this node's table, or from a read.

@@ -87,7 +87,7 @@ void Transactions::readPass(const Shared &joint, const Turn &turn)
             open->denied.insert(key->first);
         if (record &&
             (isLocked(*record) || (isStrong && (!outcome.isSettled || record->isExpired(wallMs)))))
-            giveUp(*joint, key, {.status = WriteOutcome::Status::ConditionFailed});
+            giveUp(*joint, key, {.status = Status::ConditionFailed});
         if (record && record->isExpired(wallMs))
             record = Record{key->first, RecordKind::Tombstone, tagOf(*record)};
         // A key without a record may have been created, deleted and purged in between.

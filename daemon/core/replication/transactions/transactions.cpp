@@ -68,7 +68,6 @@ void Transactions::allowTime(Open &open, qint64 extraMs)
 
 void Transactions::end(const Transaction &open, TransactionOutcome outcome, const Turn &turn)
 {
-    using Status = WriteOutcome::Status;
     DYNAKV_INVARIANT(open->stage != Stage::Ended);
     // A client that hears of a refusal may repeat the transaction.
     DYNAKV_INVARIANT(open->stage == Stage::Open || open->run.result.changes.empty() ||
@@ -85,7 +84,7 @@ void Transactions::end(const Transaction &open, TransactionOutcome outcome, cons
 
 void Transactions::endBeyond(const Transaction &open, const QByteArray &limit, const Turn &turn)
 {
-    const WriteOutcome rejected{.status = WriteOutcome::Status::Rejected,
+    const WriteOutcome rejected{.status = Status::Rejected,
                                 .detail = "a transaction has at most " + limit +
                                           (mayJoin() ? "" : " until all members are upgraded") +
                                           "; nothing was changed"};
@@ -98,7 +97,7 @@ void Transactions::timeOut(const Transaction &open, const Turn &turn)
         return end(open, std::move(open->success), turn);
     if (open->stage == Stage::Sent && !open->run.result.changes.empty())
         return end(open,
-                   {{.status = WriteOutcome::Status::TooFewReplicas,
+                   {{.status = Status::TooFewReplicas,
                      .detail = "the commit of the transaction was not confirmed in time"}},
                    turn);
     const bool isAnyLong =

@@ -65,6 +65,7 @@ public:
     [[nodiscard]] qint64 conflictCount() const { return m_conflictCount; }
 
 private:
+    using Status = WriteOutcome::Status;
     /// What keeps a transaction from ending. The error at its time-out names it.
     enum class Obstacle : quint8 { Load, Transactions, PlainWrites, Members, Level };
     enum class Stage : quint8 { Open, Sent, Committed, Ended };
