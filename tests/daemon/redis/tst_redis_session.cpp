@@ -106,7 +106,7 @@ void TestRedisSession::failuresSayWhetherSomethingMayHaveChanged()
     QVERIFY(replyAfter(Status::NoSpace).startsWith("-OOM"));
     QVERIFY(replyAfter(Status::TooFewReplicas).startsWith("-ERR outcome unknown"));
     QVERIFY(replyAfter(Status::Failed).startsWith("-ERR outcome unknown"));
-    node.transactionFailure = {{Status::TooFewReplicas}};
+    node.transactionFailure = core::TransactionOutcome{{Status::TooFewReplicas}};
     QVERIFY(client.send("del a b\n").startsWith("-ERR outcome unknown"));
     QVERIFY(!client.session.hasEnded());
     QCOMPARE(node.context.unknownOutcomes, 3);
