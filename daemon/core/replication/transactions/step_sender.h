@@ -30,7 +30,7 @@ public:
 
     /// Limit for the values that a step returns without being asked for them.
     static constexpr qsizetype kReplyBytesMax = qsizetype{4} << 20;
-    /// So small a value is kept, even if nobody has asked for it.
+    /// A read keeps a value up to this size, even if no run has asked for it.
     static constexpr qsizetype kFreeValueBytes = 256;
     /// Returns the time that a request with so many \a keys and \a bytes gets beyond its time-out.
     static qint64 extraMsFor(std::size_t keys, qsizetype bytes)
