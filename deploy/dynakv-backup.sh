@@ -34,7 +34,12 @@ exec {lock}<"$directory"
 flock --nonblock "$lock" || fail "another backup is being written to $directory"
 trap 'rm -f "$partial"' EXIT
 
-dynakv backup - | gzip >"$partial"
+# A backup to a pipe stops with exit code 75 if its snapshot ends, for example because a node restarts.
+for attempt in 1 2 3; do
+    dynakv backup - | gzip >"$partial" && break
+    status=$?
+    ((status == 75 && attempt < 3)) || exit "$status"
+done
 report=$(dynakvd verify "$partial") || fail "the backup did not pass its check. $report"
 
 # The new backup must be on the disk before an old one is deleted.

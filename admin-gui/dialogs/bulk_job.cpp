@@ -125,7 +125,11 @@ void BulkJob::compareClusters()
         .text = tr("Keys that only %1 has are deleted only if you tick them.").arg(m_targetName),
         .canSwap = true};
     estimateKeys(m_copiedPrefix, [this] {
-        compare(bulk::clusterSource(*m_source->client(), m_copiedPrefix, this),
+        const auto showRead = [this](qint64 keys) {
+            if (m_progress)
+                m_progress->showProgress(tr("Read %1 of %2"), keys, m_total, m_isTotalEstimated);
+        };
+        compare(bulk::clusterSource(*m_source->client(), m_copiedPrefix, this, showRead),
                 {m_copiedPrefix, true});
     });
 }

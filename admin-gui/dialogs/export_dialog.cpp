@@ -19,10 +19,8 @@ ExportDialog::ExportDialog(const Session &session, const client::Exporter::Optio
     , m_exporter(std::make_unique<client::Exporter>(*m_client, options))
 {
     using client::Exporter;
-    connect(this, &ProgressDialog::stopRequested, this, [this] {
-        m_exporter.reset(); // Its next page must not complete the file.
-        fail("you stopped it");
-    });
+    connect(this, &ProgressDialog::stopRequested, this,
+            [this] { m_exporter->stop("you stopped it"); });
     connect(m_exporter.get(), &Exporter::progressed, this, [=, this](qint64 done, qint64 total) {
         showProgress(tr("Saved %1 of %2"), done, expected > 0 ? expected : total, expected == 0);
     });
@@ -45,15 +43,21 @@ void ExportDialog::showResult(const transfer::ExportTrailer &trailer)
     for (const QByteArray &warning : std::as_const(m_warnings))
         paragraphs += displaySentence(warning);
     QString title = tr("The file may lack recent writes");
+    const QByteArray &why = m_exporter->whyNoSnapshot();
+    const QString noSnapshot =
+        tr("The file is no snapshot, because %1.").arg(QString::fromUtf8(why));
     if (m_isBackup) {
+        if (!why.isEmpty())
+            paragraphs += noSnapshot;
         title = m_warnings.isEmpty() ? tr("The backup is complete")
                                      : tr("The backup may be incomplete");
         paragraphs.prepend(
             tr("Keys in %1: %2. To load them, choose “Restore a backup” or run “dynakv restore”.")
                 .arg(m_path, displayCount(m_exporter->records())));
     } else {
-        Q_EMIT exported(
-            tr("Exported %1 to %2").arg(displayKeyCount(m_exporter->records()), m_path));
+        const QString summary =
+            tr("Exported %1 to %2").arg(displayKeyCount(m_exporter->records()), m_path);
+        Q_EMIT exported(why.isEmpty() ? summary : summary + QLatin1String(". ") + noSnapshot);
     }
     if (!paragraphs.isEmpty())
         showText(parentWidget(), title, paragraphs.join(QLatin1String("\n\n")),

@@ -29,7 +29,7 @@ private:
     const QString m_path;
     const bool m_isBackup;
     const std::unique_ptr<client::RestClient> m_client;
-    std::unique_ptr<client::Exporter> m_exporter;
+    const std::unique_ptr<client::Exporter> m_exporter;
     QByteArrayList m_warnings;
 };
 

@@ -4,6 +4,7 @@
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/transfer_pace.h"
 #include "shared/client/result_reader.h"
+#include "shared/client/snapshot.h"
 
 #include <QCoreApplication>
 #include <QDateTime>
@@ -106,28 +107,30 @@ Response Session::askOnly(const base::Endpoint &node, client::Request request)
     return ask(std::move(request));
 }
 
-Response Session::askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values,
-                            int *pageCount)
+client::Result<client::Values> Session::readValues(const QByteArrayList &prefixes)
 {
-    client::ListQuery query{.prefix = prefix,
-                            .limit = base::limits::kPageKeysMax,
-                            .hasValues = true,
-                            .isSnapshot = true};
-    client::PageReader pages(*m_client);
-    while (true) {
-        Response response = askPage(pages, query);
-        const auto page = client::resultOf(response, client::readValuePage);
-        response.failure = page.failure;
-        if (!isDone(response))
-            return response;
-        for (const auto &[entry, value] : page.value->keys)
-            values[entry.key.mid(prefix.size())] = value;
-        if (pageCount != nullptr)
-            ++*pageCount;
-        query.after = page.value->next;
-        if (query.after.isEmpty())
-            return response;
+    client::Selection selection;
+    QByteArray common = prefixes.first();
+    for (const QByteArray &prefix : prefixes) {
+        selection.ranges.push_back({prefix});
+        common = client::commonPrefix(common, prefix);
     }
+    return awaitResponse<client::Result<client::Values>>([&](QObject *context, auto done) {
+        const auto read = [&, context](const QByteArray &snapshot, const auto &end) {
+            client::readSelection(*m_client, selection, {.hasValues = true, .snapshot = snapshot},
+                                  context, end);
+        };
+        client::readSnapshot<client::Values>(*m_client, common, context, read, done);
+    });
+}
+
+client::Values valuesBelow(const client::Values &values, const QByteArray &prefix)
+{
+    client::Values below;
+    for (auto each = values.lower_bound(prefix);
+         each != values.end() && each->first.startsWith(prefix); ++each)
+        below.emplace_hint(below.end(), each->first.sliced(prefix.size()), each->second);
+    return below;
 }
 
 Response askPage(client::PageReader &pages, const client::ListQuery &query, bool isLast)

@@ -3,7 +3,7 @@
 
 #include "shared/client/api.h"
 #include "shared/client/node_job.h"
-#include "shared/client/page_reader.h"
+#include "shared/client/selection_reader.h"
 #include "shared/console/exit_code.h"
 
 #include <memory>
@@ -56,10 +56,8 @@ public:
     /// Sends \a request to \a node only. It is sent once, unless it names a member: a load balancer
     /// may choose that one later.
     Response askOnly(const base::Endpoint &node, client::Request request);
-    /// Reads all keys of \a prefix into \a values, by the rest of their names. Returns the first
-    /// response that has failed, or else the last one.
-    Response askValues(const QByteArray &prefix, std::map<QByteArray, client::Value> &values,
-                       int *pageCount = nullptr);
+    /// Reads all keys of \a prefixes with their values, from one snapshot.
+    client::Result<client::Values> readValues(const QByteArrayList &prefixes);
     /// Reads \a key in order to replace it, see client::RestClient::getSettled().
     client::Result<client::Value> readSettled(const QByteArray &key);
     /// Stores \a value if \a key still has the value \a old, or still has none. It keeps its
@@ -103,6 +101,9 @@ private:
     Access m_access;
     const std::unique_ptr<client::RestClient> m_client;
 };
+
+/// Returns the \a values whose keys begin with \a prefix, by the rest of their names.
+client::Values valuesBelow(const client::Values &values, const QByteArray &prefix);
 
 bool isDone(const Response &response);
 /// Waits for client::PageReader::read().

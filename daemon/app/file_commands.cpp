@@ -295,6 +295,14 @@ int verifyBackup(const FileOptions &options)
     } else {
         add("cluster", plan->header.clusterId);
         add("started", base::api::toTimestamp(plan->header.startedMs));
+        const bool isSnapshot = !plan->header.snapshot.isEmpty();
+        const QByteArray moment = base::api::toTimestamp(plan->header.snapshotAtMs);
+        json.flag("snapshot", isSnapshot);
+        if (isSnapshot)
+            json.text("snapshot_at", moment);
+        text +=
+            line("snapshot", isSnapshot ? "yes, of " + moment
+                                        : QByteArray("no, it can have a part of a transaction"));
         add("content", countText(plan->records - plan->entries, "key") +
                            (plan->entries > 0 ? " and " + countText(plan->entries, "version") +
                                                     " of their history"

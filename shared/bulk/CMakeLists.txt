@@ -20,6 +20,7 @@ dynakv_library(dynakv_bulk
         revert_plan.h revert_plan.cpp
         selection_job.h selection_job.cpp
         settings_file.h settings_file.cpp settings_lines.cpp settings_yaml.cpp
+        snapshot_comparison.h snapshot_comparison.cpp
         transaction.h transaction.cpp
         yaml_differences.h yaml_differences.cpp
         yaml_reader.h yaml_reader.cpp

@@ -1,28 +1,51 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/bulk/cluster_source.h"
 
+#include "shared/client/selection_reader.h"
+#include "shared/client/snapshot.h"
+
 #include <memory>
 
 namespace dynakv::bulk {
+namespace {
 
-Source clusterSource(client::RestClient &client, const QByteArray &prefix, QObject *context)
+/// Removes the first keys from \a values, and returns them.
+Page takePage(client::Values &values)
 {
-    const auto query = std::make_shared<client::ListQuery>(
-        client::ListQuery{.prefix = prefix, .limit = static_cast<int>(Page::kKeysMax)});
-    return [&client, query, context](const client::Callback<Page> &done) {
-        const auto take = [query, done](const client::Result<client::ValuePage> &listed) {
-            if (!listed.ok())
-                return done({.failure = listed.failure});
-            query->after = listed.value->next;
-            Page page{.isLast = query->after.isEmpty()};
-            for (const auto &[entry, value] : listed.value->keys)
-                page.add({entry.key, client::Value{.bytes = value.bytes,
-                                                   .isRaw = value.isRaw,
-                                                   .contentType = value.contentType,
-                                                   .expiresAtMs = entry.expiresAtMs.value_or(0)}});
-            done({std::move(page)});
+    Page page;
+    for (; !values.empty() && !page.isFull(); values.erase(values.begin())) {
+        const auto &[key, value] = *values.begin();
+        page.add({key, client::Value{.bytes = value.bytes,
+                                     .isRaw = value.isRaw,
+                                     .contentType = value.contentType,
+                                     .expiresAtMs = value.expiresAtMs}});
+    }
+    page.isLast = values.empty();
+    return page;
+}
+
+} // namespace
+
+Source clusterSource(client::RestClient &client, const QByteArray &prefix, QObject *context,
+                     const std::function<void(qint64)> &progressed)
+{
+    const auto read = [=, &client](const QByteArray &snapshot,
+                                   const client::Callback<client::Values> &done) {
+        client::readSelection(client, {{{prefix}}},
+                              {.hasValues = true, .isOfMajority = true, .snapshot = snapshot},
+                              context, done, progressed);
+    };
+    const auto rest = std::make_shared<client::Values>();
+    return [=, &client](const client::Callback<Page> &done) {
+        if (!rest->empty())
+            return done({takePage(*rest)});
+        const auto take = [rest, done](const client::Result<client::Values> &all) {
+            if (!all.ok())
+                return done({.failure = all.failure});
+            *rest = *all.value;
+            done({takePage(*rest)});
         };
-        client.valuesOfMajority(*query, context, take);
+        client::readSnapshot<client::Values>(client, prefix, context, read, take);
     };
 }
 

@@ -2,8 +2,10 @@
 #include "shared/bulk/planner.h"
 
 #include "shared/base/api/hidden_keys.h"
+#include "shared/bulk/snapshot_comparison.h"
 #include "shared/client/api.h"
 #include "shared/client/result_reader.h"
+#include "shared/client/selection_reader.h"
 
 #include <QPointer>
 #include <QTimer>
@@ -18,15 +20,6 @@ namespace {
 std::size_t hashOf(const QByteArray &key)
 {
     return qHash(key, QHashSeed::globalSeed());
-}
-
-/// Returns the value of a \a row with its times.
-client::Value storedValueOf(const client::ListedValue &row)
-{
-    client::Value value = row.value;
-    value.updatedAtMs = row.entry.updatedAtMs;
-    value.expiresAtMs = row.entry.expiresAtMs.value_or(0);
-    return value;
 }
 
 /// Compares and removes those of the sorted \a changes that the \a page reaches, which begins at
@@ -64,11 +57,9 @@ struct Planner::Collection
     qint64 nowMs;
     client::Callback<Plan> done;
     std::function<void(qint64)> progressed;
-    std::map<QByteArray, Change> changes = {};
+    Compared compared = {};
     qint64 keys = 0;
-    qint64 same = 0;
     std::vector<std::pair<QByteArray, QByteArray>> leftAlone = {};
-    std::map<QByteArray, Premise::Seen> unchanged = {};
 };
 
 void Page::add(Change change)
@@ -280,31 +271,50 @@ void Planner::collect(const std::shared_ptr<Collection> &collection)
                     {.failure = {client::FailureKind::Refused,
                                  "cannot read " + change.key.left(128) + ": " + change.fault}});
             ++collection->keys;
-            if (change.kind == Change::Kind::Same && !change.isStale)
-                collection->unchanged[change.key] = seenBefore(change);
-            if (change.kind == Change::Kind::Same)
-                ++collection->same;
-            else if (!change.hasExpired(collection->nowMs))
-                collection->changes.insert_or_assign(change.key, change);
+            if (change.kind != Change::Kind::Same && change.hasExpired(collection->nowMs))
+                continue;
+            Change &kept = collection->compared.insert_or_assign(change.key, change).first->second;
+            if (kept.kind == Change::Kind::Same && kept.before)
+                kept.before->bytes = kept.after->bytes; // They share their memory.
         }
         std::ranges::copy(page.value->leftOut, std::back_inserter(collection->leftAlone));
         collection->progressed(collection->keys);
-        if (!page.value->isLast)
-            return collect(collection);
-        collection->done({planOf(*collection)});
+        if (page.value->isLast)
+            complete(collection);
+        else
+            collect(collection);
     });
+}
+
+void Planner::complete(const std::shared_ptr<Collection> &collection)
+{
+    const auto end = [this, collection](const std::optional<client::Failure> &failure) {
+        collection->done(failure ? client::Result<Plan>{.failure = *failure}
+                                 : client::Result<Plan>{planOf(*collection)});
+    };
+    if (!m_options.isOneMoment || m_isStale)
+        return end({});
+    std::function<bool(const QByteArray &)> isPruned;
+    if (!m_spared.isEmpty())
+        isPruned = [this](const QByteArray &key) { return !m_spared.contains(hashOf(key)); };
+    compareWithSnapshot(m_client, m_options.prefix, collection->compared, isPruned, this, end);
 }
 
 Plan Planner::planOf(Collection &collection) const
 {
-    Plan plan{.same = collection.same,
-              .leftAlone = std::move(collection.leftAlone),
-              .premise = {m_options.prefix, std::move(collection.unchanged)}};
+    Plan plan{.leftAlone = std::move(collection.leftAlone), .premise = {m_options.prefix}};
     QSet<std::size_t> known = m_spared;
-    for (auto &[key, change] : collection.changes) {
+    while (!collection.compared.empty()) {
+        Change change =
+            std::move(collection.compared.extract(collection.compared.begin()).mapped());
+        if (change.kind == Change::Kind::Same) {
+            ++plan.same;
+            if (!change.isStale)
+                plan.premise.unchanged[change.key] = seenBefore(change);
+            continue;
+        }
         if (!change.after)
-            known.insert(hashOf(key));
-        plan.premise.unchanged.erase(key);
+            known.insert(hashOf(change.key));
         plan.changes.push_back(std::move(change));
     }
     if (!m_spared.isEmpty() && !m_isStale)

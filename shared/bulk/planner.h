@@ -49,7 +49,7 @@ struct Plan
 
 /// Compares a source with the cluster, page by page, and yields the keys to create, change and
 /// delete. It reads from a majority, unless the client's SafetyPolicy waives that. It writes
-/// nothing: see ChangeWriter. Besides one page, it needs only a hash for each key.
+/// nothing: see ChangeWriter. Besides one page, next() needs only a hash for each key.
 ///
 /// Callbacks run after the call has returned, and not after the planner is deleted.
 class Planner final : public QObject
@@ -60,6 +60,7 @@ public:
         QByteArray prefix = {}; ///< All keys of the source begin with it, except history entries.
         /// The other keys of the prefix are to be deleted. A source without keys deletes nothing.
         bool prunes = false;
+        bool isOneMoment = true; ///< planAll() compares all keys with one snapshot.
     };
 
     /// \a client outlives the planner.
@@ -69,8 +70,8 @@ public:
     /// read stays Change::Kind::Unread, as history entries do. Fails if the source fails, or if no
     /// majority lists the prefix. Call it again only after its callback.
     void next(client::Callback<Page> done);
-    /// Collects all pages. Fails if a key cannot be read. \a progressed gets the number of keys so
-    /// far. Values that have expired at the Unix time \a nowMs are left out.
+    /// Collects all pages in memory. Fails if a key cannot be read. \a progressed gets the number
+    /// of keys so far. Values that have expired at the Unix time \a nowMs are left out.
     void planAll(
         qint64 nowMs, client::Callback<Plan> done,
         std::function<void(qint64)> progressed = [](qint64) {});
@@ -89,6 +90,7 @@ private:
     void finish(Comparison &comparison);
     void listOthers(const client::Callback<Page> &done);
     void collect(const std::shared_ptr<Collection> &collection);
+    void complete(const std::shared_ptr<Collection> &collection);
     Plan planOf(Collection &collection) const;
 
     client::RestClient &m_client;

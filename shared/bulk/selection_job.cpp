@@ -135,7 +135,8 @@ void SelectionJob::copyTogether(const Sources &sources, const QByteArray &name, 
     if (count * (isMove ? 2 : 1) < 2)
         return copyInSteps(name, isMove);
     const QByteArray prefix = client::commonPrefix(copies.front().key, copies.back().key);
-    auto *const planner = new Planner(m_client, {prefix}, pagesOf(std::move(copies)), this);
+    auto *const planner = new Planner(m_client, {.prefix = prefix, .isOneMoment = false},
+                                      pagesOf(std::move(copies)), this);
     planner->planAll(0, [=, this](const client::Result<Plan> &plan) {
         planner->deleteLater();
         // A plan leaves out reserved names. The steps name that error, and all others.

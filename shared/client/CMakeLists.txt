@@ -25,5 +25,6 @@ dynakv_library(dynakv_client
         safety_policy.h safety_policy.cpp
         selection_reader.h selection_reader.cpp
         shared_options.h shared_options.cpp
+        snapshot.h snapshot.cpp
         watch.h watch.cpp
     LINK dynakv_transfer dynakv_net dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

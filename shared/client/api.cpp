@@ -100,7 +100,7 @@ Request listRequest(const ListQuery &query)
                     .responseBytesMax =
                         std::max(kListResponseMax, query.hasValues ? kValueResponseMax : 0),
                     .isShown = query.isShown};
-    request.isSnapshot = query.isSnapshot;
+    request.snapshot = query.snapshot;
     if (query.limit != 0)
         addParameter(request.target, "limit", QByteArray::number(query.limit));
     addParameter(request.target, "prefix", query.prefix);
@@ -116,6 +116,29 @@ Request listRequest(const ListQuery &query)
     addParameter(request.target, "values", query.hasValues ? "true" : "");
     addParameter(request.target, "majority", query.isOfMajority ? "true" : "");
     return request;
+}
+
+Request openSnapshotRequest(const QByteArray &prefix)
+{
+    Request request{.method = Method::Post, .target = "/v1/snapshots", .isDryRun = true};
+    addParameter(request.target, "prefix", prefix);
+    return request;
+}
+
+base::Result<OpenedSnapshot> readOpenedSnapshot(const Response &response)
+{
+    JsonReader fields(objectOf(response), "snapshot");
+    const QByteArray id = fields.optionalText("snapshot");
+    return fields.result(id.isEmpty() ? OpenedSnapshot{.reason = fields.text("reason")}
+                                      : OpenedSnapshot{id, fields.timestamp("at")});
+}
+
+Request releaseSnapshotRequest(const QByteArray &id)
+{
+    return {.method = Method::Delete,
+            .target = "/v1/snapshots/" + id.toPercentEncoding(),
+            .isOneRound = true,
+            .isDryRun = true};
 }
 
 Request watchRequest(const QByteArray &prefix)

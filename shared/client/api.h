@@ -34,6 +34,19 @@ base::Result<std::vector<KeyRead>> readKeyReads(const Response &response);
 
 /// Lists one page. The reader is readPage(), or readValuePage() if the query asks for values.
 Request listRequest(const ListQuery &query);
+
+/// What a node answers if it is asked for a snapshot.
+struct OpenedSnapshot
+{
+    QByteArray id = {};     ///< Empty if no snapshot is possible.
+    qint64 atMs = 0;        ///< The moment that it shows, in Unix ms.
+    QByteArray reason = {}; ///< Without an id: `feature_level`, `slow_network` or `no_majority`.
+};
+/// Opens a snapshot of the keys that begin with \a prefix. See snapshot.h.
+Request openSnapshotRequest(const QByteArray &prefix);
+base::Result<OpenedSnapshot> readOpenedSnapshot(const Response &response);
+Request releaseSnapshotRequest(const QByteArray &id);
+
 /// Follows the changes of the keys that begin with \a prefix. The request needs a sink.
 Request watchRequest(const QByteArray &prefix);
 /// Lets \a key expire after \a ttlSeconds, and keeps its value and its version.

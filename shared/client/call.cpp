@@ -47,6 +47,8 @@ Failure failureFromResponse(const Response &response)
     if (failure.message.isEmpty())
         failure.message = response.node.toString() + " answered with HTTP status " +
                           QByteArray::number(response.status);
+    if (reported.code == "snapshot_ended")
+        failure.kind = FailureKind::NoSnapshot;
     failure.outcomeUnknown =
         reported.extra.value(QLatin1String("outcome")).toString() == QLatin1String("unknown");
     return failure;
@@ -221,6 +223,7 @@ Call::Verdict Call::takeResponse(Response &response)
     response.requestId = reader.field("x-request-id");
     response.durability = reader.field("dynakv-durability");
     response.link = reader.field("link");
+    response.snapshot = reader.field("dynakv-snapshot");
     response.isStale = !m_request.isWrite() && reader.field("dynakv-stale") == "true";
     if (response.status >= 300)
         response.failure = failureFromResponse(response);

@@ -18,6 +18,7 @@ Exporter::Exporter(RestClient &client, Options options)
     , m_options(std::move(options))
     , m_mayBeStale(client.policy().isWaived)
     , m_file(base::realFileSystem(), m_options.path, !m_mayBeStale)
+    , m_snapshot(client, m_options.prefix)
 {
 }
 
@@ -39,59 +40,98 @@ void Exporter::start()
         if (answer.ok())
             begin(*answer.value);
         else
-            Q_EMIT requestFailed(answer.failure);
+            fail(answer.failure);
     };
-    m_client.cluster(this, then, true);
+    m_client.cluster(m_running.get(), then, true);
+}
+
+void Exporter::stop(const QByteArray &why)
+{
+    fail(Failure{FailureKind::Refused, why});
 }
 
 void Exporter::begin(const base::api::ClusterStatus &status)
 {
-    if (status.clusterId.isEmpty()) {
-        Q_EMIT requestFailed({FailureKind::Refused, "the node has not joined a cluster yet"});
-        return;
-    }
+    if (status.clusterId.isEmpty())
+        return stop("the node has not joined a cluster yet");
     if (status.self().has("clock_wrong"))
         Q_EMIT warned("the node's clock may be wrong, so values with an expiry may be missing");
     m_client.setDeadlineMs(kTransferDeadlineMs); // Only now, to pass over a frozen node soon.
-    transfer::ExportHeader header{status.clusterId, status.nodeId, m_options.prefix,
-                                  QDateTime::currentMSecsSinceEpoch()};
+    m_header = {status.clusterId, status.nodeId, m_options.prefix,
+                QDateTime::currentMSecsSinceEpoch()};
     if (!m_options.isBackup)
-        return open(header);
-    header.copies = status.placement.copies;
-    header.caches.assign(status.caches.begin(), status.caches.end());
-    addRevokedTokens(std::move(header));
+        return openFile();
+    m_header.copies = status.placement.copies;
+    m_header.caches.assign(status.caches.begin(), status.caches.end());
+    addRevokedTokens();
 }
 
-void Exporter::addRevokedTokens(transfer::ExportHeader header)
+void Exporter::addRevokedTokens()
 {
-    const auto done = [this, header](const auto &tokens) mutable {
+    const auto done = [this](const auto &tokens) {
         if (!tokens.ok())
-            return Q_EMIT requestFailed(tokens.failure);
-        header.revokedTokens = *tokens.value;
-        addHistoryRules(header);
+            return fail(tokens.failure);
+        m_header.revokedTokens = *tokens.value;
+        addHistoryRules();
     };
-    m_client.send(revokedTokensRequest(), readRevokedTokens, this, done);
+    m_client.send(revokedTokensRequest(), readRevokedTokens, m_running.get(), done);
 }
 
-void Exporter::addHistoryRules(transfer::ExportHeader header)
+void Exporter::addHistoryRules()
 {
-    const auto done = [this, header](const auto &rules) mutable {
+    const auto done = [this](const auto &rules) {
         if (!rules.ok())
-            return Q_EMIT requestFailed(rules.failure);
-        header.history = *rules.value;
-        open(header);
+            return fail(rules.failure);
+        m_header.history = *rules.value;
+        openFile();
     };
-    m_client.send(historyRulesRequest(), readHistoryRules, this, done);
+    m_client.send(historyRulesRequest(), readHistoryRules, m_running.get(), done);
 }
 
-void Exporter::open(const transfer::ExportHeader &header)
+void Exporter::openFile()
 {
-    const auto opened = m_options.resumes ? m_file.resume(header) : m_file.create(header);
-    if (!opened) {
-        Q_EMIT fileFailed(opened.error());
-        return;
-    }
+    if (!m_options.resumes)
+        return openSnapshot();
+    if (const auto opened = m_file.resume(m_header); !opened)
+        return fail(opened.error());
     m_hasBegun = true;
+    if (m_file.header().snapshot.isEmpty())
+        return openSnapshot();
+    m_snapshot.adopt(m_file.header().snapshot);
+    readPages();
+}
+
+void Exporter::openSnapshot()
+{
+    if (!m_options.wantsSnapshot || m_mayBeStale)
+        return beginFile({});
+    m_snapshot.open(m_running.get(), [this](const Result<OpenedSnapshot> &opened) {
+        if (opened.ok())
+            beginFile(*opened.value);
+        else
+            fail(opened.failure);
+    });
+}
+
+void Exporter::beginFile(const OpenedSnapshot &snapshot)
+{
+    m_whyNoSnapshot =
+        snapshot.reason.isEmpty() ? QByteArray() : client::whyNoSnapshot(snapshot.reason);
+    if (m_hasBegun && m_file.header().snapshot.isEmpty() && snapshot.id.isEmpty())
+        return readPages(); // A resumed file that is no snapshot goes on as such.
+    transfer::ExportHeader header = m_header;
+    header.snapshot = snapshot.id;
+    header.snapshotAtMs = snapshot.atMs;
+    if (const auto created = m_file.create(header); !created)
+        return fail(created.error());
+    m_entries = 0;
+    if (std::exchange(m_hasBegun, true))
+        Q_EMIT beganAgain();
+    readPages();
+}
+
+void Exporter::readPages()
+{
     m_resumedKey = m_file.lastKey();
     Selection selection = m_options.selection;
     if (selection.ranges.empty())
@@ -101,26 +141,40 @@ void Exporter::open(const transfer::ExportHeader &header)
                               .limit = base::limits::kPageKeysMax,
                               .hasHistory = m_options.isBackup,
                               .hasValues = true,
-                              .isOfMajority = true});
+                              .isOfMajority = true,
+                              .snapshot = m_file.header().snapshot});
     requestPage();
 }
 
 void Exporter::requestPage()
 {
     m_pages->read([this](const Result<SelectionReader::Page> &answer) {
-        if (!answer.ok()) {
-            Q_EMIT requestFailed(answer.failure);
+        if (!m_running)
             return;
-        }
+        if (!answer.ok())
+            return failPage(answer.failure);
         const SelectionReader::Page &page = *answer.value;
         m_coverage.add(page.coverage);
         m_total = std::max(m_total, page.totalEstimate);
-        const QPointer<Exporter> alive(this);
         if (const auto written = write(page); !written)
-            Q_EMIT fileFailed(written.error());
-        else if (alive && !page.isLast)
+            return fail(written.error());
+        const QPointer<QObject> isRunning(m_running.get());
+        Q_EMIT progressed(records(), std::max(m_total, records()));
+        if (isRunning && page.isLast)
+            finish();
+        else if (isRunning)
             requestPage();
     });
+}
+
+void Exporter::failPage(Failure failure)
+{
+    if (m_file.canBeginAgain() && m_snapshot.beginsAgainAfter(failure))
+        return openSnapshot();
+    if (failure.kind == FailureKind::NoSnapshot && !m_file.canBeginAgain())
+        failure.message = failure.message.chopped(failure.message.endsWith('.') ? 1 : 0) +
+                          "; standard output cannot be rewritten, so repeat the command";
+    fail(failure);
 }
 
 base::Result<void> Exporter::write(const SelectionReader::Page &page)
@@ -134,16 +188,36 @@ base::Result<void> Exporter::write(const SelectionReader::Page &page)
             return added;
         m_entries += base::api::isHidden(entry.key) ? 1 : 0;
     }
-    if (auto flushed = m_file.flush(); !flushed)
-        return flushed;
-    Q_EMIT progressed(records(), std::max(m_total, records()));
-    if (!page.isLast)
-        return {};
+    return m_file.flush();
+}
+
+void Exporter::finish()
+{
     const auto trailer = m_file.finish(m_coverage);
     if (!trailer)
-        return trailer.error();
-    Q_EMIT finished(*trailer);
-    return {};
+        return fail(trailer.error());
+    end(true, [this, trailer = *trailer] { Q_EMIT finished(trailer); });
+}
+
+void Exporter::fail(const Failure &failure)
+{
+    end(false, [this, failure] { Q_EMIT requestFailed(failure); });
+}
+
+void Exporter::fail(const base::Error &error)
+{
+    end(false, [this, error] { Q_EMIT fileFailed(error); });
+}
+
+void Exporter::end(bool isComplete, std::function<void()> report)
+{
+    if (!std::exchange(m_running, nullptr))
+        return;
+    if (!isResumable())
+        m_file.discard();
+    else if (!isComplete && m_hasBegun)
+        m_snapshot.leaveOpen();
+    m_snapshot.release(std::move(report));
 }
 
 } // namespace dynakv::client

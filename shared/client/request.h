@@ -29,6 +29,7 @@ struct Request
     QByteArray ifMatch = {};     ///< The `If-Match` header; empty for none.
     QByteArray ifNoneMatch = {}; ///< The `If-None-Match` header; empty for none.
     QByteArray cluster = {};     ///< Nodes of another cluster refuse it. Empty: any may answer.
+    QByteArray snapshot = {};    ///< The id of the snapshot that must answer. Empty: none.
     /// The addresses to ask. Empty: those that the client knows.
     std::vector<base::Endpoint> nodes = {};
     /// The id of the member that must answer, sent as `node=`. Other members refuse. Empty: any.
@@ -37,7 +38,6 @@ struct Request
     int extraWaitMs = 0;       ///< A node that has the request may be silent for so much longer.
     bool isOneRound = false;   ///< The request ends when each node has failed once.
     bool isRepeatable = false; ///< A write that does no harm twice: a renewal or a release.
-    bool isSnapshot = false;   ///< The `DynaKV-Snapshot` header.
     bool isDryRun = false;     ///< It changes nothing, whatever its method.
     /// The result is only shown, with its stale mark. See SafetyPolicy.
     bool isShown = false;
@@ -68,6 +68,7 @@ struct Response
     QByteArray durability = {}; ///< The `DynaKV-Durability` header.
     bool isStale = false;       ///< The `DynaKV-Stale` header: acknowledged writes may be missing.
     QByteArray link = {};       ///< The `Link` header, which names the next page of a listing.
+    QByteArray snapshot = {};   ///< The `DynaKV-Snapshot` header: the page is from this snapshot.
     Failure failure = {};
     base::Endpoint node = {};
     int latencyMs = 0;

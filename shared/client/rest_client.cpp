@@ -95,6 +95,12 @@ void RestClient::applyPolicy(const Request &request, Response &response)
         response.status = kUnavailable;
         response.body.clear();
         failure = m_policy.staleFailure();
+    } else if (response.status == 200 && !request.snapshot.isEmpty() &&
+               response.snapshot != request.snapshot) {
+        response.status = kUnavailable;
+        failure = {FailureKind::NoSnapshot, response.node.toString() +
+                                                " did not answer from the snapshot; a proxy must "
+                                                "pass on the header DynaKV-Snapshot"};
     } else if (response.isStale || (readsKeys && response.status == 200)) {
         m_lacksMajority = response.isStale;
         Q_EMIT keysRead(response.isStale);

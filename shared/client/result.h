@@ -21,6 +21,7 @@ enum class FailureKind : quint8 {
     BadResponse, ///< The response does not follow this API. Perhaps it is not a DynaKV node.
     TooLarge,    ///< The response is larger than Request::responseBytesMax.
     NoMajority,  ///< The response was stale, and the SafetyPolicy has refused it.
+    NoSnapshot,  ///< A Snapshot has ended early, or the nodes could not open one in time.
 };
 
 /// Describes why a request failed.
@@ -90,7 +91,7 @@ struct ListQuery
     bool isOfMajority = false;   ///< Each partition is read from a majority of its members.
     QByteArray kind =
         {}; ///< Only values of this kind, such as `hash`. It makes the listing a search.
-    bool isSnapshot = false; ///< If there is only one page, it shows no part of a transaction.
+    QByteArray snapshot = {}; ///< The id of the Snapshot to read. Empty: the keys as they are now.
 };
 
 struct ListedValue

@@ -39,7 +39,7 @@ QByteArray headOf(const Request &request, const base::Endpoint &node,
     add("Content-Type", needsType ? "application/json" : request.contentType);
     add("If-Match", request.ifMatch);
     add("If-None-Match", request.ifNoneMatch);
-    add("DynaKV-Snapshot", request.isSnapshot ? "true" : "");
+    add("DynaKV-Snapshot", request.snapshot);
     add("DynaKV-Cluster", request.cluster);
     return head + "\r\n";
 }

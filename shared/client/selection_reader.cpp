@@ -34,6 +34,32 @@ base::Result<PageAndNext> readPageWithoutValues(const Response &response)
     return PageAndNext{std::move(page), listed->next};
 }
 
+/// The state of readSelection().
+struct Gathering
+{
+    SelectionReader *reader = nullptr;
+    Callback<Values> done = {};
+    std::function<void(qint64)> progressed = {};
+    Values values = {};
+};
+
+void gather(const std::shared_ptr<Gathering> &all)
+{
+    all->reader->read([all](const Result<SelectionReader::Page> &page) {
+        if (!page.ok()) {
+            all->reader->deleteLater();
+            return all->done({.failure = page.failure, .node = page.node});
+        }
+        for (const ListedValue &row : page.value->keys)
+            all->values.insert_or_assign(all->values.end(), row.entry.key, storedValueOf(row));
+        all->progressed(std::ssize(all->values));
+        if (!page.value->isLast)
+            return gather(all);
+        all->reader->deleteLater();
+        all->done({std::move(all->values)});
+    });
+}
+
 } // namespace
 
 bool Selection::excludes(const QByteArray &key) const
@@ -65,7 +91,7 @@ void SelectionReader::read(const Callback<Page> &done)
         auto listed =
             resultOf(response, m_query.hasValues ? readPageWithValues : readPageWithoutValues);
         if (!listed.ok())
-            return done({.failure = listed.failure});
+            return done({.failure = listed.failure, .node = listed.node});
         advance(listed.value->first, listed.value->second);
         done({std::move(listed.value->first)});
     };
@@ -93,6 +119,23 @@ void SelectionReader::advance(Page &page, const QByteArray &next)
         return (range.isPrefix() ? m_selection.excludes(key) : key != range.name) ||
                (m_selection.accepts && !m_selection.accepts(key));
     });
+}
+
+Value storedValueOf(const ListedValue &row)
+{
+    Value value = row.value;
+    value.updatedAtMs = row.entry.updatedAtMs;
+    value.expiresAtMs = row.entry.expiresAtMs.value_or(0);
+    return value;
+}
+
+void readSelection(RestClient &client, Selection selection, ListQuery query, QObject *context,
+                   Callback<Values> done, std::function<void(qint64)> progressed)
+{
+    query.limit = base::limits::kPageKeysMax;
+    auto *const reader = new SelectionReader(client, std::move(selection), std::move(query));
+    reader->setParent(context);
+    gather(std::make_shared<Gathering>(Gathering{reader, std::move(done), std::move(progressed)}));
 }
 
 } // namespace dynakv::client

@@ -5,6 +5,8 @@
 
 #include <QByteArrayList>
 
+#include <map>
+
 namespace dynakv::client {
 
 /// Some keys and prefixes.
@@ -59,5 +61,17 @@ private:
     ListQuery m_query;
     std::size_t m_range = 0; ///< The index of the range that is being read.
 };
+
+/// Values by their keys, with their versions and times.
+using Values = std::map<QByteArray, Value>;
+
+/// Returns the value of \a row with its times.
+Value storedValueOf(const ListedValue &row);
+
+/// Reads all pages of a SelectionReader into memory. Here the ranges can have any order, and
+/// overlap. \a progressed gets the number of keys so far. Stops when \a context is deleted.
+void readSelection(
+    RestClient &client, Selection selection, ListQuery query, QObject *context,
+    Callback<Values> done, std::function<void(qint64)> progressed = [](qint64) {});
 
 } // namespace dynakv::client

@@ -32,6 +32,8 @@ ExportFile::~ExportFile()
 
 Result<void> ExportFile::lock()
 {
+    if (m_lock)
+        return {};
     auto lock = m_files.lock(lockPath());
     if (!lock && lock.error().code == ErrorCode::Busy)
         return {ErrorCode::Busy, "another backup or export is writing to " + m_path.toUtf8()};
@@ -46,13 +48,18 @@ Result<void> ExportFile::create(const ExportHeader &header)
     if (isFile()) {
         if (auto locked = lock(); !locked)
             return locked;
+        m_file.reset();
         auto opened = m_files.open(partialPath(), Mode::Replace);
         if (!opened)
             return opened.error();
         m_file = std::move(*opened);
-    } else if (!m_stdout.open(kStandardOutput, QIODevice::WriteOnly | QIODevice::Unbuffered)) {
+    } else if (!m_stdout.isOpen() &&
+               !m_stdout.open(kStandardOutput, QIODevice::WriteOnly | QIODevice::Unbuffered)) {
         return {ErrorCode::Io, "cannot write to standard output"};
     }
+    m_size = 0;
+    m_pending.clear();
+    m_sequence = std::make_unique<ExportSequence>();
     return addLine(header);
 }
 
@@ -83,14 +90,14 @@ Result<void> ExportFile::resume(const ExportHeader &header)
         // now.
         if ((*line)->text.startsWith("{\"count\":"))
             break;
-        if (const auto taken = m_sequence.take((*line)->text); !taken)
+        if (const auto taken = m_sequence->take((*line)->text); !taken)
             return {taken.error().code,
                     name + ": " + taken.error().message + "; remove it and start again"};
         m_size = reader.offset();
     }
-    if (!m_sequence.hasHeader())
+    if (!m_sequence->hasHeader())
         return {ErrorCode::Invalid, name + " has no header; remove it and start again"};
-    const ExportHeader &found = m_sequence.header();
+    const ExportHeader &found = m_sequence->header();
     if (found.clusterId != header.clusterId)
         return {ErrorCode::Conflict, name + " is an export of cluster " + found.clusterId +
                                          ", but the node belongs to cluster " + header.clusterId};
@@ -105,7 +112,7 @@ Result<void> ExportFile::addLine(const ExportLine &line)
 {
     const QByteArray text = toLine(line);
     // Check each line as import does: no file is better than one that import refuses.
-    const auto taken = m_sequence.take(QByteArrayView(text).chopped(1));
+    const auto taken = m_sequence->take(QByteArrayView(text).chopped(1));
     if (!taken)
         return {taken.error().code, "the node sent an invalid record: " + taken.error().message};
     m_pending += text;
@@ -126,6 +133,7 @@ Result<void> ExportFile::writeOut(QByteArrayView bytes)
         if (part <= 0)
             return {ErrorCode::Io,
                     "cannot write to standard output: " + m_stdout.errorString().toUtf8()};
+        m_size += part;
         bytes = bytes.sliced(part);
     }
     return {};
@@ -139,7 +147,7 @@ Result<void> ExportFile::flush()
 
 Result<ExportTrailer> ExportFile::finish(const Coverage &coverage)
 {
-    ExportTrailer trailer = m_sequence.trailer();
+    ExportTrailer trailer = m_sequence->trailer();
     trailer.coverage = coverage;
     if (const auto added = addLine(trailer); !added)
         return added.error();

@@ -24,7 +24,8 @@ public:
     ~ExportFile();
     Q_DISABLE_COPY_MOVE(ExportFile)
 
-    /// Starts a new export and overwrites an earlier FILE.partial.
+    /// Starts a new export and overwrites an earlier FILE.partial. While canBeginAgain(), another
+    /// call drops all lines so far.
     base::Result<void> create(const ExportHeader &header);
     /// Continues after the last complete line of FILE.partial. Conflict if that is an export of
     /// another cluster or prefix, Invalid if one of its lines is damaged.
@@ -38,9 +39,12 @@ public:
     /// Ends the export and removes FILE.partial. The export cannot be resumed afterwards.
     void discard();
 
-    [[nodiscard]] qint64 records() const { return m_sequence.records(); }
-    [[nodiscard]] const QByteArray &lastKey() const { return m_sequence.lastKey(); }
+    [[nodiscard]] qint64 records() const { return m_sequence->records(); }
+    [[nodiscard]] const QByteArray &lastKey() const { return m_sequence->lastKey(); }
+    [[nodiscard]] const ExportHeader &header() const { return m_sequence->header(); }
     [[nodiscard]] bool isFile() const { return !m_path.isEmpty(); }
+    /// Returns false as soon as standard output has got a line.
+    [[nodiscard]] bool canBeginAgain() const { return isFile() || m_size == 0; }
 
 private:
     base::Result<void> lock();
@@ -60,7 +64,7 @@ private:
     QFile m_stdout;
     qint64 m_size = 0;
     QByteArray m_pending = {};
-    ExportSequence m_sequence;
+    std::unique_ptr<ExportSequence> m_sequence = std::make_unique<ExportSequence>();
 };
 
 } // namespace dynakv::transfer

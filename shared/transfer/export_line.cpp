@@ -94,8 +94,14 @@ ExportLine readHeader(MemberReader &reader)
         readHistory(reader, header);
     if (reader.has("caches"))
         readCaches(reader, header);
+    if (reader.has("snapshot") || reader.has("snapshot_at")) {
+        header.snapshot = reader.text("snapshot");
+        header.snapshotAtMs = reader.timestamp("snapshot_at");
+        if (header.snapshot.isEmpty())
+            reader.fail("its member 'snapshot' is empty");
+    }
     reader.allowOnly({"dynakv_export", "cluster_id", "node", "prefix", "prefix_b64", "started",
-                      "copies", "revoked_tokens", "history", "caches"});
+                      "snapshot", "snapshot_at", "copies", "revoked_tokens", "history", "caches"});
     if (header.prefix.size() > limits::kKeyBytesMax)
         reader.fail("its prefix has more than 1024 bytes");
     return header;
@@ -286,6 +292,8 @@ QByteArray textOf(const ExportHeader &header)
     json.beginObject().integer("dynakv_export", 1);
     json.text("cluster_id", header.clusterId).text("node", header.nodeId);
     json.bytes("prefix", header.prefix).timestamp("started", header.startedMs);
+    if (!header.snapshot.isEmpty())
+        json.text("snapshot", header.snapshot).timestamp("snapshot_at", header.snapshotAtMs);
     if (header.copies != 0) {
         json.integer("copies", header.copies).beginObject("revoked_tokens");
         for (const auto &[id, untilSeconds] : header.revokedTokens)

@@ -31,6 +31,9 @@ struct ExportHeader
     std::map<QByteArray, qint64> revokedTokens = {};
     std::map<QByteArray, qint64> history = {}; ///< Only in a backup: versions to keep, by prefix.
     std::vector<base::api::Cache> caches = {}; ///< Only in a backup.
+    /// The id of the snapshot that all records come from. Empty: the file is no snapshot.
+    QByteArray snapshot = {};
+    qint64 snapshotAtMs = 0; ///< The moment that the snapshot shows, in Unix ms.
     bool operator==(const ExportHeader &) const = default;
 };
 

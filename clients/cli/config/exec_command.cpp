@@ -59,8 +59,7 @@ using Variables = std::map<QByteArray, QByteArray>;
 
 /// Sets a variable for each of the \a values of \a prefix. Returns the exit code of a failure.
 std::optional<ExitCode> setVariables(const ExecOptions &options, const QByteArray &prefix,
-                                     const std::map<QByteArray, client::Value> &values,
-                                     Variables &variables)
+                                     const client::Values &values, Variables &variables)
 {
     std::map<QByteArray, QByteArray> names;
     for (const auto &[name, value] : values) {
@@ -104,12 +103,13 @@ ExitCode runExec(Session &session, const ExecOptions &options)
 {
     const QByteArrayList &prefixes = options.prefixes;
     const QStringList &words = *options.words;
+    const auto read = session.readValues(prefixes);
+    if (!read.ok())
+        return fail(read);
     Variables variables;
     QByteArrayList empty;
     for (const QByteArray &prefix : prefixes) {
-        std::map<QByteArray, client::Value> values;
-        if (const Response response = session.askValues(prefix, values); !isDone(response))
-            return fail(response);
+        const client::Values values = valuesBelow(*read.value, prefix);
         if (values.empty())
             empty += prefix;
         if (const auto failed = setVariables(options, prefix, values, variables))

@@ -80,11 +80,13 @@ public:
 
 private:
     using Paths = PulledFolder::Paths;
-    using Values = std::map<QByteArray, client::Value>;
+    using Values = client::Values;
+    using Versions = std::map<QByteArray, QByteArray>; ///< By path. Empty: the key is missing.
 
     ExitCode runOnce();
     ExitCode keepCurrent();
-    std::optional<Values> readSome(const Paths &paths);
+    std::optional<Values> readSome(const Paths &paths, const Versions &announced);
+    ExitCode pullSnapshot(std::optional<Paths> changed);
     Response identifyCluster();
     ExitCode pull();
     ExitCode write(const Values &values, const std::optional<Paths> &only);
@@ -95,15 +97,17 @@ private:
     void waitForGroup();
     /// Prints \a text unless the last attempt has failed too, and returns \a code.
     ExitCode warnOnce(ExitCode code, const QByteArray &text);
-    ExitCode failToPull(const Response &response);
+    template <typename Failed>
+    ExitCode failToPull(const Failed &result);
 
     Session &m_session;
     const PullOptions &m_options;
     PulledFolder m_folder;
     bool m_hasChanged; ///< Files have changed since the command last ran.
     bool m_hasPulled = false;
-    /// The version of each key at the last pull. Nothing: they did not fit into one page.
-    std::optional<std::map<QByteArray, QByteArray>> m_versions = {};
+    Versions m_versions = {}; ///< Those that were pulled last.
+    /// The versions that events have named since. Nothing: one of them is from a transaction.
+    std::optional<Versions> m_announced = {};
     QByteArray m_cluster = {}; ///< The id of the cluster that answers.
     /// The files whose missing keys may wait for a restore. Nothing: all of them.
     std::optional<Paths> m_awaited = {};
@@ -128,15 +132,18 @@ ExitCode Puller::warnOnce(ExitCode code, const QByteArray &text)
     return code;
 }
 
-ExitCode Puller::failToPull(const Response &response)
+template <typename Failed>
+ExitCode Puller::failToPull(const Failed &result)
 {
-    return m_options.watches || response.isStale
-               ? warnOnce(ExitCode::Refused, response.failure.message)
-               : fail(response);
+    return m_options.watches || result.failure.kind == client::FailureKind::NoMajority
+               ? warnOnce(ExitCode::Refused, result.failure.message)
+               : fail(result);
 }
 
-/// Returns the values of those \a paths that exist, or nothing if one cannot be read.
-std::optional<Puller::Values> Puller::readSome(const Paths &paths)
+/// Returns the values of those \a paths that exist. Returns nothing if one cannot be read, or has
+/// another version than the \a announced or else the pulled one, because that may be from a
+/// transaction.
+std::optional<Puller::Values> Puller::readSome(const Paths &paths, const Versions &announced)
 {
     constexpr std::size_t kKeysPerRequest = 1000;
     Values values;
@@ -150,10 +157,17 @@ std::optional<Puller::Values> Puller::readSome(const Paths &paths)
             return std::nullopt;
         for (std::size_t i = 0; i < keys.size(); ++i) {
             const client::KeyRead &read = (*reads.value)[i];
-            if (read.value)
-                values[keys[i].sliced(m_options.prefix.size())] = *read.value;
-            else if (read.status != 404)
+            const QByteArray path = keys[i].sliced(m_options.prefix.size());
+            const QByteArray version = read.value ? read.value->version : QByteArray();
+            QByteArray &pulled = m_versions[path];
+            if ((!read.value && read.status != 404) ||
+                version != (announced.contains(path) ? announced.at(path) : pulled))
                 return std::nullopt;
+            pulled = version;
+            if (read.value)
+                values[path] = *read.value;
+            else
+                m_versions.erase(path);
         }
     }
     return values;
@@ -179,8 +193,8 @@ Response Puller::identifyCluster()
 }
 
 /// Reads the keys first, so that an outage in between changes no file. It writes only the changed
-/// keys and those with faults if that is enough. It still reads all that fit into one page, because
-/// only that is a snapshot.
+/// keys and those with faults if that is enough. After a transaction it reads all keys, because
+/// the events of a transaction come one by one.
 ExitCode Puller::pull()
 {
     if (m_awaited != Paths() || m_cluster.isEmpty()) {
@@ -188,37 +202,40 @@ ExitCode Puller::pull()
             return failToPull(status);
     }
     auto changed = std::exchange(m_changed, Paths());
+    const auto announced = std::exchange(m_announced, Versions());
     if (m_hasFailed || !m_folder.isKnown())
         changed.reset();
     if (changed) {
         for (const auto &[path, why] : m_faults)
             changed->insert(path);
         changed->insert(m_kept.begin(), m_kept.end());
-        if (const auto values = m_versions ? std::nullopt : readSome(*changed))
+        if (const auto values = announced ? readSome(*changed, *announced) : std::nullopt)
             return write(*values, changed);
     }
-    Values values;
-    int pages = 0;
-    const Response response = m_session.askValues(m_options.prefix, values, &pages);
-    if (!isDone(response))
-        return failToPull(response);
+    return pullSnapshot(std::move(changed));
+}
+
+/// Writes the keys that are \a changed or have a new version, or all if that is not known.
+ExitCode Puller::pullSnapshot(std::optional<Paths> changed)
+{
+    const auto read = m_session.readValues({m_options.prefix});
+    if (!read.ok())
+        return failToPull(read);
+    Values values = valuesBelow(*read.value, m_options.prefix);
     // A wrong prefix or a new cluster must not delete the files of an earlier run.
     if (values.empty() && !m_hasPulled)
         return warnOnce(ExitCode::NotFound, "no key begins with " + m_options.prefix);
-    auto before = std::exchange(m_versions, std::nullopt);
-    if (pages == 1) {
-        m_versions.emplace();
-        for (const auto &[path, value] : values)
-            (*m_versions)[path] = value.version;
-    }
-    if (!changed || !before || !m_versions)
+    Versions before = std::exchange(m_versions, {});
+    for (const auto &[path, value] : values)
+        m_versions[path] = value.version;
+    if (!changed)
         return write(values, {});
-    // The page can show changes whose events have not come yet.
-    for (const auto &[path, version] : *m_versions) {
-        if (const auto old = before->extract(path); !old || old.mapped() != version)
+    // The snapshot can show changes whose events have not come yet.
+    for (const auto &[path, version] : m_versions) {
+        if (const auto old = before.extract(path); !old || old.mapped() != version)
             changed->insert(path);
     }
-    for (const auto &[path, version] : *before)
+    for (const auto &[path, version] : before)
         changed->insert(path);
     std::erase_if(values, [&](const auto &each) { return !changed->contains(each.first); });
     return write(values, changed);
@@ -346,10 +363,17 @@ void Puller::note(const client::Event &event)
 {
     const auto members = text::parseJsonObject(event.data);
     const QByteArray key = members ? bytesMember(*members, "key") : QByteArray();
-    if (key.isEmpty() || !key.startsWith(m_options.prefix))
+    if (key.isEmpty() || !key.startsWith(m_options.prefix)) {
         m_changed.reset();
-    else if (m_changed)
-        m_changed->insert(key.sliced(m_options.prefix.size()));
+    } else if (m_changed) {
+        const QByteArray path = key.sliced(m_options.prefix.size());
+        m_changed->insert(path);
+        if (text::findMember(*members, "transaction"))
+            m_announced.reset();
+        else if (m_announced)
+            (*m_announced)[path] =
+                event.name == "put" ? text::stringMember(*members, "version") : QByteArray();
+    }
     m_isOutdated = true;
     m_sinceEvent.start();
 }

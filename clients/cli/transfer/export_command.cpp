@@ -17,32 +17,38 @@ public:
 
 private:
     void finish(const transfer::ExportTrailer &trailer);
-    void stop(ExitCode code, QByteArray why);
+    void failRequest(const client::Failure &failure);
+    void stop(ExitCode code, QByteArray why, const char *wayOut = "");
 
     client::Exporter m_exporter;
+    bool m_isStopped = false;
 };
 
 ExportCommand::ExportCommand(const Session &session, const TransferOptions &options)
     : TransferCommand(options, options.isBackup ? "saved" : "exported")
-    , m_exporter(session.client(),
-                 {options.file, options.prefix, options.resumes, options.isBackup})
+    , m_exporter(session.client(), {.path = options.file,
+                                    .prefix = options.prefix,
+                                    .resumes = options.resumes,
+                                    .isBackup = options.isBackup,
+                                    .wantsSnapshot = !options.skipsSnapshot})
 {
     using client::Exporter;
     connect(&m_exporter, &Exporter::progressed, this, &ExportCommand::showProgress);
     connect(&m_exporter, &Exporter::finished, this, &ExportCommand::finish);
+    connect(&m_exporter, &Exporter::beganAgain, this,
+            [this] { print("no snapshot is open for the keys so far; beginning again"); });
     connect(&m_exporter, &Exporter::warned, this,
             [this](const QByteArray &text) { print("warning: " + text); });
     connect(&m_exporter, &Exporter::fileFailed, this, [this](const base::Error &error) {
         stop(console::fileExitCode(error.code), error.message);
     });
-    connect(&m_exporter, &Exporter::requestFailed, this, [this](const client::Failure &failure) {
-        const bool isRefused =
-            !m_exporter.hasBegun() || failure.kind == client::FailureKind::NoMajority;
-        stop(isRefused ? ExitCode::Refused : ExitCode::Stopped, failure.message);
-    });
+    connect(&m_exporter, &Exporter::requestFailed, this, &ExportCommand::failRequest);
     // No handler for standard output: it could not run while a write to a full pipe blocks.
     if (!options.file.isEmpty())
-        onSignal([this] { stop(ExitCode::Stopped, "stopped"); });
+        onSignal([this] {
+            m_isStopped = true;
+            m_exporter.stop("stopped");
+        });
     m_exporter.start();
 }
 
@@ -63,11 +69,24 @@ void ExportCommand::finish(const transfer::ExportTrailer &trailer)
     if (options().isBackup && !options().file.isEmpty())
         line += " to " + options().file.toUtf8();
     print(line);
+    if (const QByteArray &why = m_exporter.whyNoSnapshot(); !why.isEmpty())
+        print("the file is no snapshot, because " + why);
     end(trailer.coverage.unread > 0 ? ExitCode::KeysMissing : ExitCode::Done,
         lack.isEmpty() ? lack : "warning: " + lack + "; see `dynakv status`");
 }
 
-void ExportCommand::stop(ExitCode code, QByteArray why)
+void ExportCommand::failRequest(const client::Failure &failure)
+{
+    using client::FailureKind;
+    const bool isRefused =
+        !m_isStopped && (!m_exporter.hasBegun() || failure.kind == FailureKind::NoMajority);
+    stop(isRefused ? ExitCode::Refused : ExitCode::Stopped, failure.message,
+         failure.kind == FailureKind::NoSnapshot
+             ? "; to accept a file that can have a part of a transaction, add --no-snapshot"
+             : "");
+}
+
+void ExportCommand::stop(ExitCode code, QByteArray why, const char *wayOut)
 {
     if (why.endsWith('.')) // A node answers with whole sentences.
         why.chop(1);
@@ -78,7 +97,14 @@ void ExportCommand::stop(ExitCode code, QByteArray why)
             "; exported " + countText(m_exporter.records(), "key") + "; the export is incomplete";
         why += m_exporter.isResumable() ? "; continue with --resume" : "";
     }
-    end(code, why);
+    end(code, why + wayOut);
+}
+
+Option noSnapshotOption(TransferOptions &options)
+{
+    return toggle("no-snapshot", options.skipsSnapshot,
+                  "read page after page without a snapshot, so that the file can have a part of a "
+                  "transaction. --without-majority implies it");
 }
 
 ExitCode runExport(Session &session, const TransferOptions &options)
@@ -99,15 +125,16 @@ Command backupCommand()
         .topic = Topic::Operation,
         .summary = "save the whole cluster to one file",
         .details =
-            "The file has every write that a majority acknowledged before the backup "
-            "began, the number\n"
-            "of copies, the caches, the revoked tokens and the history. `dynakvd verify` checks "
-            "it,\n`dynakv restore` loads it. If the backup fails, an older FILE stays as it is.",
+            "The file is a snapshot: it shows one moment, and has every write that a majority\n"
+            "acknowledged before. It also has the number of copies, the caches, the revoked "
+            "tokens and the\nhistory. `dynakvd verify` checks it, `dynakv restore` loads it. If "
+            "the backup fails, an older\nFILE stays as it is.",
         .options = {{.name = "file",
                      .form = Option::Word,
                      .store = into(options->file, console::parseOutput),
                      .isRequired = true,
                      .help = "the file to write or replace; - is standard output"},
+                    noSnapshotOption(*options),
                     progressOption(options->showsProgress)},
         .examples = {{"backup monday.backup", "back up a cluster of any size"}},
         .synonyms = {"snapshot"},
@@ -121,14 +148,16 @@ Command exportCommand()
         .name = "export",
         .summary = "write all keys and values to a file",
         .details =
-            "The file has a header, one line of JSON for each key, and a checksum. The file is\n"
-            "called FILE.partial until it is complete. `backup` writes the same format, and adds\n"
-            "the settings of the cluster.",
+            "The file is a snapshot. It has a header, one line of JSON for each key, and a "
+            "checksum. It is\ncalled FILE.partial until it is complete. `backup` writes the same "
+            "format, and adds the settings\nof the cluster.",
         .options = {prefixOption(options->prefix),
                     option("output", "FILE", into(options->file, console::parseOutput),
                            "write to FILE, and replace it if it exists (default: standard output)"),
-                    toggle("resume", options->resumes, "continue an interrupted export to FILE"),
-                    progressOption(options->showsProgress)},
+                    toggle("resume", options->resumes,
+                           "continue an interrupted export to FILE, or begin again if its snapshot "
+                           "has ended"),
+                    noSnapshotOption(*options), progressOption(options->showsProgress)},
         .examples = {{"export --output keys.ndjson", "everything"},
                      {"export user/ --output users.ndjson", "only keys that begin with user/"}},
         .synonyms = {"dump", "save", "download"},

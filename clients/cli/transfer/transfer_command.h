@@ -24,7 +24,8 @@ struct TransferOptions
     WriteMode mode = WriteMode::OnlyMissing;
     transfer::ImportFormat format = transfer::ImportFormat::Records;
     bool resumes = false;
-    bool isForced = false; ///< Import: accepts a file whose end is missing.
+    bool skipsSnapshot = false; ///< Export: the user has given `--no-snapshot`.
+    bool isForced = false;      ///< Import: accepts a file whose end is missing.
     bool showsProgress = false;
     bool isModeNamed = false; ///< Restore: the user has chosen `mode`.
     bool isBackup = false;    ///< The command is `backup` or `restore`.

@@ -14,8 +14,8 @@ constexpr qint64 kPauseMs = 250;
 
 std::optional<QByteArray> ProgressMeter::update(qint64 done, qint64 total, qint64 nowMs)
 {
-    if (!m_startMs) {
-        // Keys from before a --resume do not count for the speed.
+    if (!m_startMs || done < m_startDone) {
+        // Keys from before a --resume do not count for the speed. An export can also begin again.
         m_startMs = m_lastMs = nowMs;
         m_startDone = done;
         return std::nullopt;

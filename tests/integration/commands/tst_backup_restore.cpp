@@ -163,10 +163,14 @@ void TestBackupRestore::backupOfSixNodesUnderLoadFillsOneAndFour()
         QVERIFY(waitForEqualShares(cluster));
     }
     QVERIFY(ends(verify("six"), 0, "intact"));
+    QVERIFY(ends(verify("six"), 0, "yes, of 2"));
+    QVERIFY(ends(run(first, "backup pages --no-snapshot"), 0, "saved"));
+    QVERIFY(ends(verify("pages"), 0, "no, it can have a part of a transaction"));
 
     cluster.node(5).killHard();
     const ExitResult ofFive = run(first, "backup five");
     QVERIFY(ends(ofFive, 0, "saved") && !ofFive.err.contains("warning"));
+    QVERIFY(ends(verify("five"), 0, "yes, of 2"));
     for (int index = 1; index < 5; ++index)
         cluster.node(index).killHard();
     QVERIFY(ends(run(first, "backup one"), 4, "no backup was written"));

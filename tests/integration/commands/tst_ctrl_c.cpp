@@ -40,6 +40,8 @@ void TestCtrlC::interruptedBackupLeavesNoFile()
             return nodeResponse(200, R"({"tokens":[]})");
         if (request.target == "/v1/admin/history")
             return nodeResponse(200, R"({"prefixes":[]})");
+        if (request.target == "/v1/snapshots")
+            return nodeResponse(200, R"({"snapshot":"1","at":"2026-01-01T00:00:00.000Z"})");
         return request.target.startsWith("/v1/keys")
                    ? QByteArray()
                    : test::nodeWith({.clusterId = "00000000000000c1", .state = "ready"})(request);

@@ -451,10 +451,18 @@ void TestTransfer::exportResumesAfterInterruption()
     QVERIFY(!QFileInfo::exists(partial));
     QVERIFY(keysAndValues(readFile(path("cut"))) == keysAndValues(whole));
 
-    // Resume a file that ends in the middle of a line. The result must equal the complete file.
+    // The snapshot of the complete file has ended.
     writeFile(partial, whole.first(whole.size() / 2));
-    QCOMPARE(run(arguments + QByteArrayList{"--resume"}).code, 0);
-    QVERIFY(readFile(path("cut")) == whole);
+    const ExitResult again = run(arguments + QByteArrayList{"--resume"});
+    QVERIFY2(again.code == 0 && again.err.contains("beginning again"), again.err.constData());
+    QVERIFY(keysAndValues(readFile(path("cut"))) == keysAndValues(whole));
+
+    // Resume a file that ends in the middle of a line. The result must equal the complete file.
+    QCOMPARE(run(arguments + QByteArrayList{"--no-snapshot"}).code, 0);
+    const QByteArray pages = readFile(path("cut"));
+    writeFile(partial, pages.first(pages.size() / 2));
+    QCOMPARE(run(arguments + QByteArrayList{"--no-snapshot", "--resume"}).code, 0);
+    QVERIFY(readFile(path("cut")) == pages);
 
     writeFile(partial, whole.first(whole.size() / 2));
     const ExitResult elsewhere =

@@ -8,7 +8,7 @@ dynakv_library(dynakv_fake_cluster
     LINK dynakv_client Qt6::Network)
 
 dynakv_tests(client_tests
-    TESTS tst_batch_line tst_client_failover tst_connection_pool tst_key_pages tst_node_list
-        tst_response_reader tst_rest_client tst_streamed_answers
+    TESTS tst_batch_line tst_client_failover tst_connection_pool tst_exporter tst_key_pages
+        tst_node_list tst_response_reader tst_rest_client tst_streamed_answers
     LINK dynakv_fake_cluster)
 set_tests_properties(tst_client_failover PROPERTIES COST 1000) # It mostly waits, so it starts early.

@@ -122,8 +122,14 @@ QByteArray FakeCluster::answer(int index, const FakeRequest &request)
     const QByteArray query = mark < 0 ? QByteArray() : request.target.sliced(mark + 1);
     if (path == "/v1/cluster")
         return FakeNode::response(200, answerCluster(index));
-    if (path == "/v1/keys")
-        return answerList(query);
+    if (path == "/v1/keys") {
+        const QByteArray snapshot = request.headers.value("dynakv-snapshot");
+        QByteArray page = snapshot.isEmpty() ? answerList(query) : answerListOf(snapshot, query);
+        m_afterListing();
+        return page;
+    }
+    if (path.startsWith("/v1/snapshots") && m_snapshotReason)
+        return answerSnapshots(request);
     if (path == "/v1/batch" && request.method == "POST")
         return answerBatch(request.body);
     if (path == "/readyz")
@@ -196,7 +202,7 @@ QByteArray FakeCluster::answerPut(const QByteArray &key, const FakeRequest &requ
                                   "\"\r\nDynaKV-Durability: sync; replicas=1/1\r\n");
 }
 
-/// Supports only puts.
+/// Supports only puts and gets.
 QByteArray FakeCluster::answerBatch(const QByteArray &body)
 {
     QByteArray answers;
@@ -206,7 +212,11 @@ QByteArray FakeCluster::answerBatch(const QByteArray &body)
             return problem(400, "bad_json", members.error().message);
         const QJsonObject object = QJsonDocument::fromJson(line).object();
         const QByteArray key = *base::api::takeKey(object);
-        if (object.contains(QLatin1String("if_none_match")) && find(key)) {
+        if (object[QLatin1String("op")] == QLatin1String("get")) {
+            answers += find(key) ? R"({"status":200,"version":")" + find(key)->version + "\"," +
+                                       valueMembers(*find(key)) + '}'
+                                 : QByteArray(R"({"status":404})");
+        } else if (object.contains(QLatin1String("if_none_match")) && find(key)) {
             answers +=
                 R"({"status":412,"error":{"code":"precondition_failed","detail":"it exists"}})";
         } else {
@@ -233,7 +243,31 @@ FakeKeys FakeCluster::keys() const
     return {all.size(), [all](qint64 number) { return all.at(number); }};
 }
 
-QByteArray FakeCluster::answerList(const QByteArray &query)
+QByteArray FakeCluster::answerSnapshots(const FakeRequest &request)
+{
+    if (request.method == "DELETE") {
+        m_snapshots.erase(request.target.split('/').last());
+        return FakeNode::response(200, "{}");
+    }
+    if (!m_snapshotReason->isEmpty())
+        return FakeNode::response(200, R"({"reason":")" + *m_snapshotReason + "\"}");
+    const QByteArray id = QByteArray::number(++m_snapshotIds);
+    m_snapshots[id] = m_table;
+    return FakeNode::response(200, R"({"snapshot":")" + id + R"(","at":")" +
+                                       base::api::toTimestamp(kSomeTimeMs) + "\"}");
+}
+
+QByteArray FakeCluster::answerListOf(const QByteArray &snapshot, const QByteArray &query)
+{
+    if (!m_snapshots.contains(snapshot))
+        return problem(410, "snapshot_ended", "The snapshot has ended.");
+    m_table.swap(m_snapshots[snapshot]);
+    QByteArray page = answerList(query, "DynaKV-Snapshot: " + snapshot + "\r\n");
+    m_table.swap(m_snapshots[snapshot]);
+    return page;
+}
+
+QByteArray FakeCluster::answerList(const QByteArray &query, const QByteArray &headers)
 {
     ++m_listings;
     client::ListQuery list;
@@ -269,7 +303,8 @@ QByteArray FakeCluster::answerList(const QByteArray &query)
             body.endArray().integer("total_estimate", page.totalEstimate);
             if (!page.next.isEmpty())
                 body.text("next", page.next);
-        }));
+        }),
+        headers);
 }
 
 QByteArray FakeCluster::answerCluster(int index) const

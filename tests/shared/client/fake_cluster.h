@@ -63,6 +63,13 @@ public:
     void setGeneratedKeys(FakeKeys keys) { m_generated = std::move(keys); }
     /// Returns the number of listing requests so far.
     [[nodiscard]] int listings() const { return m_listings; }
+    /// Runs \a step after each listing has been answered.
+    void afterEachListing(std::function<void()> step) { m_afterListing = std::move(step); }
+
+    /// Lets the nodes open snapshots, or answer with \a reason. By default they lack that path.
+    void offerSnapshots(const QByteArray &reason = {}) { m_snapshotReason = reason; }
+    void endSnapshots() { m_snapshots.clear(); }
+    [[nodiscard]] int openSnapshots() const { return static_cast<int>(m_snapshots.size()); }
 
 private:
     QByteArray answer(int index, const FakeRequest &request);
@@ -72,7 +79,9 @@ private:
                          const QByteArray &query);
     QByteArray answerBatch(const QByteArray &body);
     [[nodiscard]] FakeKeys keys() const;
-    QByteArray answerList(const QByteArray &query);
+    QByteArray answerSnapshots(const FakeRequest &request);
+    QByteArray answerListOf(const QByteArray &snapshot, const QByteArray &query);
+    QByteArray answerList(const QByteArray &query, const QByteArray &headers = {});
     QByteArray answerCluster(int index) const;
 
     std::vector<std::unique_ptr<FakeNode>> m_nodes;
@@ -81,6 +90,10 @@ private:
     std::optional<std::map<QByteArray, client::Value>> m_staleTable;
     std::map<int, QByteArray> m_problems;
     std::function<void(base::api::ClusterStatus &)> m_editStatus;
+    std::function<void()> m_afterListing = [] {};
+    std::optional<QByteArray> m_snapshotReason;
+    std::map<QByteArray, std::map<QByteArray, client::Value>> m_snapshots;
+    int m_snapshotIds = 0;
     Home m_home = Home::Judges;
     FakeKeys m_generated = {};
     int m_versions = 0;

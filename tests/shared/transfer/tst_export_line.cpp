@@ -138,6 +138,13 @@ void TestExportLine::headersAreWrittenAndRead()
         QVERIFY2(read, read ? "" : read.error().message.constData());
         QCOMPARE(std::get<ExportHeader>(*read), header(prefix));
     }
+    ExportHeader ofSnapshot = header();
+    ofSnapshot.snapshot = "5f0c";
+    ofSnapshot.snapshotAtMs = kSomeTimeMs + 1;
+    const QByteArray line = toLine(ofSnapshot).chopped(1);
+    QVERIFY(line.endsWith(R"(,"snapshot":"5f0c","snapshot_at":"2026-01-01T00:00:00.124Z"})"));
+    QCOMPARE(std::get<ExportHeader>(*parseExportLine(line)), ofSnapshot);
+    QVERIFY(!parseExportLine(QByteArray(line).replace("5f0c", "")));
 }
 
 void TestExportLine::malformedLinesAreRefused_data()
