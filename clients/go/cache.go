@@ -4,11 +4,12 @@ package dynakv
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"math/rand"
-	"strings"
 	"sync"
 	"time"
 )
@@ -16,9 +17,17 @@ import (
 const (
 	heartbeatTime = 2 * time.Second         // Of a watch.
 	checkTime     = 1500 * time.Millisecond // A cache checks its node at the first event or heartbeat after this time.
-	relistPause   = 50 * time.Millisecond   // After it has listed a transaction, a cache lets further ones gather.
-	lagTime       = 2 * time.Second         // A listing can lack a write for this time after its event.
+	pauseMin      = 50 * time.Millisecond   // Between two refreshes. The pause doubles while changes keep coming.
+	pauseMax      = time.Second
+	settleTime    = 4 * time.Second // A cache lists all keys again if events and snapshots disagree for this time.
+	eventsMax     = 256             // Received, but not yet handled.
 )
+
+// event is a server-sent event. A heartbeat has no name.
+type event struct {
+	name string
+	answer
+}
 
 // Cache is a copy of all keys with a prefix, which a goroutine keeps current. It returns copies of its values.
 type Cache struct {
@@ -32,9 +41,13 @@ type Cache struct {
 	watched  node
 	stream   *guardedBody
 
-	pageKeys    int                  // With more entries than this, transactions are applied key by key.
-	isAhead     bool                 // The next events may be older than the last listing.
-	unconfirmed map[string]time.Time // For each key that waits for an event: when to list again if it does not come.
+	// The entries are a snapshot, and an event is only a reason to ask for the changes since then. Even the event of a
+	// plain write can carry a part of a transaction, if that write has built on it.
+	snapshot  string               // The id of the last listing. Without one, events are applied key by key.
+	missing   map[string]*event    // The newest event of each key, if the entries lack its change.
+	unsettled map[string]time.Time // For each key on which events and entries disagree: when to list all keys again.
+	refreshed time.Time            // The end of the last refresh.
+	pause     time.Duration
 
 	mutex   sync.RWMutex // For the fields below. Only the goroutine of the cache writes them.
 	entries map[string]Entry
@@ -46,8 +59,7 @@ type Cache struct {
 // unless options accept that.
 func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string, Entry),
 	options ...Options) (*Cache, error) {
-	cache := &Cache{client: c, prefix: prefix, onChange: onChange, entries: map[string]Entry{},
-		unconfirmed: map[string]time.Time{}}
+	cache := &Cache{client: c, prefix: prefix, onChange: onChange, entries: map[string]Entry{}, pause: pauseMin}
 	for _, each := range options {
 		cache.options = each
 	}
@@ -118,7 +130,7 @@ func (c *Cache) open(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.watched, c.stream, c.isAhead = at, response.Body.(*guardedBody), false
+		c.watched, c.stream = at, response.Body.(*guardedBody)
 		c.stream.silence = 3 * heartbeatTime
 		if problem := c.problemOf(ctx, at); problem != nil && c.isLoaded {
 			c.setErr(problem)
@@ -129,35 +141,70 @@ func (c *Cache) open(ctx context.Context) error {
 	})
 }
 
-// follow applies server-sent events until the watch fails.
+// follow handles events until the watch fails.
 func (c *Cache) follow(ctx context.Context) error {
-	defer c.stream.Close()
-	lines := bufio.NewScanner(c.stream)
-	lines.Buffer(nil, answerBytesMax)
-	name, data, checked := "", "", time.Now()
-	for lines.Scan() && len(data) < answerBytesMax {
-		switch field, text, _ := strings.Cut(lines.Text(), ": "); field {
-		case "event":
-			name = text
-		case "data":
-			data += text + "\n"
-		case "":
-			err := c.apply(ctx, name, data)
-			if name, data = "", ""; err == nil && time.Since(checked) >= checkTime {
-				err = c.check(ctx)
-				checked = time.Now()
+	events := make(chan *event, eventsMax)
+	go readEvents(c.stream, events)
+	defer func() {
+		c.stream.cancel()
+		for range events {
+		}
+		c.stream.Close()
+	}()
+	timer, timerDue := time.NewTimer(0), time.Time{}
+	defer timer.Stop()
+	for checked := time.Now(); ; {
+		select {
+		case next, isOpen := <-events:
+			if !isOpen {
+				return unavailable(c.watched, errors.New("the watch has ended"), false)
 			}
-			if err != nil {
-				return err
-			}
+			c.receive(next)
+		case <-timer.C:
+		}
+		err := c.catchUp(ctx)
+		if err == nil && time.Since(checked) >= checkTime {
+			err = c.check(ctx, checked)
+			checked = time.Now()
+		}
+		if err != nil {
+			return err
+		}
+		if due, isWanted := c.nextRefresh(); isWanted && due != timerDue {
+			timerDue = due
+			timer.Reset(time.Until(due))
 		}
 	}
-	return unavailable(c.watched, errors.New("the watch has ended"), false)
+}
+
+// readEvents closes the channel when the stream ends or is damaged.
+func readEvents(stream io.Reader, events chan<- *event) {
+	defer close(events)
+	lines := bufio.NewScanner(stream)
+	lines.Buffer(make([]byte, 1<<15), answerBytesMax)
+	next, data := &event{}, []byte{}
+	for lines.Scan() && len(data) < answerBytesMax {
+		switch field, text, _ := bytes.Cut(lines.Bytes(), []byte(": ")); string(field) {
+		case "event":
+			next.name = string(text)
+		case "data":
+			data = append(append(data, text...), '\n')
+		case "":
+			if len(data) > 0 && json.Unmarshal(data, &next.answer) != nil {
+				return
+			}
+			events <- next
+			next, data = &event{}, data[:0]
+		}
+	}
 }
 
 // check returns an error if the watched node may lack writes, and another node does not.
-func (c *Cache) check(ctx context.Context) error {
-	problem := c.problemOf(ctx, c.watched)
+func (c *Cache) check(ctx context.Context, checked time.Time) error {
+	var problem error
+	if isProven := c.snapshot != "" && c.err == nil && c.refreshed.After(checked); !isProven { // By a recent snapshot.
+		problem = c.problemOf(ctx, c.watched)
+	}
 	if problem != nil {
 		route, _ := c.client.currentRoute()
 		c.setErr(problem)
@@ -165,10 +212,8 @@ func (c *Cache) check(ctx context.Context) error {
 			c.client.use(other)
 			return problem
 		}
-	} else if c.err != nil {
+	} else if c.needsLoad(ctx) {
 		return c.load(ctx, nil)
-	} else if c.fitsPage() && c.dropOverdueKeys() {
-		return c.relist(ctx)
 	} else if c.client.areMembersDue() {
 		c.client.learnMembers(ctx, c.client.Timeout/3, c.watched)
 	}
@@ -194,16 +239,33 @@ func (c *Cache) needsOldKeys(ctx context.Context, at node) (bool, error) {
 		return false, nil
 	}
 	found, err := c.ask(ctx, at, request{target: target("/v1/restored", "prefix", c.prefix)})
-	var refusal *Error
-	if errors.As(err, &refusal) && refusal.Code == "no_such_path" { // A node of an older release cannot tell.
+	if codeOf(err) == "no_such_path" { // A node of an older release cannot tell.
 		return true, nil
 	}
 	return !found.Restored, err
 }
 
+// needsLoad returns whether to list all keys. A write that was still under way can fail after a snapshot or an event
+// has shown it.
+func (c *Cache) needsLoad(ctx context.Context) bool {
+	for _, due := range c.unsettled {
+		if time.Now().After(due) {
+			return true
+		}
+	}
+	if c.err != nil || c.snapshot != "" {
+		return c.err != nil
+	}
+	first := firstKeyRequest(c.prefix)
+	first.headers = snapshotHeaders
+	page, _ := c.ask(ctx, c.watched, first) // The next check asks again.
+	return page.snapshot != ""
+}
+
 // load replaces the entries, and sets Err to the problem of the watched node, which may be nil. It keeps the entries
 // while a new cluster waits for its restore.
 func (c *Cache) load(ctx context.Context, problem error) error {
+	c.missing, c.unsettled = map[string]*event{}, map[string]time.Time{}
 	status, err := c.ask(ctx, c.watched, request{target: "/v1/cluster"})
 	if err != nil {
 		return err
@@ -222,13 +284,14 @@ func (c *Cache) load(ctx context.Context, problem error) error {
 	} else if err != nil {
 		return err
 	}
-	listed, err := c.list(ctx, at, problem != nil && c.options.AcceptStale)
+	listed, err := c.list(ctx, at, "", problem != nil && c.options.AcceptStale)
 	if err != nil {
 		return err
 	}
 	c.awaited = ""
 	for key := range c.entries {
-		if _, isListed := listed[key]; isNew && !isListed && key > c.awaited { // A restore writes the greatest key last.
+		// A restore writes the greatest key last.
+		if _, isListed := listed.entries[key]; isNew && !isListed && key > c.awaited {
 			c.awaited = key
 		}
 	}
@@ -236,131 +299,152 @@ func (c *Cache) load(ctx context.Context, problem error) error {
 		c.setErr(waiting)
 		return nil
 	}
-	c.swap(listed)
-	c.cluster, c.isLoaded, c.unconfirmed = status.ClusterID, true, map[string]time.Time{}
+	c.adopt(listed)
+	c.cluster, c.isLoaded = status.ClusterID, true
 	c.setErr(problem)
 	return nil
 }
 
-func (c *Cache) list(ctx context.Context, at node, acceptsStale bool) (map[string]Entry, error) {
-	listed, pageKeys, err := listAll(c.prefix, acceptsStale, func(r request) (answer, error) {
-		r.headers = map[string]string{"DynaKV-Snapshot": "true"}
-		return c.ask(ctx, at, r)
-	})
-	if err == nil {
-		c.pageKeys = pageKeys
-	}
-	return listed, err
+func (c *Cache) list(ctx context.Context, at node, since string, acceptsStale bool) (listing, error) {
+	return listAll(c.prefix, since, acceptsStale, func(r request) (answer, error) { return c.ask(ctx, at, r) })
 }
 
-func (c *Cache) fitsPage() bool { return len(c.entries) <= c.pageKeys }
+func (c *Cache) receive(e *event) {
+	if e.name == "reset" {
+		c.setErr(&Error{Code: "reset", Detail: "changes are missing until the next listing", Status: 503})
+	} else if (e.name == "put" || e.name == "delete" || e.name == "expire") && c.awaited == "" {
+		c.note(e)
+	}
+}
 
-// dropOverdueKeys stops waiting for events that are overdue, and returns whether there were any. A listing must follow.
-func (c *Cache) dropOverdueKeys() bool {
-	count := len(c.unconfirmed)
-	for key, due := range c.unconfirmed {
-		if time.Now().After(due) {
-			delete(c.unconfirmed, key)
+// note compares an event with the entries. It applies only an expiry, which a list of changes lacks.
+func (c *Cache) note(e *event) {
+	key := e.key()
+	if other := c.missing[key]; other != nil && e.Version < other.Version {
+		return
+	}
+	delete(c.missing, key)
+	if e.name == "expire" && e.Version == c.entries[key].Version {
+		c.change(map[string]Entry{key: {}})
+	}
+	held := c.entries[key].Version
+	if e.name == "put" && held == e.Version || e.name != "put" && held == "" {
+		delete(c.unsettled, key)
+		return
+	}
+	if _, isKnown := c.unsettled[key]; !isKnown {
+		c.unsettled[key] = time.Now().Add(settleTime)
+	}
+	if e.Version >= held {
+		c.missing[key] = e
+	}
+}
+
+// catchUp gets the missing changes, if it is time for that.
+func (c *Cache) catchUp(ctx context.Context) error {
+	if due, isWanted := c.nextRefresh(); isWanted && time.Until(due) <= 0 {
+		var refusal *Error
+		if err := c.refresh(ctx); errors.As(err, &refusal) && refusal.Status == 503 {
+			c.setErr(err)
+		} else if err != nil {
+			return err
 		}
 	}
-	return len(c.unconfirmed) < count
+	if c.err == nil && c.snapshot == "" || c.err != nil && codeOf(c.err) == "stale" {
+		return c.applyMissing(ctx)
+	}
+	return nil
 }
 
-// relist replaces the entries. The page can lack a write whose event has come. So newer values stay, and each change
-// needs its event.
-func (c *Cache) relist(ctx context.Context) error {
-	c.dropOverdueKeys()
-	listed, err := c.list(ctx, node{c.watched.url, c.cluster}, false)
+// nextRefresh hurries before the changes outgrow a page.
+func (c *Cache) nextRefresh() (due time.Time, isWanted bool) {
+	pause := c.pause
+	if len(c.missing) >= pageKeysMax/2 {
+		pause = pauseMin
+	}
+	return c.refreshed.Add(pause), len(c.missing) > 0 && c.snapshot != "" && c.err == nil
+}
+
+// refresh moves on to a new snapshot. That can lack a write which is under way, so its event stays missing.
+func (c *Cache) refresh(ctx context.Context) error {
+	if c.pause *= 2; time.Since(c.refreshed) >= c.pause {
+		c.pause = pauseMin
+	} else if c.pause > pauseMax {
+		c.pause = pauseMax
+	}
+	defer func() { c.refreshed = time.Now() }()
+	listed, err := c.list(ctx, node{c.watched.url, c.cluster}, c.snapshot, false)
 	if err != nil {
 		return err
 	}
-	for key, entry := range listed {
-		if old := c.entries[key]; old.Version > entry.Version {
-			listed[key] = old
+	for key, entry := range listed.entries {
+		if entry.Version != "" && entry.Version < c.entries[key].Version {
+			return nil // To keep only the newer values of the last snapshot could split a transaction.
 		}
 	}
-	for key := range c.swap(listed) {
-		c.unconfirmed[key] = time.Now().Add(lagTime)
+	for _, key := range c.adopt(listed) {
+		c.unsettled[key] = time.Now().Add(settleTime)
 	}
-	sleep(ctx, relistPause)
-	return nil
-}
-
-// apply lists all keys for a transaction. It reads the key again if the event may be old, or lacks its value.
-func (c *Cache) apply(ctx context.Context, name, data string) error {
-	if name == "reset" {
-		c.setErr(&Error{Code: "reset", Detail: "changes are missing until the next listing", Status: 503})
-	}
-	if name != "put" && name != "delete" && name != "expire" || c.awaited != "" {
-		return nil
-	}
-	var event answer
-	if err := json.Unmarshal([]byte(data), &event); err != nil {
-		return err
-	}
-	key, found, fitsPage := event.key(), event, c.fitsPage()
-	old, isMarked := c.entries[key].Version, fitsPage && event.Transaction
-	delete(c.unconfirmed, key)
-	if isMarked && event.Version <= old {
-		return nil
-	}
-	mayBeDeleted := fitsPage && c.isAhead && old == "" // A listing has no versions of deleted keys.
-	mustRead := event.Version < old || name == "put" && (mayBeDeleted || event.Value == nil && !isMarked)
-	if mustRead {
-		get := keyRequest("GET", key, Options{AcceptStale: true}, "meta", "true")
-		get.headers["DynaKV-At-Least"] = event.Version
-		var err error
-		if found, err = c.ask(ctx, c.watched, get); err != nil && !errors.Is(err, ErrNotFound) {
-			return err
-		}
-	} else if name != "put" {
-		found = answer{}
-	}
-	switch {
-	case found.Version == old:
-	case isMarked && c.err == nil:
-		err := c.relist(ctx)
-		if delete(c.unconfirmed, key); c.entries[key].Version == old {
-			c.unconfirmed[key] = time.Now().Add(lagTime)
-		}
-		return err
-	case isMarked || fitsPage && mustRead && found.Version != event.Version:
-		c.unconfirmed[key] = time.Now() // A transaction may have made this change.
-	default:
-		c.store(key, found.entry())
+	missing := c.missing
+	c.missing = map[string]*event{}
+	for _, e := range missing {
+		c.note(e)
 	}
 	return nil
 }
 
-// swap replaces all entries before it reports the first change. It returns the keys that have changed.
-func (c *Cache) swap(entries map[string]Entry) map[string]bool {
-	old, changed := c.entries, map[string]bool{}
-	c.mutex.Lock()
-	c.entries, c.isAhead = entries, true
-	c.mutex.Unlock()
-	for _, keys := range []map[string]Entry{old, entries} {
-		for key := range keys {
-			if old[key].Version != entries[key].Version && !changed[key] {
-				changed[key] = true
-				c.report(key, entries[key])
+// applyMissing goes on without a snapshot. Without a majority, transactions wait for the next listing.
+func (c *Cache) applyMissing(ctx context.Context) error {
+	for key, e := range c.missing {
+		delete(c.missing, key)
+		if c.err != nil && e.Transaction {
+			continue
+		}
+		found := e.answer
+		if e.name != "put" {
+			found = answer{}
+		} else if e.Value == nil {
+			get := keyRequest("GET", key, Options{AcceptStale: true}, "meta", "true")
+			get.headers["DynaKV-At-Least"] = e.Version
+			var err error
+			if found, err = c.ask(ctx, c.watched, get); err != nil && !errors.Is(err, ErrNotFound) {
+				return err
+			}
+		}
+		delete(c.unsettled, key)
+		c.change(map[string]Entry{key: found.entry()})
+	}
+	return nil
+}
+
+func (c *Cache) adopt(listed listing) []string {
+	c.snapshot = listed.snapshot
+	if !listed.changesOnly {
+		for key := range c.entries {
+			if _, isListed := listed.entries[key]; !isListed {
+				listed.entries[key] = Entry{}
 			}
 		}
 	}
-	return changed
+	return c.change(listed.entries)
 }
 
-func (c *Cache) store(key string, entry Entry) {
+// change makes all changes before it reports the first one. It returns the keys that have changed.
+func (c *Cache) change(changes map[string]Entry) (changed []string) {
 	c.mutex.Lock()
-	if c.entries[key] = entry; entry.Version == "" {
-		delete(c.entries, key)
+	for key, entry := range changes {
+		if entry.Version != c.entries[key].Version {
+			changed = append(changed, key)
+		}
+		if c.entries[key] = entry; entry.Version == "" {
+			delete(c.entries, key)
+		}
 	}
 	c.mutex.Unlock()
-	c.isAhead = false // The last listing did not have this change, so the events have passed it.
-	c.report(key, entry)
-}
-
-func (c *Cache) report(key string, entry Entry) {
 	if c.onChange != nil {
-		c.onChange(key, entry.clone())
+		for _, key := range changed {
+			c.onChange(key, changes[key].clone())
+		}
 	}
+	return changed
 }

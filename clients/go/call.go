@@ -23,6 +23,7 @@ const (
 	membersTime    = 10 * time.Second // A client in use asks for the members again after this time.
 	requestsMax    = 64               // Further calls wait for their turn.
 	pageKeysMax    = 1000
+	listAttempts   = 5 // A list begins again if its snapshot ends.
 	answerBytesMax = 32 << 20
 )
 
@@ -209,6 +210,7 @@ func (c *Client) send(ctx context.Context, silence time.Duration, at node, r req
 		return answer{}, unavailable(at, err, r.method != "GET")
 	}
 	result.isStale = response.Header.Get("DynaKV-Stale") != ""
+	result.snapshot = response.Header.Get("DynaKV-Snapshot")
 	var copies, replicas int
 	_, counts, _ := strings.Cut(response.Header.Get("DynaKV-Durability"), "replicas=")
 	if _, err := fmt.Sscanf(counts, "%d/%d", &copies, &replicas); err == nil {

@@ -50,6 +50,15 @@ func (e *Error) Is(kind error) bool {
 		kind == ErrOutOfBounds && e.Code == "out_of_bounds"
 }
 
+// codeOf returns the Code of an Error, or "".
+func codeOf(err error) string {
+	var refusal *Error
+	if errors.As(err, &refusal) {
+		return refusal.Code
+	}
+	return ""
+}
+
 // Entry is a stored value. Value is JSON text if ContentType is empty, and raw bytes otherwise.
 type Entry struct {
 	Value                json.RawMessage
@@ -211,32 +220,50 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 	}
 }
 
-// List returns all keys that begin with prefix. Each page has its own Timeout. The error has the code "stale" if keys
-// may be missing, unless options accept that.
+// List returns all keys that begin with prefix, from one snapshot. Each page has its own Timeout. The error has the
+// code "stale" if keys may be missing, unless options accept that.
 func (c *Client) List(ctx context.Context, prefix string, options Options) (map[string]Entry, error) {
-	entries, _, err := listAll(prefix, options.AcceptStale, func(r request) (answer, error) { return c.request(ctx, r) })
-	return entries, err
+	listed, err := listAll(prefix, "", options.AcceptStale, func(r request) (answer, error) { return c.request(ctx, r) })
+	return listed.entries, err
 }
 
-// listAll returns the entries, and how many of them fit into one page.
-func listAll(prefix string, acceptsStale bool, readPage func(request) (answer, error)) (map[string]Entry, int, error) {
-	entries, pageKeys := map[string]Entry{}, pageKeysMax
-	r := request{method: "GET", key: prefix, acceptsStale: acceptsStale}
-	for after := ""; ; {
-		r.target = target("/v1/keys", "prefix", prefix, "values", "true", "limit", fmt.Sprint(pageKeysMax), "after", after)
+var snapshotHeaders = map[string]string{"DynaKV-Snapshot": "true"}
+
+type listing struct {
+	entries     map[string]Entry // A deleted key has the zero Entry.
+	snapshot    string           // Its id, if the node gave one.
+	changesOnly bool
+}
+
+// listAll may get only the changes, if since is the id of an earlier snapshot.
+func listAll(prefix, since string, acceptsStale bool, readPage func(request) (answer, error)) (listing, error) {
+	for attempt := 1; ; attempt++ {
+		listed, err := listOnce(prefix, since, acceptsStale, readPage)
+		if codeOf(err) != "snapshot_ended" || attempt == listAttempts {
+			return listed, err
+		}
+	}
+}
+
+func listOnce(prefix, since string, acceptsStale bool, readPage func(request) (answer, error)) (listing, error) {
+	entries := map[string]Entry{}
+	r := request{method: "GET", key: prefix, headers: snapshotHeaders, acceptsStale: acceptsStale}
+	for after := ""; ; since = "" {
+		r.target = target("/v1/keys", "prefix", prefix, "values", "true", "limit", fmt.Sprint(pageKeysMax),
+			"after", after, "changed_since", since)
 		page, err := readPage(r)
 		if err != nil {
-			return nil, 0, err
+			return listing{}, err
 		}
 		for _, row := range page.Keys {
 			row.isStale = page.isStale
 			entries[row.key()] = row.entry()
 		}
-		if after = page.Next; after == "" {
-			return entries, pageKeys, nil
+		for _, row := range page.Deleted {
+			entries[row.key()] = Entry{}
 		}
-		if len(entries) < pageKeys {
-			pageKeys = len(entries)
+		if after = page.Next; after == "" {
+			return listing{entries, page.snapshot, page.ChangesOnly}, nil
 		}
 	}
 }
@@ -261,6 +288,7 @@ func takeUpdateTurn(ctx context.Context, key string) (release func(), err error)
 // answer has the members of all answers and events that this client reads.
 type answer struct {
 	isStale                      bool
+	snapshot                     string
 	receipt                      Receipt
 	lines                        []answer // Of a batch.
 	Status                       int
@@ -270,7 +298,8 @@ type answer struct {
 	Value                        json.RawMessage
 	Existed, Restored            bool
 	Transaction                  bool
-	Keys                         []answer
+	ChangesOnly                  bool `json:"changes_only"`
+	Keys, Deleted                []answer
 	ClusterID                    string `json:"cluster_id"`
 	Members                      []struct {
 		Address, State string

@@ -74,10 +74,10 @@ func (c *Client) findMajority(ctx context.Context, prefix string, isUrgent bool)
 
 // problemOf returns why a node may lack recent writes of a prefix, or nil.
 func (c *Client) problemOf(ctx context.Context, silence time.Duration, at node, prefix string) error {
-	if _, err := c.send(ctx, silence, at, request{method: "GET", target: "/readyz?reads&current"}); err != nil {
-		return err
-	}
 	page, err := c.send(ctx, silence, at, firstKeyRequest(prefix))
+	if err == nil && !page.isStale {
+		_, err = c.send(ctx, silence, at, request{method: "GET", target: "/readyz?reads&current"})
+	}
 	if !page.isStale {
 		return err
 	}

@@ -145,6 +145,7 @@ export class Client {
     options?: { r?: Replicas; w?: WriteOptions["w"] },
   ): Promise<(Entry<T | undefined> | undefined)[]>;
   /**
+   * Reads one snapshot.
    * Each page has its own timeout. Fails with `stale` if keys may be missing, unless you accept that.
    * Fails with `not_utf8` if a key is not text.
    */

@@ -4,8 +4,9 @@
 const IDLE_MS = 30_000; // A node closes an idle connection after 75 seconds.
 const HEARTBEAT_SECONDS = 2; // Of a watch.
 const CHECK_MS = 1500; // A cache checks its node at the first event or heartbeat after this time.
-const RELIST_PAUSE_MS = 50; // After it has listed a transaction, a cache lets further ones gather for this time.
-const LAG_MS = 2000; // A listing can lack a write for this time after its event. A longer lag repeats the event.
+const PAUSE_MS_MIN = 50; // Between two refreshes of a cache. The pause doubles while changes keep coming.
+const PAUSE_MS_MAX = 1000;
+const SETTLE_MS = 4000; // A cache lists all keys again if its events and its snapshots disagree on a key for this time.
 const MEMBERS_MS = 10_000; // A client in use asks for the members again after this time.
 const SEARCH_MS = 3000; // The longest search for a node with a majority.
 const SEARCH_PAUSE_MS = 5000; // After a search, calls that have their result do not search for this time.
@@ -14,7 +15,9 @@ const LOCK_TURN_MS = 2000; // A client that has held a lock this long without a 
 const LOCK_PAUSE_MS = 400; // Long enough for each waiting client to make an attempt.
 const REQUESTS_MAX = 64; // Further calls wait for their turn.
 const PAGE_KEYS_MAX = 1000;
+const LIST_ATTEMPTS = 5; // A list begins again if its snapshot ends.
 const ANSWER_LENGTH_MAX = 32 << 20;
+const SNAPSHOT = { "DynaKV-Snapshot": "true" };
 const LINES_TYPE = "application/x-ndjson";
 
 export class DynaKVError extends Error {
@@ -46,6 +49,21 @@ const sleepUpTo = (ms) => sleep((ms * (1 + Math.random())) / 2);
 const ignore = (...kinds) => (error) => {
   if (!kinds.some((kind) => error instanceof kind)) throw error;
 };
+
+/**
+ * Returns the result of a promise, or undefined if it does not come in time.
+ * @template T
+ * @param {Promise<T>} promise
+ * @param {number} ms
+ * @returns {Promise<T | undefined>}
+ */
+function resultWithin(promise, ms) {
+  if (ms === Infinity) return promise;
+  let timer;
+  const timeout = new Promise((resolve) => (timer = setTimeout(resolve, Math.ceil(ms))));
+  return Promise.race([promise, timeout]).finally(() => clearTimeout(timer));
+}
+
 // The computed name keeps these modules out of bundles for browsers.
 const loadModule = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
 
@@ -182,16 +200,17 @@ function refusalOf(status, text) {
   return Object.assign(refusal, problem.line && { line: problem.line, key: problem.key });
 }
 
-// Yields the name and the data of each server-sent event. Both are empty for a heartbeat.
+// Yields the server-sent events of each part, as pairs of name and data. Both are empty for a heartbeat.
 async function* eventsOf(parts) {
   let rest = "";
   for await (const part of parts) {
     const blocks = (rest + part).split("\n\n");
     if ((rest = blocks.pop()).length > ANSWER_LENGTH_MAX) break;
-    for (const lines of blocks.map((block) => block.split("\n"))) {
+    yield blocks.map((block) => {
+      const lines = block.split("\n");
       const field = (name) => lines.filter((line) => line.startsWith(name)).map((line) => line.slice(name.length));
-      yield [field("event:").join().trim(), fromJson(field("data:").join("\n") || "{}")];
-    }
+      return [field("event:").join().trim(), fromJson(field("data:").join("\n") || "{}")];
+    });
   }
   throw new Error("the watch has ended");
 }
@@ -355,6 +374,7 @@ class Node {
       const text = await answer.text();
       const lines = answer.headers["content-type"] === LINES_TYPE && text.trimEnd().split("\n").map(fromJson);
       const json = lines ? { lines } : text.trim() === "ok" ? {} : fromJson(text);
+      if (answer.headers["dynakv-snapshot"]) json.snapshot = answer.headers["dynakv-snapshot"];
       const [, copies, replicas] = /replicas=(\d+)\/(\d+)/.exec(answer.headers["dynakv-durability"] ?? "") ?? [];
       if (copies) return { ...json, copies: Number(copies), minority: 2 * copies <= replicas };
       if (!answer.headers["dynakv-stale"]) return json;
@@ -374,9 +394,11 @@ class Node {
    */
   async problem(limit, prefix) {
     try {
+      if ((await this.send(limit, { path: firstKeyTarget(prefix), isProbe: true })).stale) {
+        return new DynaKVError("stale", `${this.url} reaches too few members, so keys may be missing or old`);
+      }
       await this.send(limit, { path: "/readyz?reads&current" });
-      if (!(await this.send(limit, { path: firstKeyTarget(prefix), isProbe: true })).stale) return undefined;
-      return new DynaKVError("stale", `${this.url} reaches too few members, so keys may be missing or old`);
+      return undefined;
     } catch (error) {
       return error;
     }
@@ -488,19 +510,39 @@ class Route {
   }
 }
 
-// Returns the entries, and how many of them fit into one page.
-async function listAll(prefix, readPage, headers = {}) {
+/**
+ * @typedef {object} Listing
+ * @property {Map<string, import("./dynakv").Entry | undefined>} entries A deleted key has no entry.
+ * @property {string} [snapshot] Its id, if the node gave one.
+ * @property {boolean} [changesOnly]
+ * @typedef {(path: string) => Promise<Record<string, any>>} ReadPage
+ */
+
+/**
+ * With the id of an earlier snapshot, the node may list only the changes.
+ * @type {(prefix: string, readPage: ReadPage, since?: string) => Promise<Listing>}
+ */
+async function listAll(prefix, readPage, since) {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await listOnce(prefix, readPage, since);
+    } catch (error) {
+      if (error.code !== "snapshot_ended" || attempt === LIST_ATTEMPTS) throw error;
+    }
+  }
+}
+
+/** @type {typeof listAll} */
+async function listOnce(prefix, readPage, since) {
   const entries = new Map();
-  let pageKeys = PAGE_KEYS_MAX;
-  let after;
-  do {
-    const path = target("/v1/keys", { prefix, values: true, limit: PAGE_KEYS_MAX, after });
-    const page = await readPage(path, headers);
+  for (let start = { changed_since: since }; ; ) {
+    const page = await readPage(target("/v1/keys", { prefix, values: true, limit: PAGE_KEYS_MAX, ...start }));
     for (const row of page.keys) entries.set(keyOf(row), entryOf({ ...row, stale: page.stale }));
-    after = page.next;
-    if (after) pageKeys = Math.min(pageKeys, entries.size);
-  } while (after);
-  return { entries, pageKeys };
+    // No entry has a key that is not text.
+    for (const { key } of page.deleted ?? []) if (key !== undefined) entries.set(key, undefined);
+    if (!page.next) return { entries, snapshot: page.snapshot, changesOnly: page.changes_only };
+    start = { after: page.next };
+  }
 }
 
 // Makes a client pause if it takes a lock again and again, so that others get it too.
@@ -625,7 +667,7 @@ export class Client {
   }
 
   async list(prefix = "", { acceptStale = false } = {}) {
-    const readPage = (path, headers) => this.#request({ key: prefix, path, headers, acceptStale });
+    const readPage = (path) => this.#request({ key: prefix, path, headers: SNAPSHOT, acceptStale });
     return (await listAll(prefix, readPage)).entries;
   }
 
@@ -711,6 +753,8 @@ export class Client {
   }
 }
 
+// The entries are a snapshot, and an event is only a reason to ask for the changes since then. Even the event of a
+// plain write can carry a part of a transaction, if that write has built on it.
 class Cache {
   error;
   #route;
@@ -720,9 +764,11 @@ class Cache {
   #entries = new Map();
   #cluster; // The id of the cluster that the entries were listed from.
   #awaited; // An old key that a new cluster lacks. While there is one, the entries do not change.
-  #pageKeys = PAGE_KEYS_MAX; // With more entries than this, transactions are applied key by key.
-  #isAhead = false; // The next events may be older than the last listing.
-  #unconfirmed = new Map(); // For each key that waits for an event: when to list again if it does not come.
+  #snapshot; // The id of the last listing. Without one, events are applied key by key.
+  #missing = new Map(); // The name and the data of the newest event of each key, if the entries lack its change.
+  #unsettled = new Map(); // For each key on which events and entries disagree: when to list all keys again.
+  #refreshedMs = -Infinity; // The end of the last refresh.
+  #pauseMs = PAUSE_MS_MIN;
   #acceptStale;
   #isLoaded = false;
   #isClosed = false;
@@ -774,7 +820,6 @@ class Cache {
       try {
         if (this.#isClosed) return node;
         this.#stream = await node.open(limit, { path }, () => 3000 * HEARTBEAT_SECONDS);
-        this.#isAhead = false;
         let problem = await this.#problemOf(node);
         if (!problem || !this.#isLoaded) problem = (await this.#load(node, problem && this.#acceptStale)) ?? problem;
         this.error = problem;
@@ -786,23 +831,27 @@ class Cache {
     });
   }
 
-  // Applies events. Returns if the node may lack writes, and another node does not.
+  // Follows the events. Returns if the node may lack writes, and another node does not.
   async #follow(node) {
-    if (this.#isClosed) return;
-    let checkedMs = performance.now();
-    for await (const [name, event] of eventsOf(this.#stream.parts)) {
-      if (name === "reset") this.error = new DynaKVError("reset", "changes are missing until the next listing");
-      if (["put", "delete", "expire"].includes(name) && !this.#awaited) await this.#apply(node, name, event);
+    const stream = eventsOf(this.#stream.parts);
+    for (let checkedMs = performance.now(), reading; !this.#isClosed; ) {
+      const events = await resultWithin((reading ??= stream.next()), this.#msToRefresh);
+      if (events) reading = undefined;
+      for (const [name, event] of events?.value ?? []) {
+        if (name === "reset") this.error = new DynaKVError("reset", "changes are missing until the next listing");
+        if (["put", "delete", "expire"].includes(name) && !this.#awaited) this.#note(name, event);
+      }
+      if (this.#msToRefresh === 0) await this.#refresh(node);
+      if (this.error ? this.error.code === "stale" : !this.#snapshot) await this.#applyMissing(node);
       if (performance.now() - checkedMs < CHECK_MS) continue;
-      const problem = await this.#problemOf(node);
+      const isProven = this.#snapshot && !this.error && this.#refreshedMs > checkedMs; // By a recent snapshot.
+      const problem = !isProven && (await this.#problemOf(node));
       if (problem) {
         this.error = problem;
         const place = Math.floor(Math.random() * this.#route.nodes.length);
         if (!(await this.#problemOf(this.#route.nodes[place]))) return void (this.#route.place = place);
-      } else if (this.error) {
+      } else if (await this.#needsLoad(node)) {
         this.error = await this.#load(node);
-      } else if (this.#fitsPage && [...this.#unconfirmed.values()].some((dueMs) => dueMs <= performance.now())) {
-        await this.#relist(node);
       } else if (this.#route.areMembersDue) {
         await this.#route.learnMembers(node, limitOf(this.#timeoutMs));
       }
@@ -832,8 +881,19 @@ class Cache {
     }
   }
 
+  /**
+   * A write that was still under way can fail after a snapshot or an event has shown it.
+   * @param {Node} node
+   * @returns {Promise<boolean>}
+   */
+  async #needsLoad(node) {
+    if (this.error || [...this.#unsettled.values()].some((dueMs) => dueMs <= performance.now())) return true;
+    return !this.#snapshot && "snapshot" in (await this.#ask(node, firstKeyTarget(this.#prefix), SNAPSHOT, true));
+  }
+
   // Replaces the entries. Keeps them and returns an error while a new cluster waits for its restore.
   async #load(node, acceptStale = false) {
+    [this.#missing, this.#unsettled] = [new Map(), new Map()];
     const cluster = (await this.#ask(node, "/v1/cluster")).cluster_id;
     const headers = cluster ? { "DynaKV-Cluster": cluster } : {};
     const detail = `${node.url} belongs to a new cluster that lacks keys; waiting for its restore`;
@@ -842,74 +902,103 @@ class Cache {
     if (isNew && this.#awaited && !(await this.#ask(node, keyTarget(this.#awaited), headers))) {
       return new DynaKVError("new_cluster", detail);
     }
-    const listed = await this.#list(node, cluster, acceptStale);
+    const listing = await this.#list(node, cluster, undefined, acceptStale);
+    const isLacking = (key) => !listing.entries.has(key);
     // A restore writes the greatest key last.
-    this.#awaited = isNew ? [...this.#entries.keys()].filter((key) => !listed.has(key)).sort().pop() : undefined;
+    this.#awaited = isNew ? [...this.#entries.keys()].filter(isLacking).sort().pop() : undefined;
     if (this.#awaited) return new DynaKVError("new_cluster", detail);
-    this.#swap(listed);
-    [this.#cluster, this.#isLoaded, this.#unconfirmed] = [cluster, true, new Map()];
+    this.#adopt(listing);
+    [this.#cluster, this.#isLoaded] = [cluster, true];
   }
 
-  async #list(node, cluster, acceptStale) {
-    const only = cluster && { "DynaKV-Cluster": cluster };
-    const readPage = (path, headers) => this.#ask(node, path, { ...headers, ...only }, acceptStale);
-    const { entries, pageKeys } = await listAll(this.#prefix, readPage, { "DynaKV-Snapshot": "true" });
-    this.#pageKeys = pageKeys;
-    return entries;
+  /** @type {(node: Node, cluster?: string, since?: string, acceptStale?: boolean) => Promise<Listing>} */
+  #list(node, cluster, since, acceptStale) {
+    const headers = cluster ? { ...SNAPSHOT, "DynaKV-Cluster": cluster } : SNAPSHOT;
+    return listAll(this.#prefix, (path) => this.#ask(node, path, headers, acceptStale), since);
   }
 
-  get #fitsPage() {
-    return this.#entries.size <= this.#pageKeys;
+  /** @type {(key: string) => string} */
+  #version(key) {
+    return this.#entries.get(key)?.version ?? "";
   }
 
-  // The page can lack a write whose event has come. So newer values stay, and each change needs its event.
-  async #relist(node) {
-    for (const [key, dueMs] of this.#unconfirmed) if (dueMs <= performance.now()) this.#unconfirmed.delete(key);
-    const listed = await this.#list(node, this.#cluster);
-    for (const [key, old] of this.#entries) if (old.version > listed.get(key)?.version) listed.set(key, old);
-    for (const key of this.#swap(listed)) this.#unconfirmed.set(key, performance.now() + LAG_MS);
-    await sleep(RELIST_PAUSE_MS);
+  /**
+   * Compares an event with the entries. Applies only an expiry, which a list of changes lacks.
+   * @type {(name: string, event: Record<string, any>) => void}
+   */
+  #note(name, event) {
+    const [key, { version }] = [keyOf(event), event];
+    if (version < this.#missing.get(key)?.[1].version) return;
+    this.#missing.delete(key);
+    if (name === "expire" && version === this.#version(key)) this.#change(new Map([[key, undefined]]));
+    if (this.#version(key) === (name === "put" ? version : "")) return void this.#unsettled.delete(key);
+    if (!this.#unsettled.has(key)) this.#unsettled.set(key, performance.now() + SETTLE_MS);
+    if (version >= this.#version(key)) this.#missing.set(key, [name, event]);
   }
 
-  // Lists all keys for a transaction. Reads the key again if the event may be old, or lacks its value.
-  async #apply(node, name, event) {
-    const [key, { version }, fitsPage] = [keyOf(event), event, this.#fitsPage];
-    const [old, isMarked] = [this.#entries.get(key)?.version, fitsPage && event.transaction];
-    this.#unconfirmed.delete(key);
-    if (isMarked && version <= old) return;
-    const mayBeDeleted = fitsPage && this.#isAhead && !old; // A listing has no versions of deleted keys.
-    const mustRead = version < old || (name === "put" && (mayBeDeleted || (!("value" in event) && !isMarked)));
-    let found = name === "put" ? event : undefined;
-    if (mustRead) found = await this.#ask(node, keyTarget(key, { meta: true }), { "DynaKV-At-Least": version }, true);
-    if (found?.version === old) return;
-    if (isMarked && !this.error) {
-      await this.#relist(node);
-      if (this.#entries.get(key)?.version === old) this.#unconfirmed.set(key, performance.now() + LAG_MS);
-      else this.#unconfirmed.delete(key);
-    } else if (isMarked || (fitsPage && mustRead && found?.version !== version)) {
-      this.#unconfirmed.set(key, 0); // A transaction may have made this change.
-    } else {
-      this.#store(key, found && entryOf(found));
+  // Is infinite if no refresh is wanted. Hurries before the changes outgrow a page.
+  get #msToRefresh() {
+    if (!this.#missing.size || !this.#snapshot || this.error) return Infinity;
+    const pauseMs = this.#missing.size < PAGE_KEYS_MAX / 2 ? this.#pauseMs : PAUSE_MS_MIN;
+    return Math.max(0, this.#refreshedMs + pauseMs - performance.now());
+  }
+
+  /**
+   * Moves on to a new snapshot. That can lack a write which is under way, so its event stays missing.
+   * @type {(node: Node) => Promise<void>}
+   */
+  async #refresh(node) {
+    const isBusy = performance.now() - this.#refreshedMs < 2 * this.#pauseMs;
+    this.#pauseMs = isBusy ? Math.min(2 * this.#pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
+    const listing = await this.#list(node, this.#cluster, this.#snapshot).catch((error) => {
+      if (error.status !== 503) throw error;
+      this.error = error;
+    });
+    // To keep only the newer values of the last snapshot could split a transaction.
+    if (listing && ![...listing.entries].some(([key, entry]) => entry?.version < this.#version(key))) {
+      for (const key of this.#adopt(listing)) this.#unsettled.set(key, performance.now() + SETTLE_MS);
+      for (const [name, event] of [...this.#missing.values()]) this.#note(name, event);
+    }
+    this.#refreshedMs = performance.now();
+  }
+
+  /**
+   * Goes on without a snapshot. Without a majority, transactions wait for the next listing.
+   * @type {(node: Node) => Promise<void>}
+   */
+  async #applyMissing(node) {
+    for (const [key, [name, event]] of this.#missing) {
+      this.#missing.delete(key);
+      if (this.error && event.transaction) continue;
+      let found = name === "put" ? event : undefined;
+      if (found && !("value" in found)) {
+        found = await this.#ask(node, keyTarget(key, { meta: true }), { "DynaKV-At-Least": event.version }, true);
+      }
+      this.#unsettled.delete(key);
+      this.#change(new Map([[key, found && entryOf(found)]]));
     }
   }
 
-  // Replaces all entries before it reports the first change. Returns the keys that have changed.
-  #swap(entries) {
-    if (this.#isClosed) return [];
-    const old = this.#entries;
-    [this.#entries, this.#isAhead] = [entries, true];
-    const keys = [...new Set([...old.keys(), ...entries.keys()])];
-    const changed = keys.filter((key) => old.get(key)?.version !== entries.get(key)?.version);
-    for (const key of changed) this.#report(key, entries.get(key));
-    return changed;
+  /** @type {(listing: Listing) => string[]} */
+  #adopt({ entries, snapshot, changesOnly }) {
+    this.#snapshot = snapshot;
+    const unlisted = changesOnly ? [] : Array.from(this.#entries.keys(), (key) => [key, undefined]);
+    return this.#change(new Map([...unlisted, ...entries]));
   }
 
-  #store(key, entry) {
-    if (this.#isClosed) return;
-    if (entry) this.#entries.set(key, entry);
-    else this.#entries.delete(key);
-    this.#isAhead = false; // The last listing did not have this change, so the events have passed it.
-    this.#report(key, entry);
+  /**
+   * Makes all changes before it reports the first one. Returns the keys that have changed.
+   * @type {(changes: Listing["entries"]) => string[]}
+   */
+  #change(changes) {
+    if (this.#isClosed) return [];
+    const changed = [...changes.keys()].filter((key) => (changes.get(key)?.version ?? "") !== this.#version(key));
+    for (const [key, entry] of changes) {
+      if (entry) this.#entries.set(key, entry);
+      else this.#entries.delete(key);
+    }
+    for (const key of changed) this.#report(key, changes.get(key));
+    return changed;
   }
 
   #report(key, entry) {

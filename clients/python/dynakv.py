@@ -11,6 +11,7 @@ import json
 import logging
 import math
 import os
+import queue
 import random
 import re
 import selectors
@@ -21,14 +22,15 @@ import threading
 import time
 import uuid
 import weakref
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 from urllib.parse import quote, urlencode, urlsplit
 
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _HEARTBEAT_SECONDS = 2  # Of a watch.
 _CHECK_SECONDS = 1.5  # A cache checks its node at the first event or heartbeat after this time.
-_RELIST_PAUSE_SECONDS = 0.05  # After it has listed a transaction, a cache lets further ones gather for this time.
-_LAG_SECONDS = 2  # A listing can lack a write for this time after its event. A longer lag repeats the event.
+_PAUSE_SECONDS_MIN = 0.05  # Between two refreshes of a cache. The pause doubles while changes keep coming.
+_PAUSE_SECONDS_MAX = 1
+_SETTLE_SECONDS = 4  # A cache lists all keys again if its events and its snapshots disagree on a key for this time.
 _MEMBERS_SECONDS = 10  # A client in use asks for the members again after this time.
 _SEARCH_SECONDS = 3  # The longest search for a node with a majority.
 _SEARCH_PAUSE_SECONDS = 5  # After a search, calls that have their result do not search for this time.
@@ -36,7 +38,10 @@ _LOCK_POLL_SECONDS = 0.3  # The longest time between two attempts of a waiting c
 _LOCK_TURN_SECONDS = 2  # A client that has held a lock this long without a pause must make one.
 _LOCK_PAUSE_SECONDS = 0.4  # Long enough for each waiting client to make an attempt.
 _PAGE_KEYS_MAX = 1000
+_LIST_ATTEMPTS = 5  # A list begins again if its snapshot ends.
+_EVENTS_MAX = 1000  # Received, but not yet handled.
 _ANSWER_BYTES_MAX = 32 << 20
+_SNAPSHOT = {"DynaKV-Snapshot": "true"}
 _LINES_TYPE = "application/x-ndjson"
 _NO_LINGER = struct.pack("hh" if os.name == "nt" else "ii", 1, 0)
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
@@ -218,6 +223,40 @@ def _events_of(stream):
     raise ValueError("the watch has ended")
 
 
+class _Events:
+    """Reads a watch in a thread, because a response cannot be read again after a timeout."""
+
+    def __init__(self, sock: socket.socket, stream: http.client.HTTPResponse) -> None:
+        self._socket, self._queue, self._end = sock, queue.Queue(_EVENTS_MAX), None
+        threading.Thread(target=self._read, args=[stream], daemon=True).start()
+
+    def take(self, seconds: "float | None") -> "tuple[str, dict]":
+        """Returns the next event, or a heartbeat if none comes in time."""
+        try:
+            event = self._queue.get(timeout=seconds)
+        except queue.Empty:
+            return "", {}
+        if isinstance(event, Exception):
+            self._end = event
+            raise event
+        return event
+
+    def close(self) -> None:
+        """Returns when the thread has stopped reading."""
+        with contextlib.suppress(OSError):
+            self._socket.shutdown(socket.SHUT_RDWR)
+        with contextlib.suppress(Exception):
+            while not self._end:
+                self.take(None)
+
+    def _read(self, stream: http.client.HTTPResponse) -> None:
+        try:
+            for event in _events_of(stream):
+                self._queue.put(event)
+        except Exception as error:
+            self._queue.put(error)
+
+
 _sockets, _caches = weakref.WeakSet(), weakref.WeakSet()
 _update_turns = weakref.WeakValueDictionary()  # A lock for each key that a thread updates.
 
@@ -332,6 +371,8 @@ class _Node:
                 answer = {} if body.strip() == b"ok" else _from_json(body)
         except _TRANSPORT_ERRORS as error:
             raise self._failure(connection, method, error) from error
+        if snapshot := response.getheader("DynaKV-Snapshot"):
+            answer["snapshot"] = snapshot
         if counts := re.search(r"replicas=(\d+)/(\d+)", response.getheader("DynaKV-Durability", "")):
             return {**answer, "copies": int(counts[1]), "minority": 2 * int(counts[1]) <= int(counts[2])}
         return {**answer, "stale": True} if response.getheader("DynaKV-Stale") else answer
@@ -339,10 +380,10 @@ class _Node:
     def problem(self, limit: _Limit, prefix: str) -> "Error | None":
         """Returns why the node may lack recent writes of a prefix, or None."""
         try:
-            self.send(limit, "GET", "/readyz?reads&current")
             if "stale" in self.send(limit, "GET", _first_key_target(prefix)):
                 self.close()  # Behind a load balancer, a new connection can lead to another node.
                 return Error("stale", f"{self.url} reaches too few members, so keys may be missing or old")
+            self.send(limit, "GET", "/readyz?reads&current")
         except Error as error:
             return error
         return None
@@ -517,12 +558,13 @@ class Client:
         return [_entry_of({"value": None, **line}) if "version" in line else None for line in lines]
 
     def list(self, prefix="", *, accept_stale=False):
-        """Returns a dictionary with an Entry for each key that begins with `prefix`. Each page has its own timeout.
+        """Returns a dictionary with an Entry for each key that begins with `prefix`, from one snapshot.
 
+        Each page has its own timeout.
         Raises an Error with the code `stale` if keys may be missing, unless you accept that.
         """
-        return _list(prefix, lambda target: self._request(None, prefix, "GET", target, None, {},
-                                                          accepts_stale=accept_stale))[0]
+        return _list(prefix, lambda target: self._request(None, prefix, "GET", target, None, _SNAPSHOT,
+                                                          accepts_stale=accept_stale)).entries
 
     def watch(self, prefix="", on_change=None, *, accept_stale=False):
         """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change.
@@ -644,16 +686,32 @@ class Client:
         self._place = self._route.index(informant) if informant in self._route else 0
 
 
-def _list(prefix, read_page):
-    """Returns the entries, and how many of them fit into one page."""
-    entries, after, page_keys = {}, None, _PAGE_KEYS_MAX
+class _Listing(NamedTuple):
+    entries: "dict[str, Entry | None]"  # None is a deleted key.
+    snapshot: "str | None"  # Its id, if the node gave one.
+    changes_only: bool
+
+
+def _list(prefix: str, read_page: Callable[[str], dict], since: "str | None" = None) -> _Listing:
+    """With the id of an earlier snapshot, the node may list only the changes."""
+    for _ in range(_LIST_ATTEMPTS - 1):
+        try:
+            return _list_once(prefix, read_page, since)
+        except Error as error:
+            if error.code != "snapshot_ended":
+                raise
+    return _list_once(prefix, read_page, since)
+
+
+def _list_once(prefix: str, read_page: Callable[[str], dict], since: "str | None") -> _Listing:
+    entries, start = {}, {"changed_since": since}
     while True:
-        target = _target("/v1/keys", prefix=prefix, values="true", limit=_PAGE_KEYS_MAX, after=after)
-        page = read_page(target)
+        page = read_page(_target("/v1/keys", prefix=prefix, values="true", limit=_PAGE_KEYS_MAX, **start))
         entries.update((_key_of(row), _entry_of(row, page)) for row in page["keys"])
-        if not (after := page.get("next")):
-            return entries, page_keys
-        page_keys = min(page_keys, len(entries))
+        entries.update((_key_of(row), None) for row in page.get("deleted", []))
+        if not page.get("next"):
+            return _Listing(entries, page.get("snapshot"), page.get("changes_only", False))
+        start = {"after": page["next"]}
 
 
 class Lock:
@@ -741,15 +799,18 @@ class Cache:
     `error` is None, or says why the values may be old. The cache recovers by itself.
     """
 
+    # The entries are a snapshot, and an event is only a reason to ask for the changes since then. Even the event of a
+    # plain write can carry a part of a transaction, if that write has built on it.
     def __init__(self, client, prefix, on_change, accepts_stale):
         self.error = None
         self._client, self._prefix, self._on_change = client, prefix, on_change
         self._entries = {}
         self._cluster = None  # The id of the cluster that the entries were listed from.
         self._awaited = None  # An old key that a new cluster lacks. While there is one, the entries do not change.
-        self._page_keys = _PAGE_KEYS_MAX  # With more entries than this, transactions are applied key by key.
-        self._is_ahead = False  # The next events may be older than the last listing.
-        self._unconfirmed = {}  # For each key that waits for an event: when to list again if it does not come.
+        self._snapshot = None  # The id of the last listing. Without one, events are applied key by key.
+        self._missing = {}  # The name and the data of the newest event of each key, if the entries lack its change.
+        self._unsettled = {}  # For each key on which events and entries disagree: when to list all keys again.
+        self._refreshed, self._pause = -math.inf, _PAUSE_SECONDS_MIN  # The end of the last refresh, and its pause.
         self._accepts_stale = accepts_stale
         self._is_loaded = self._is_closed = False
         self._socket = None
@@ -788,41 +849,43 @@ class Cache:
     def _open(self, node, limit):
         """The watch begins before the listing, so no change is missed."""
         target = _target("/v1/watch", prefix=self._prefix, values="true", after="list", heartbeat=_HEARTBEAT_SECONDS)
-        self._socket, connection, stream = node.open(limit, "GET", target)
+        sock, connection, stream = node.open(limit, "GET", target)
+        self._socket = sock
         with contextlib.ExitStack() as ends:
             ends.callback(connection.close)
             ends.callback(stream.close)
-            self._socket.settimeout(3 * _HEARTBEAT_SECONDS)
-            self._is_ahead = False
+            sock.settimeout(3 * _HEARTBEAT_SECONDS)
             problem = self._problem_of(node)
             if not problem or not self._is_loaded:
                 problem = self._load(node, accepts_stale=bool(problem) and self._accepts_stale) or problem
             self.error = problem
-            return node, stream, ends.pop_all()
+            return node, sock, stream, ends.pop_all()
 
-    def _follow(self, node, stream, ends):
-        """Applies events. Returns if the node may lack writes, and another node does not."""
+    def _follow(self, node, sock, stream, ends):
+        """Follows the events. Returns if the node may lack writes, and another node does not."""
         checked = time.monotonic()
-        with ends:
-            for name, event in _events_of(stream):
-                if self._is_closed:
-                    return
+        with ends, contextlib.closing(_Events(sock, stream)) as events:
+            while not self._is_closed:
+                name, event = events.take(self._seconds_to_refresh())
                 if name == "reset":
                     self.error = Error("reset", "changes are missing until the next listing")
                 elif name in ("put", "delete", "expire") and not self._awaited:
-                    self._apply(node, name, event)
+                    self._note(name, event)
+                if self._seconds_to_refresh() == 0:
+                    self._refresh(node)
+                if (self.error.code == "stale") if self.error else not self._snapshot:
+                    self._apply_missing(node)
                 if time.monotonic() - checked < _CHECK_SECONDS:
                     continue
-                if problem := self._problem_of(node):
+                is_proven = self._snapshot and not self.error and self._refreshed > checked  # By a recent snapshot.
+                if not is_proven and (problem := self._problem_of(node)):
                     self.error = problem
                     route = self._client._route
                     if not self._problem_of(route[place := random.randrange(len(route))]):
                         self._client._place = place
                         return
-                elif self.error:
+                elif self._needs_load(node):
                     self.error = self._load(node)
-                elif self._fits_page() and any(due <= time.monotonic() for due in self._unconfirmed.values()):
-                    self._relist(node)
                 elif self._client._are_members_due():
                     self._client._learn_members(node, _Limit.of(self._client._timeout))
                 checked = time.monotonic()
@@ -841,8 +904,15 @@ class Cache:
                 raise
         return False
 
+    def _needs_load(self, node: _Node) -> bool:
+        """A write that was still under way can fail after a snapshot or an event has shown it."""
+        if self.error or min(self._unsettled.values(), default=math.inf) <= time.monotonic():
+            return True
+        return not self._snapshot and "snapshot" in self._ask(node, _first_key_target(self._prefix), _SNAPSHOT, True)
+
     def _load(self, node, accepts_stale=False):
         """Replaces the entries. Keeps them and returns an Error while a new cluster waits for its restore."""
+        self._missing, self._unsettled = {}, {}
         cluster = self._ask(node, "/v1/cluster").get("cluster_id")
         headers = {"DynaKV-Cluster": cluster} if cluster else {}
         waiting = Error("new_cluster", f"{node.url} belongs to a new cluster that lacks keys; waiting for its restore")
@@ -850,76 +920,94 @@ class Cache:
         is_new = self._entries and cluster != self._cluster and not self._is_restored(node, headers)
         if is_new and self._awaited and not self._ask(node, _key_target(self._awaited), headers):
             return waiting
-        listed = self._list(node, cluster, accepts_stale)
+        listing = self._list(node, cluster, accepts_stale=accepts_stale)
         # A restore writes the greatest key last.
-        self._awaited = max(self._entries.keys() - listed.keys(), default=None) if is_new else None
+        self._awaited = max(self._entries.keys() - listing.entries.keys(), default=None) if is_new else None
         if self._awaited:
             return waiting
-        self._swap(listed)
-        self._cluster, self._is_loaded, self._unconfirmed = cluster, True, {}
+        self._adopt(listing)
+        self._cluster, self._is_loaded = cluster, True
 
-    def _list(self, node, cluster, accepts_stale=False):
-        headers = {"DynaKV-Snapshot": "true", **({"DynaKV-Cluster": cluster} if cluster else {})}
-        listed, self._page_keys = _list(self._prefix, lambda target: self._ask(node, target, headers, accepts_stale))
-        return listed
+    def _list(self, node: _Node, cluster: "str | None", since: "str | None" = None,
+              accepts_stale: bool = False) -> _Listing:
+        headers = {**_SNAPSHOT, "DynaKV-Cluster": cluster} if cluster else _SNAPSHOT
+        return _list(self._prefix, lambda target: self._ask(node, target, headers, accepts_stale), since)
 
-    def _fits_page(self):
-        return len(self._entries) <= self._page_keys
+    def _version(self, key: str) -> str:
+        return _version_of(self._entries.get(key))
 
-    def _relist(self, node):
-        """The page can lack a write whose event has come. So newer values stay, and each change needs its event."""
-        self._unconfirmed = {key: due for key, due in self._unconfirmed.items() if due > time.monotonic()}
-        listed = self._list(node, self._cluster)
-        newer = {key: old for key, old in self._entries.items() if key in listed and old.version > listed[key].version}
-        self._unconfirmed.update(dict.fromkeys(self._swap({**listed, **newer}), time.monotonic() + _LAG_SECONDS))
-        time.sleep(_RELIST_PAUSE_SECONDS)
-
-    def _apply(self, node, name, event):
-        """Lists all keys for a transaction. Reads the key again if the event may be old, or lacks its value."""
-        key, version, fits_page = _key_of(event), event["version"], self._fits_page()
-        old, is_marked = _version_of(self._entries.get(key)), fits_page and event.get("transaction")
-        self._unconfirmed.pop(key, None)
-        if is_marked and version <= old:
+    def _note(self, name: str, event: dict) -> None:
+        """Compares an event with the entries. Applies only an expiry, which a list of changes lacks."""
+        key, version = _key_of(event), event["version"]
+        if key in self._missing and version < self._missing[key][1]["version"]:
             return
-        may_be_deleted = fits_page and self._is_ahead and not old  # A listing has no versions of deleted keys.
-        must_read = version < old or (name == "put" and (may_be_deleted or ("value" not in event and not is_marked)))
-        if must_read:
-            found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": version}, True)
-        else:
+        self._missing.pop(key, None)
+        if name == "expire" and version == self._version(key):
+            self._change({key: None})
+        if self._version(key) == (version if name == "put" else ""):
+            self._unsettled.pop(key, None)
+            return
+        self._unsettled.setdefault(key, time.monotonic() + _SETTLE_SECONDS)
+        if version >= self._version(key):
+            self._missing[key] = name, event
+
+    def _seconds_to_refresh(self) -> "float | None":
+        """Returns None if no refresh is wanted. Hurries before the changes outgrow a page."""
+        if not self._missing or not self._snapshot or self.error:
+            return None
+        pause = self._pause if len(self._missing) < _PAGE_KEYS_MAX / 2 else _PAUSE_SECONDS_MIN
+        return max(0, self._refreshed + pause - time.monotonic())
+
+    def _refresh(self, node: _Node) -> None:
+        """Moves on to a new snapshot. That can lack a write which is under way, so its event stays missing."""
+        is_busy = time.monotonic() - self._refreshed < 2 * self._pause
+        self._pause = min(2 * self._pause, _PAUSE_SECONDS_MAX) if is_busy else _PAUSE_SECONDS_MIN
+        try:
+            listing = self._list(node, self._cluster, self._snapshot)
+        except Error as error:
+            if error.status != 503:
+                raise
+            self.error = error
+            return
+        # To keep only the newer values of the last snapshot could split a transaction.
+        if not any(entry and entry.version < self._version(key) for key, entry in listing.entries.items()):
+            self._unsettled.update(dict.fromkeys(self._adopt(listing), time.monotonic() + _SETTLE_SECONDS))
+            for name, event in [*self._missing.values()]:
+                self._note(name, event)
+        self._refreshed = time.monotonic()
+
+    def _apply_missing(self, node: _Node) -> None:
+        """Goes on without a snapshot. Without a majority, transactions wait for the next listing."""
+        missing, self._missing = self._missing, {}
+        for key, (name, event) in missing.items():
+            if self.error and event.get("transaction"):
+                continue
             found = event if name == "put" else None
-        new = found["version"] if found else ""
-        if new == old:
-            return
-        if is_marked and not self.error:
-            self._relist(node)
-            if _version_of(self._entries.get(key)) == old:
-                self._unconfirmed[key] = time.monotonic() + _LAG_SECONDS
-            else:
-                self._unconfirmed.pop(key, None)
-        elif is_marked or (fits_page and must_read and new != version):  # A transaction may have made this change.
-            self._unconfirmed[key] = 0
-        else:
-            self._store(key, found and _entry_of(found))
+            if found and "value" not in found:
+                found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": event["version"]}, True)
+            self._unsettled.pop(key, None)
+            self._change({key: found and _entry_of(found)})
 
-    def _swap(self, entries):
-        """Replaces all entries before it reports the first change. Returns the keys that have changed."""
+    def _adopt(self, listing: _Listing) -> "list[str]":
+        self._snapshot = listing.snapshot
+        unlisted = {} if listing.changes_only else dict.fromkeys(self._entries)
+        return self._change({**unlisted, **listing.entries})
+
+    def _change(self, changes: "dict[str, Entry | None]") -> "list[str]":
+        """Makes all changes before it reports the first one. Returns the keys that have changed."""
         if self._is_closed:
             return []
-        old, self._entries, self._is_ahead = self._entries, entries, True
-        changed = [key for key in {**old, **entries} if _version_of(old.get(key)) != _version_of(entries.get(key))]
+        changed = [key for key, entry in changes.items() if _version_of(entry) != self._version(key)]
+        entries = self._entries.copy() if len(changes) > 1 else self._entries  # Other threads read without a lock.
+        for key, entry in changes.items():
+            if entry:
+                entries[key] = entry
+            else:
+                entries.pop(key, None)
+        self._entries = entries
         for key in changed:
-            self._report(key, entries.get(key))
+            self._report(key, changes[key])
         return changed
-
-    def _store(self, key, entry):
-        if self._is_closed:
-            return
-        if entry:
-            self._entries[key] = entry
-        else:
-            del self._entries[key]
-        self._is_ahead = False  # The last listing did not have this change, so the events have passed it.
-        self._report(key, entry)
 
     def _report(self, key, entry):
         try:

@@ -17,6 +17,7 @@ import subprocess
 import sys
 import threading
 import time
+from urllib.parse import parse_qsl, urlsplit
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "support"))
@@ -32,9 +33,11 @@ PLAIN, MARKED = {}, {"transaction": True}
 class ScriptedNode(http.server.BaseHTTPRequestHandler):
     """Gives answers that a real node gives only by chance. A reply of None closes the connection."""
 
-    def answer(self, status, body):
+    def answer(self, status, body, snapshot=None):
         text = json.dumps(body).encode()
         self.send_response(status)
+        if snapshot:
+            self.send_header("DynaKV-Snapshot", snapshot)
         self.send_header("Content-Length", len(text))
         if status == 200 and self.path.startswith("/v1/batch"):
             self.send_header("Content-Type", "application/x-ndjson")
@@ -84,20 +87,40 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
 
 
 class ListingNode(ScriptedNode):
-    """Answers reads from its `keys`, and lists them in pages of three. The next lists show its `old_lists`, if any."""
+    """Answers reads from its `keys`, and lists them in pages of three. The next lists show its `old_lists`, if any.
+
+    `lists` gets "all" or "changes" for each list. The snapshot of a list ends early while there are `endings`.
+    """
 
     def do_GET(self):
-        keys = self.server.keys
-        if found := re.search("k64=([^&]*)", self.path):
-            rows = [row for row in keys if row["key"].encode() == base64.urlsafe_b64decode(found[1] + "==")]
+        server, query = self.server, dict(parse_qsl(urlsplit(self.path).query))
+        if "k64" in query:
+            rows = [row for row in server.keys if row["key"].encode() == base64.urlsafe_b64decode(query["k64"] + "==")]
             return self.answer(200, rows[0]) if rows else self.answer(404, {"code": "not_found", "request_id": "1"})
-        if not self.path.startswith("/v1/keys") or "values=true" not in self.path:
+        if not self.path.startswith("/v1/keys"):
             return super().do_GET()
-        if "after=" in self.path:
-            return self.answer(200, {"keys": keys[3:]})
-        self.server.lists.append(self.headers["DynaKV-Snapshot"])
-        keys = self.server.old_lists.pop(0) if self.server.old_lists else keys
-        self.answer(200, {"keys": keys[:3], "next": "rest"} if keys[3:] else {"keys": keys})
+        is_snapshot = server.gives_snapshots and self.headers["DynaKV-Snapshot"] == "true"
+        if "values" not in query:
+            return self.answer(200, {"keys": []}, is_snapshot and "unused")
+        if "after" in query and server.endings:
+            server.keys = server.endings.pop(0)
+            return self.answer(410, {"code": "snapshot_ended", "request_id": "1"})
+        if "after" in query:
+            keys = server.snapshots[int(query["after"])] if is_snapshot else server.keys
+            return self.answer(200, {"keys": keys[3:]}, is_snapshot and query["after"])
+        keys, name = server.old_lists.pop(0) if server.old_lists else server.keys, str(len(server.snapshots))
+        server.snapshots.append(keys)
+        page = {"keys": keys[:3], "next": name} if keys[3:] else {"keys": keys}
+        if is_snapshot and "changed_since" in query:
+            page = self.changes(server.snapshots[int(query["changed_since"])], keys) or page
+        server.lists.append("changes" if "changes_only" in page else "all")
+        self.answer(200, page, is_snapshot and name)
+
+    def changes(self, old, new):
+        """Like a real node, it does not name the keys that have `expired`."""
+        written, present = [row for row in new if row not in old], {row["key"] for row in new} | self.server.expired
+        deleted = [{"key": row["key"]} for row in old if row["key"] not in present]
+        return not written[3:] and {"changes_only": True, "keys": written, "deleted": deleted}
 
 
 def rows_of(**values):
@@ -170,7 +193,8 @@ class ClientTests:
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored, server.cluster, server.keys = {"value": 1, "version": "a"}, {"members": []}, []
         server.is_cut_off, server.watches = False, 0
-        server.lists, server.old_lists = [], []
+        server.lists, server.old_lists, server.snapshots, server.endings = [], [], [], []
+        server.gives_snapshots, server.expired = True, set()
         server.restored, server.restore_checks = (200, {"restored": False}), 0
         server.named_members = []  # The number of members in each response to /v1/cluster.
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
@@ -379,6 +403,23 @@ class ClientTests:
         self.connect(url_of(cut_off), timeout=3)
         self.assertEqual([self.call("count"), self.call("count", acceptStale=True)], ["stale", 0])
 
+    def test_list_begins_again_if_its_snapshot_ends(self):
+        server = self.connect_to_script(handler=ListingNode)
+        server.keys, server.endings = rows_of(a=1, b=1, c=1, d=1), [rows_of(e=2, f=2, g=2, h=2, i=2)]
+        self.assertEqual(self.call("count"), 5)
+        server.endings = [server.keys] * 100
+        self.assertEqual(self.call("count"), "snapshot_ended")
+
+    def test_list_asks_for_snapshot(self):
+        class MovingNode(ListingNode):
+            def answer(self, status, body, snapshot=None):
+                if "next" in body:
+                    self.server.keys = rows_of(a=2, b=2, c=2)
+                super().answer(status, body, snapshot)
+
+        self.connect_to_script(handler=MovingNode).keys = rows_of(a=1, b=1, c=1, d=1)
+        self.assertEqual(self.call("count"), 4)
+
     def test_read_returns_the_stale_mark(self):
         server = self.connect_to_script()
         self.assertIs(self.call("isStale", "k"), False)
@@ -460,6 +501,8 @@ class ClientTests:
         self.assertEqual(self.call("deleteCopies", "app/a"), [1, False, True])
         self.call("watch", "app/", acceptStale=True)
         self.assertEqual([self.call("snapshot"), self.call("failed")], [{"app/b": 2}, True])
+        self.call("put", "app/b", value=3)
+        wait_for(lambda: self.call("snapshot"), {"app/b": 3})
 
     def test_read_goes_on_at_node_with_majority(self):
         for stored in None, {"value": "old", "version": "0"}:
@@ -625,74 +668,137 @@ class ClientTests:
         server.keys = [{"key": "b", "value": [1], "version": "v"}]
         server.events.put(b"event: reset\ndata: {}\n\n")
         wait_for(lambda: self.call("snapshot"), {"b": [1]})
-        server.keys.append({"key": "c", "value": 2, "version": "w"})
+        server.keys = [*server.keys, {"key": "c", "value": 2, "version": "w"}]
         server.events.put(b'event: delete\ndata: {"key":"b","version":"u"}\n\n'
                           b'event: put\ndata: {"key":"c","version":"w","value":2}\n\n')
         wait_for(lambda: sorted(self.call("changes"), key=lambda change: change[0]),
                  [["a", 1], ["a", None], ["b", [1]], ["c", 2]])
         self.call("changeCopy", "b")
         self.assertEqual([self.call("snapshot"), server.watches], [{"b": [1], "c": 2}, 1])
-        self.assertEqual(set(server.lists), {"true"})
-        self.assertEqual([self.call("count"), server.lists.count(None)], [2, 1])  # A plain list is no snapshot.
 
     def test_cache_never_shows_part_of_transaction(self):
         def deployment(number):
             return {"app/host": number, "app/user": number, f"app/only-{number % 3}": number}
 
         self.connect_to_cluster(3, named=1)
+        # These values put app/host and app/user on different pages.
+        large = {f"app/large-{number}": "x" * 300_000 for number in range(3)}
+        for key, value in large.items():
+            self.write("put", key, value=value)
         self.call("watchStates", "app/")
         watcher, access = self.driver, pathlib.Path("app.access").read_text()
         pathlib.Path("writer.access").write_text(access.replace(ADDRESSES[0], ADDRESSES[1]))
         self.connect("writer.access")
-        for number in range(300):
+        for number in range(100):
             operations = [*(operation("delete", f"app/only-{each}") for each in range(3)),
                           *(operation("put", key, value=value) for key, value in deployment(number).items())]
             self.assertIsInstance(self.write("transaction", "", w=None, operations=operations), list)
         self.driver = watcher
-        wait_for(lambda: deployment(299) in self.call("states"))
-        self.assertEqual([state for state in self.call("states") if state != deployment(state.get("app/host", 0))], [])
+        wait_for(lambda: self.call("snapshot") == large | deployment(99))
+        states = [{key: state[key] for key in state.keys() - large.keys()} for state in self.call("states")]
+        self.assertEqual([state for state in states if state != deployment(state.get("app/host", 0))], [])
+        numbers = [state["app/host"] for state in states]
+        self.assertEqual(numbers, sorted(numbers))
 
-    def watch_listing_node(self, **values):
+    def watch_listing_node(self, gives_snapshots=True, **values):
         server = self.connect_to_script(handler=ListingNode)
-        server.keys = rows_of(**values)
+        server.keys, server.gives_snapshots = rows_of(**values), gives_snapshots
         self.call("watchStates")
         return server
 
-    def test_cache_lists_once_for_burst_and_ignores_older_events(self):
+    def test_cache_of_several_pages_asks_only_for_changes(self):
+        server = self.watch_listing_node(a=1, b=1, c=1, d=1, e=1)
+        server.keys = rows_of(a=2, b=1, c=1, e=2)
+        server.events.put(events_of("put", MARKED, a=2, e=2) + events_of("delete", MARKED, d=2))
+        wait_for(lambda: self.call("states"), [{"a": 2, "b": 1, "c": 1, "e": 2}] * 3)
+        self.assertEqual(server.lists, ["all", "changes"])
+
+    def test_cache_takes_complete_list_for_changes_and_begins_it_again(self):
+        server = self.watch_listing_node(a=1, b=1, c=1, d=1, e=1)
+        server.keys, server.endings = rows_of(a=2, b=2, c=2, d=2), [rows_of(a=3, b=3, c=3, d=3)]
+        server.events.put(events_of("put", MARKED, a=2))
+        wait_for(lambda: self.call("states"), [{"a": 3, "b": 3, "c": 3, "d": 3}] * 5)
+        self.assertEqual(server.watches, 1)
+
+    def test_cache_refreshes_once_for_burst(self):
         server = self.watch_listing_node(a=1, b=1)
         server.keys = rows_of(a=300, b=300)
         burst = [events_of("put", MARKED, a=number, b=number) for number in range(2, 100)]
-        older = [events_of("put", PLAIN, gone=100, a=101), events_of("delete", PLAIN, b=102),
-                 events_of("put", MARKED, gone=103), events_of("delete", MARKED, gone=300)]
+        older = [events_of("put", PLAIN, a=101), events_of("delete", PLAIN, b=102)]
         server.events.put(b"".join([*burst, *older, events_of("put", MARKED, a=300, b=300)]))
         wait_for(lambda: len(self.call("states")), 2)
         server.keys = rows_of(a=301, b=300)
         server.events.put(events_of("put", PLAIN, a=301))
         wait_for(lambda: self.call("states"), [{"a": 300, "b": 300}] * 2 + [{"a": 301, "b": 300}])
-        self.assertLess(len(server.lists), 10)  # A slow client also lists at its periodic checks.
+        self.assertEqual(server.lists.count("changes"), 2)
 
-    def test_cache_does_not_read_single_key_of_later_transaction(self):
+    def test_cache_pauses_longer_while_changes_keep_coming(self):
+        """Checks only a lower limit of time, so a slow machine cannot make it fail."""
+        class BusyNode(ListingNode):
+            def changes(self, old, new):
+                number = len(self.server.snapshots)
+                self.server.keys = rows_of(a=number + 1)
+                self.server.events.put(events_of("put", MARKED, a=number + 1))
+                return super().changes(old, new)
+
+        server = self.connect_to_script(handler=BusyNode)
+        self.call("watch")
+        server.keys, start = rows_of(a=1), time.monotonic()
+        server.events.put(events_of("put", MARKED, a=1))
+        wait_for(lambda: server.lists.count("changes") >= 6)
+        self.assertGreater(time.monotonic() - start, 1)
+
+    def test_cache_shows_whole_transaction_whose_event_has_lost_its_mark(self):
         server = self.watch_listing_node(a=1, b=1)
-        server.keys = rows_of(a=3, b=3)
-        server.events.put(b'event: put\ndata: {"key":"a","version":"0002"}\n\n')
-        wait_for(lambda: self.call("states"), [{"a": 3, "b": 3}] * 2)
+        server.keys = rows_of(a=3, b=2)
+        server.events.put(events_of("put", PLAIN, a=3))
+        wait_for(lambda: self.call("states"), [{"a": 3, "b": 2}] * 2)
 
-    def test_cache_recovers_from_page_that_lacks_recent_writes(self):
-        """The member that lists can get a write later than the one that has reported it."""
+    def test_cache_refreshes_until_snapshot_has_change_of_event(self):
         server = self.watch_listing_node(a=1, b=1)
-        server.keys, server.old_lists = rows_of(a=2, b=4, c=3), [rows_of(a=1, b=4)]
-        server.events.put(events_of("put", PLAIN, a=2, c=3) + events_of("put", MARKED, b=4))
-        wait_for(lambda: self.call("states")[-1:], [{"a": 2, "b": 4, "c": 3}])
-        self.assertEqual({state["a"] for state in self.call("states")}, {2})
+        server.keys, server.old_lists = rows_of(a=2, b=1), [server.keys] * 2
+        server.events.put(events_of("put", PLAIN, a=2))
+        wait_for(lambda: self.call("states"), [{"a": 2, "b": 1}])
+        self.assertEqual(server.lists[:3], ["all", "changes", "changes"])
 
-    def test_cache_of_several_pages_applies_events_until_it_fits_one(self):
-        server = self.watch_listing_node(a=1, b=1, c=1, d=1)
-        server.events.put(events_of("put", MARKED, a=2, b=2) + events_of("delete", PLAIN, d=3))
-        wait_for(lambda: self.call("snapshot"), {"a": 2, "b": 2, "c": 1})
-        self.assertEqual(len(server.lists), 1)
-        server.keys = rows_of(a=4, b=4, c=1)
+    def test_cache_skips_snapshot_that_lacks_write_of_earlier_one(self):
+        server = self.watch_listing_node(a=2, b=1, c=1)
+        server.keys, server.old_lists = rows_of(a=2, b=1, c=3), [rows_of(a=1, b=1, c=3, deleted_with_a=1)]
+        server.events.put(events_of("put", PLAIN, c=3))
+        wait_for(lambda: self.call("states"), [{"a": 2, "b": 1, "c": 3}])
+
+    def test_cache_drops_transaction_that_fails_after_snapshot(self):
+        server = self.watch_listing_node(a=1, b=1, c=1)
+        server.keys, server.old_lists = rows_of(a=1, b=1, c=2), [rows_of(a=3, b=3, c=2)]
+        server.events.put(events_of("put", PLAIN, c=2))
+        wait_for(lambda: self.call("states"), [{"a": 3, "b": 3, "c": 2}] * 3 + [{"a": 1, "b": 1, "c": 2}] * 2)
+
+    def test_cache_drops_expired_value_without_list(self):
+        server = self.watch_listing_node(a=1, b=1)
+        server.keys, server.expired = rows_of(b=1), {"a"}
+        server.events.put(events_of("expire", PLAIN, a=1))
+        wait_for(lambda: self.call("states"), [{"b": 1}])
+        self.assertEqual(server.lists, ["all"])
+
+    def test_cache_applies_events_until_node_gives_snapshots(self):
+        server = self.watch_listing_node(gives_snapshots=False, a=1, b=1, c=1)
+        server.keys = rows_of(a=2, b=3)
+        server.events.put(events_of("put", MARKED, a=2) + events_of("delete", MARKED, c=2)
+                          + b'event: put\ndata: {"key":"b","version":"0003"}\n\n')
+        wait_for(lambda: self.call("snapshot"), {"a": 2, "b": 3})
+        self.assertEqual(server.lists, ["all"])
+        server.gives_snapshots = True
+        wait_for(lambda: server.lists, ["all", "all"])
+        server.keys = rows_of(a=4, b=4)
         server.events.put(events_of("put", MARKED, a=4, b=4))
-        wait_for(lambda: self.call("states")[3:], [{"a": 4, "b": 4, "c": 1}] * 2)
+        wait_for(lambda: self.call("states")[3:], [{"a": 4, "b": 4}] * 2)
+
+    def test_cache_follows_plain_writes_when_majority_is_lost(self):
+        server = self.watch_listing_node(a=1, b=1)
+        server.is_cut_off = True
+        server.events.put(events_of("put", MARKED, b=2) + events_of("put", PLAIN, a=3))
+        wait_for(lambda: self.call("states"), [{"a": 3, "b": 1}])
+        self.assertEqual(self.call("errorCode"), "stale")
 
     def test_cache_keeps_its_keys_while_all_nodes_are_cut_off(self):
         server = self.connect_to_script()
