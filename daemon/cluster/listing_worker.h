@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/message.h"
+#include "daemon/core/data/record_source.h"
 #include "shared/base/task_thread.h"
 
 #include <functional>
@@ -33,7 +34,8 @@ public:
     Q_DISABLE_COPY_MOVE(ListingWorker)
 
     /// Returns false if too many requests are waiting. Then \a done is not called.
-    bool list(core::ListRequest request, Completion done);
+    bool list(core::ListRequest request, Completion done,
+              std::shared_ptr<core::TableView> view = {});
 
 private:
     const table::Table &m_table;
@@ -43,5 +45,8 @@ private:
 /// Returns the page that \a request asks for. A page with values is limited to
 /// ListRequest::pageBytesMax, but always has space for one row.
 core::ListReply listFor(const core::ListRequest &request, const table::Table &table);
+/// The same from a \a view of \a table.
+core::ListReply listFromView(const core::ListRequest &request, core::TableView &view,
+                             const table::Table &table);
 
 } // namespace dynakv::cluster

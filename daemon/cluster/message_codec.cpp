@@ -47,6 +47,8 @@ constexpr MessageType kTypes[] = {
     MessageType::CompactionReply,
     MessageType::NotesRequest,
     MessageType::NotesReply,
+    MessageType::ViewRequest,
+    MessageType::ViewReply,
 };
 static_assert(std::size(kTypes) == core::kMessageKinds);
 

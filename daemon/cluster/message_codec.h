@@ -51,6 +51,8 @@ enum class MessageType : quint8 {
     CompactionReply = 44,
     NotesRequest = 45,
     NotesReply = 46,
+    ViewRequest = 47,
+    ViewReply = 48,
 };
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.

@@ -386,6 +386,11 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(12, m.query.hasDead);
     visit(13, m.query.hasHidden);
     visit(14, m.query.hasExpired);
+    asAdded(visit)(15, m.query.hasLocked);
+    asAdded(visit)(16, m.view);
+    asAdded(visit)(17, m.token);
+    asAdded(visit)(18, m.earlierView);
+    asAdded(visit)(19, m.earlierMark);
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)
@@ -399,7 +404,32 @@ void describe(Of<core::ListReply> auto &m, auto &&visit)
     visit(7, m.page.boot);
     visit(8, m.page.seq);
     visit(9, m.page.values);
-    asAdded(visit)(10, List{m.page.locked, base::limits::kPageKeysMax});
+    asAdded(visit)(11, AtMost{m.viewEnd, core::ListReply::ViewEnd::NoMemory});
+}
+
+void describe(Of<core::ViewRequest> auto &m, auto &&visit)
+{
+    visit(1, m.view);
+    visit(2, AtMost{m.step, core::ViewRequest::Step::Drop});
+    visit(3, m.token);
+    visit(4, Bytes{m.key, kKeyBytesMax});
+    visit(5, m.partitions);
+    visit(6, m.reader);
+    visit(7, AtMost{m.holdMs, base::limits::kRequestTimeoutMsMax});
+    visit(8, m.wallMs);
+    visit(9, m.records);
+}
+
+void describe(Of<core::ViewReply> auto &m, auto &&visit)
+{
+    visit(1, m.view);
+    visit(2, AtMost{m.step, core::ViewRequest::Step::Drop});
+    visit(3, m.isDone);
+    visit(4, m.wallMs);
+    visit(5, AtMost{m.restMs, base::limits::kTtlMsMax});
+    visit(6, m.mark);
+    visit(7, List{m.slotKeys, core::ViewReply::kSlotsMax});
+    visit(8, m.records);
 }
 
 void describe(Of<core::LeaseRequest> auto &m, auto &&visit)

@@ -320,6 +320,14 @@ void NodeDriver::apply(core::Answered<Request> &answer)
         std::get<Waiting<Request>>(waiting.mapped()).done(std::move(answer.outcome));
 }
 
+void NodeDriver::apply(core::Send &send)
+{
+    if (send.link == core::kOwnLink)
+        enqueue(core::Received{send.link, std::move(send.message)});
+    else
+        m_transport.send(send.link, send.message, send.waitMs);
+}
+
 void NodeDriver::replyOn(core::LinkId link, const core::Message &reply)
 {
     if (link == core::kOwnLink)
@@ -346,14 +354,14 @@ void NodeDriver::apply(core::AnswerListing &effect)
 {
     const quint64 id = effect.request.id;
     const core::LinkId link = effect.link;
-    const bool isTaken =
-        m_listingWorker.list(std::move(effect.request), [this, link](core::ListReply reply) {
-            m_inbox.post([this, link, reply = std::move(reply)] {
-                --m_pendingCompletions;
-                replyOn(link, reply);
-                continueStop();
-            });
+    const auto done = [this, link](core::ListReply reply) {
+        m_inbox.post([this, link, reply = std::move(reply)] {
+            --m_pendingCompletions;
+            replyOn(link, reply);
+            continueStop();
         });
+    };
+    const bool isTaken = m_listingWorker.list(std::move(effect.request), done, effect.view);
     if (isTaken)
         ++m_pendingCompletions;
     else

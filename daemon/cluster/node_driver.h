@@ -78,7 +78,7 @@ private:
     void applyEffects(core::Effects effects);
     void apply(core::Dial &dial) { m_transport.dial(dial.dial, dial.target, dial.turn); }
     void apply(core::CloseLink &close) { m_transport.close(close.link); }
-    void apply(core::Send &send) { m_transport.send(send.link, send.message, send.waitMs); }
+    void apply(core::Send &send);
     void apply(core::Append &append);
     void saveDoubtful(core::Append append);
     void apply(core::SaveState &save);

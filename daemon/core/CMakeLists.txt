@@ -30,12 +30,15 @@ dynakv_library(dynakv_core
         data/request_limit.h
         data/request_memory.h
         data/requests.h data/requests.cpp
+        data/snapshot_id.h
+        data/table_view.h data/table_view.cpp
         data/time.h
         data/tombstone_marks.h
         data/transaction.h
         data/turn.h
         data/update.h
         data/version.h data/version.cpp
+        data/view_page.h data/view_page.cpp
         data/write_condition.h
         state/clock_vote.h state/clock_vote.cpp
         state/dialer.h state/dialer.cpp
@@ -76,6 +79,9 @@ dynakv_library(dynakv_core
         replication/updates/update_judge.h replication/updates/update_judge.cpp
         replication/updates/update_lanes.cpp
         replication/updates/update_round.h replication/updates/update_round.cpp
+        replication/snapshots/snapshot_opener.h replication/snapshots/snapshot_opener.cpp
+        replication/snapshots/view_holder.h replication/snapshots/view_holder.cpp
+        replication/lists/clock_cut.h replication/lists/clock_cut.cpp
         replication/lists/list_coordinator.h replication/lists/list_coordinator.cpp
         replication/lists/listing_reader.h replication/lists/listing_reader.cpp
         replication/lists/majority_lister.h replication/lists/majority_lister.cpp
@@ -92,7 +98,6 @@ dynakv_library(dynakv_core
         replication/transactions/reading.cpp
         replication/transactions/slot.cpp
         replication/transactions/slot_pool.h replication/transactions/slot_pool.cpp
-        replication/transactions/snapshot_lister.h replication/transactions/snapshot_lister.cpp
         replication/transactions/step.h replication/transactions/step.cpp
         replication/transactions/step_sender.h replication/transactions/step_sender.cpp
         replication/transactions/transactions.h replication/transactions/transactions.cpp

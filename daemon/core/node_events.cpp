@@ -90,12 +90,12 @@ void Node::Impl::finish()
 
 void Node::Impl::on(const Received &received)
 {
-    if (const auto *page = std::get_if<ListReply>(&received.message);
-        page && received.link == kOwnLink)
-        return m_parts.requests.listedHere(*page, turn());
     if (const auto *reply = std::get_if<CompactionReply>(&received.message);
         reply && received.link == kOwnLink)
         return m_parts.compactions.answered(m_node.state.node, *reply, turn());
+    if (received.link == kOwnLink)
+        return m_parts.requests.receiveForLists(kOwnLink, m_node.state.node, received.message,
+                                                turn());
     const auto at = m_node.links.all().find(received.link);
     if (at == m_node.links.all().end())
         return; // This node has just closed it.

@@ -162,6 +162,7 @@ struct Flush
 {
     QByteArray name;
     std::vector<QByteArray> prefixes; ///< The last one is being deleted.
+    quint64 clock = 0;                ///< Keys with a later tag stay.
     std::optional<QByteArray> after = {};
     bool hasBegun = false; ///< Some keys may have been deleted.
 };
@@ -182,8 +183,10 @@ void flushNextPage(Flush job, Session &session)
 {
     if (job.prefixes.empty())
         return endFlush(job, {}, session);
-    const core::ListQuery query{
-        .prefix = job.prefixes.back(), .after = job.after, .limit = base::limits::kPageKeysMax};
+    const core::ListQuery query{.prefix = job.prefixes.back(),
+                                .after = job.after,
+                                .limit = base::limits::kPageKeysMax,
+                                .hasLocked = true};
     const auto deletePage = [job, &session](const core::Listing &page, auto &error) mutable {
         if (!error.isEmpty())
             return endFlush(job, error, session);
@@ -198,7 +201,8 @@ void flushNextPage(Flush job, Session &session)
         for (const core::ListedKey &row : page.keys) {
             deletes.push_back({.key = row.key,
                                .kind = core::RecordKind::Tombstone,
-                               .concern = {core::WriteConcern::Kind::Quorum}});
+                               .concern = {core::WriteConcern::Kind::Quorum},
+                               .purpose = core::PrefixDeletion{job.clock}});
         }
         const auto memory = session.store.newReservation();
         if (!memory->take(core::memoryOfDeletes(deletes)))
@@ -212,7 +216,7 @@ void flushNextPage(Flush job, Session &session)
                 endFlush(job, *failed, session);
         });
     };
-    session.store.list(query, deletePage, true);
+    session.store.list(query, deletePage);
 }
 
 } // namespace
@@ -228,7 +232,13 @@ void flush(const QByteArray &name, std::span<const QByteArray> options,
     // The connection can end before the flush does.
     session.host.logOperation(name, "begun");
     session.pause();
-    flushNextPage({name, std::move(prefixes)}, session);
+    session.store.cut([name, prefixes = std::move(prefixes), &session](quint64 clock, auto &error) {
+        const Flush job{name, prefixes, clock};
+        if (error.isEmpty())
+            flushNextPage(job, session);
+        else
+            endFlush(job, error, session);
+    });
 }
 
 void handlers::scan(Args &args, Session &session)

@@ -329,19 +329,24 @@ Store::transactAlone(const core::TransactionRequest &request) const
     return std::any_cast<TransactionProgram::Run>(std::move(result.reply));
 }
 
-void Store::list(core::ListQuery query, Then<core::Listing> then, bool waitsForLocks)
+void Store::cut(Then<quint64> then)
+{
+    submit(core::CutRequest{}, [this, then = std::move(then)](const core::CutOutcome &cut) {
+        then(cut.clock,
+             cut.hasMajority ? QByteArray() : refusal(cut.clock != 0 ? kStale : cut.detail));
+    });
+}
+
+void Store::list(core::ListQuery query, Then<core::Listing> then)
 {
     // The page is made in the task, as the value in read().
-    later([this, query = std::move(query), then = std::move(then), waitsForLocks]() mutable {
+    later([this, query = std::move(query), then = std::move(then)]() mutable {
         refresh();
         query.wallMs = m_wallMs;
-        const table::Table &table = m_line->context.table;
-        if (m_view->listsAlone(m_monoMs) && (!waitsForLocks || table.lockedKeys(query).empty()))
-            return then(table.list(query), {});
-        using Locks = core::ListingRequest::Locks;
-        listFromMembers(
-            {.query = std::move(query), .locks = waitsForLocks ? Locks::Wait : Locks::Ignore},
-            [then](const auto &page, const auto &error) { then(page.listing, error); });
+        if (m_view->listsAlone(m_monoMs))
+            return then(m_line->context.table.list(query), {});
+        listFromMembers({std::move(query)},
+                        [then](const auto &page, const auto &error) { then(page.listing, error); });
     });
 }
 

@@ -87,8 +87,9 @@ public:
     /// transaction, as it would in Redis, and not for a minute yet. Counts that in \a waits.
     static bool isWorthRepeating(const QByteArray &error, int &waits);
     [[nodiscard]] WideScripts &wideScripts() const { return m_line->context.wideScripts; }
-    /// With \a waitsForLocks, it lists after the transactions below the prefix that are under way.
-    void list(core::ListQuery query, Then<core::Listing> then, bool waitsForLocks = false);
+    /// Gives the clock for a core::PrefixDeletion.
+    void cut(Then<quint64> then);
+    void list(core::ListQuery query, Then<core::Listing> then);
     /// Lists keys with their values. Such a page ends at limits::kValuePageBytesMax.
     void listValues(core::ListQuery query, Then<core::ListedPage> then);
     /// Stores plain writes together. There must be at least one. Gives the error of each, or

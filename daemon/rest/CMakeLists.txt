@@ -19,7 +19,10 @@ dynakv_library(dynakv_rest
         keys/key_handler.cpp
         keys/key_response.h keys/key_response.cpp
         keys/key_search.h keys/key_search.cpp
+        keys/delete_keys_handler.cpp
         keys/keys_handler.cpp
+        keys/snapshot_handle.h keys/snapshot_handle.cpp
+        keys/snapshot_handler.cpp
         keys/list_page.h keys/list_page.cpp
         keys/prefix_deletions.h keys/prefix_deletions.cpp
         keys/redis_handler.cpp

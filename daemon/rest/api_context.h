@@ -86,6 +86,7 @@ struct FileWork
 template <typename Request>
 requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::ListingRequest> ||
     std::same_as<Request, core::WriteGroup> || std::same_as<Request, core::WaitForWrites> ||
+    std::same_as<Request, core::SnapshotRequest> || std::same_as<Request, core::CutRequest> ||
     std::same_as<Request, FileWork>
 struct Pending<Request>
 {

@@ -24,10 +24,12 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query);
 Handler getKeys;    ///< Keys in byte order, page by page.
 Handler deleteKeys; ///< Deletes the first thousand keys of a prefix in the request, the rest as a
                     ///< job.
-Handler getUsage;   ///< The size of the folders of a prefix, page by page.
-Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
-Handler postRedis;  ///< Redis commands, as one transaction.
-Handler getWatch;   ///< The changes of this node as server-sent events.
+Handler postSnapshot;
+Handler deleteSnapshot;
+Handler getUsage;  ///< The size of the folders of a prefix, page by page.
+Handler postBatch; ///< Lines of puts, gets and deletes, answered line by line.
+Handler postRedis; ///< Redis commands, as one transaction.
+Handler getWatch;  ///< The changes of this node as server-sent events.
 
 // The end of a restore, which the caches of the clients wait for.
 Handler getRestored;  ///< Whether a restore that covers a prefix has ended in this cluster.

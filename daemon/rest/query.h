@@ -13,7 +13,7 @@
 namespace dynakv::rest {
 
 /// Names of parameters; null pointers fill the rest.
-using ParameterNames = std::array<const char *, 14>;
+using ParameterNames = std::array<const char *, 15>;
 
 /// The parameters of a request, percent-decoded once to bytes. A `+` stays a plus, as in keys.
 class Query

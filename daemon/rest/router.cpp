@@ -19,9 +19,9 @@ constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl",
 constexpr ParameterNames kPostNames{"k64", "add",        "min",     "max", "ttl",
                                     "w",   "durability", "timeout", "node"};
 constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout", "node"};
-constexpr ParameterNames kListNames{"prefix",  "delimiter",    "from",    "after",    "limit",
-                                    "reverse", "values",       "search",  "majority", "history",
-                                    "node",    "value_search", "partial", "kind"};
+constexpr ParameterNames kListNames{
+    "prefix",   "delimiter", "from", "after",        "limit",   "reverse", "values",       "search",
+    "majority", "history",   "node", "value_search", "partial", "kind",    "changed_since"};
 constexpr ParameterNames kHistoryNames{"key", "prefix", "values", "limit", "after", "node"};
 constexpr ParameterNames kEraseNames{"key", "prefix", "after", "timeout", "node"};
 constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",
@@ -41,6 +41,8 @@ constexpr std::array kRoutes{
     Route{Method::Get, "/membership", getMembership, Permission::AnyToken},
     Route{Method::Get, "/v1/keys", getKeys, Permission::ReadPrefix, kListNames},
     Route{Method::Delete, "/v1/keys", deleteKeys, Permission::WritePrefix, kDeleteAllNames},
+    Route{Method::Post, "/v1/snapshots", postSnapshot, Permission::AnyToken, {"prefix", "node"}},
+    Route{Method::Delete, "/v1/snapshots/{id}", deleteSnapshot, Permission::AnyToken, {"node"}},
     Route{Method::Get, "/v1/cluster", getCluster, Permission::AnyToken, {"placement", "node"}},
     Route{Method::Get, "/livez", getLiveness, Permission::Nothing},
     Route{Method::Get,

@@ -18,5 +18,6 @@ dynakv_library(dynakv_table
         table.h table.cpp
         table_impl.h
         table_loader.h table_loader.cpp
+        table_views.cpp
         watch_demand.h watch_demand.cpp
     LINK dynakv_core dynakv_base dynakv_text Qt6::Core absl::btree)

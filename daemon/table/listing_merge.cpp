@@ -52,7 +52,8 @@ void ListingCursor::fetchSlice()
             continue;
         }
         const bool isLive =
-            (m_query->hasDead || record->isLive(m_query->hasExpired ? 0 : m_query->wallMs)) &&
+            (m_query->hasDead || record->isLive(m_query->hasExpired ? 0 : m_query->wallMs) ||
+             (m_query->hasLocked && record->isLocked())) &&
             !core::isSlotKey(record->key());
         const qsizetype groupBytes = isLive ? m_query->groupBytesOf(record->key()) : 0;
         if (groupBytes == 0) {

@@ -29,9 +29,7 @@ public:
             ++m_counts[*attempt];
         }
         m_isEmpty = m_locks.empty();
-        ++m_changes;
     }
-    [[nodiscard]] quint64 changes() const { return m_changes; }
     [[nodiscard]] bool isEmpty() const { return m_isEmpty; }
     [[nodiscard]] std::vector<core::HeldLock> below(const QByteArray &prefix) const
     {
@@ -54,7 +52,6 @@ private:
     std::map<QByteArray, core::Attempt> m_locks;
     std::map<core::Attempt, std::size_t> m_counts;
     std::atomic<bool> m_isEmpty = true;
-    std::atomic<quint64> m_changes = 0;
 };
 
 } // namespace dynakv::table

@@ -197,6 +197,8 @@ Applied Table::apply(const core::RecordView &record)
 {
     const std::scoped_lock lock(m_impl->writer);
     const core::KeySlot slot = core::slotOf(record.key);
+    if (!m_impl->views.isEmpty())
+        m_impl->views.beforeStoring(record, *this);
     // The number of records must not dip while one is replaced: 0 means that the table is empty.
     bool isNew = true;
     std::optional<KeyChange> untoldExpiry;
@@ -330,11 +332,6 @@ std::vector<core::HeldLock> Table::locks(const QByteArray &prefix) const
 std::vector<core::Attempt> Table::lockingAttempts() const
 {
     return m_impl->locks.attempts();
-}
-
-quint64 Table::lockChanges() const
-{
-    return m_impl->locks.changes();
 }
 
 quint64 Table::applySteps() const
@@ -614,6 +611,8 @@ bool Table::purge(const core::PurgeBound &bound, int max)
             m_impl->boot != 0 && expiry.atMs != 0 &&
             !m_impl->expiries.wasTaken(ExpiryIndex::Watches, expiry))
             m_impl->tell(ChangeKind::Expire, {expiry});
+        if (!m_impl->views.isEmpty())
+            m_impl->views.beforeRemoving(due->key(), *this);
         const core::KeySlot slot = core::slotOf(due->key());
         const auto removed =
             m_impl->partitions[slot.partition].remove(*due, slot.leaf, m_impl->treeKey);
@@ -662,6 +661,7 @@ bool Table::defragment(int visits)
 void Table::drop(quint8 partition)
 {
     const std::scoped_lock lock(m_impl->writer);
+    keepForViews(partition);
     m_impl->partitions[partition].clear([this](const PackedRecord &record) {
         --m_impl->records;
         if (record.isLocked())

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace dynakv::table {
@@ -96,8 +97,6 @@ public:
     std::optional<core::Version>
     readLive(QByteArrayView key, qint64 wallMs,
              const std::function<void(const core::Record *)> &read) const;
-    /// Counts how often a lock was taken or released.
-    [[nodiscard]] quint64 lockChanges() const;
     /// Returns a number that grows when apply() begins and when it ends. So it is odd in between.
     [[nodiscard]] quint64 applySteps() const;
     /// Returns the values of a Redis \a database that have not expired at \a wallMs.
@@ -111,7 +110,12 @@ public:
     Walk visitSlice(quint8 partition, Bound &bound,
                     const std::function<bool(const core::RecordView &)> &visit) const;
 
-    [[nodiscard]] Listing list(const ListQuery &query) const;
+    [[nodiscard]] Listing list(const ListQuery &query) const override;
+    [[nodiscard]] std::shared_ptr<core::TableView> openView(core::ViewScope scope) const override;
+    /// Returns the keys of \a scope that have changed since the view \a id had its \a mark.
+    /// Nothing: changes() no longer has them all, or they are more than \a max.
+    [[nodiscard]] std::optional<std::set<QByteArray>>
+    changedKeys(quint64 id, quint64 mark, const core::ViewScope &scope, std::size_t max) const;
     [[nodiscard]] TableStats stats() const;
     /// Returns the greatest clock of all records applied so far; 0 if there were none.
     [[nodiscard]] quint64 newestClock() const override;
@@ -150,6 +154,8 @@ public:
     bool setTreeKey(quint64 clusterId);
 
 private:
+    void keepForViews(quint8 partition);
+
     friend class TableLoader;
     struct Impl;
     std::unique_ptr<Impl> m_impl;

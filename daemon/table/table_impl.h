@@ -3,6 +3,7 @@
 
 #include "daemon/core/data/history.h"
 #include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/table_view.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/table/expiry_index.h"
 #include "daemon/table/lock_index.h"
@@ -83,6 +84,7 @@ struct Table::Impl
     ExpiryIndex expiries;
     DeadIndex dead; ///< A locked record is not in it.
     LockIndex locks;
+    core::OpenViews views;             ///< Guarded by `writer`.
     std::atomic<qint64> deadBytes = 0; ///< The sum of DeadIndex::chargeFor().
     ChangeRing changes;
     WatchDemand watchDemand;

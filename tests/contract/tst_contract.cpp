@@ -93,6 +93,7 @@ private Q_SLOTS:
     void listingsPass();
     void batchesPass();
     void redisCommandsPass();
+    void snapshotsPass();
     void prefixDeletionsPass();
     void operationsPass();
     void directRequestsMatchDocument();
@@ -463,6 +464,21 @@ void TestContract::redisCommandsPass()
            R"({"commands":[["DEL")" + QByteArray(",1").repeated(100'001) + "]]}");
     expect(415, "POST", "/v1/redis", kBytes, get);
     expectDirectly(411, "POST", "/v1/redis", kJson);
+}
+
+void TestContract::snapshotsPass()
+{
+    const QByteArray id =
+        QJsonDocument::fromJson(expect(200, "POST", "/v1/snapshots").body)[u"snapshot"]
+            .toString()
+            .toUtf8();
+    const QByteArray header = "DynaKV-Snapshot: " + id + "\r\n";
+    expect(200, "GET", "/v1/keys", header);
+    expect(200, "GET", "/v1/keys?values=true&changed_since=" + id, "DynaKV-Snapshot: true\r\n");
+    expect(200, "DELETE", "/v1/snapshots/" + id);
+    expect(410, "GET", "/v1/keys", header);
+    expect(400, "DELETE", "/v1/snapshots/1");
+    expect(400, "POST", "/v1/snapshots?prefix=" + QByteArray(1025, 'p'));
 }
 
 void TestContract::prefixDeletionsPass()

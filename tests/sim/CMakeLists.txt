@@ -26,7 +26,7 @@ dynakv_tests(sim_tests
         requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history
         requests/tst_homes requests/tst_later_writes requests/tst_leases requests/tst_linearizable
         requests/tst_plain_reads requests/tst_quorum_reads requests/tst_renewed_keys requests/tst_stand_ins
-        requests/tst_joined_attempts
+        requests/tst_joined_attempts requests/tst_prefix_deletions requests/tst_snapshots
         requests/tst_serializable requests/tst_transactions requests/tst_updates
     LINK dynakv_sim
     LABELS sim

@@ -53,6 +53,8 @@ void MapRecords::toggleInRoots(const core::Record &record) const
 
 bool MapRecords::apply(const core::Record &record)
 {
+    if (!m_views.isEmpty())
+        m_views.beforeStoring(core::viewOf(record), *this);
     const auto [at, isNew] = m_records.try_emplace(record.key, record);
     if (isNew) {
         m_keys[core::slotOf(record.key).partition].insert(record.key);
@@ -71,6 +73,7 @@ void MapRecords::purge(const core::PurgeBound &bound)
     std::erase_if(m_records, [&](const auto &each) {
         if (!core::isPurgeable(each.second, bound))
             return false;
+        m_views.beforeRemoving(each.first, *this);
         m_keys[core::slotOf(each.first).partition].erase(each.first);
         count(each.second, -1);
         return true;
@@ -79,8 +82,10 @@ void MapRecords::purge(const core::PurgeBound &bound)
 
 void MapRecords::drop(quint8 partition)
 {
-    for (const QByteArray &key : std::exchange(m_keys[partition], {}))
+    for (const QByteArray &key : std::exchange(m_keys[partition], {})) {
+        m_views.beforeRemoving(key, *this);
         count(m_records.extract(key).mapped(), -1);
+    }
 }
 
 void MapRecords::visitPrefix(quint8 partition, const QByteArray &prefix, core::Order order,
@@ -161,14 +166,15 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
         const bool isPast = (!query.from.isEmpty() && isBefore(key, query.from)) ||
                             (query.after && !isBefore(*query.after, key)) ||
                             (!groupBehind.isEmpty() && groupOf(key) == groupBehind);
-        if ((query.hasDead || record.isLive(query.hasExpired ? 0 : query.wallMs)) &&
+        if ((query.hasDead || record.isLive(query.hasExpired ? 0 : query.wallMs) ||
+             (query.hasLocked && core::isLocked(record))) &&
             key.startsWith(query.prefix) && (query.hasHidden || !core::isHidden(key)) && !isPast &&
             !core::isSlotKey(key) && query.partitions[core::slotOf(key).partition])
             shown.push_back(&record);
     }
     if (!isUpwards)
         std::reverse(shown.begin(), shown.end());
-    core::ListedPage page{.locked = lockedKeys(query)};
+    core::ListedPage page;
     core::Listing &listing = page.listing;
     int rows = 0;
     for (const core::Record *record : shown) {

@@ -4,7 +4,7 @@
 #include "daemon/core/data/history.h"
 #include "daemon/core/data/listing.h"
 #include "daemon/core/data/purge_bound.h"
-#include "daemon/core/data/record_source.h"
+#include "daemon/core/data/table_view.h"
 
 #include <array>
 #include <map>
@@ -37,6 +37,14 @@ public:
     [[nodiscard]] const std::map<QByteArray, core::Record> &all() const { return m_records; }
     /// Returns a page of a listing. Checks every key, so it is slow but simple.
     [[nodiscard]] core::ListedPage list(const core::ListQuery &query, bool hasValues) const;
+    [[nodiscard]] core::Listing list(const core::ListQuery &query) const override
+    {
+        return list(query, false).listing;
+    }
+    [[nodiscard]] std::shared_ptr<core::TableView> openView(core::ViewScope scope) const override
+    {
+        return m_views.open(*this, std::move(scope), 0);
+    }
     [[nodiscard]] std::optional<core::Record> find(QByteArrayView key) const override;
     [[nodiscard]] std::optional<core::Stamp> stampOf(QByteArrayView key) const override;
     [[nodiscard]] core::KeyState stateOf(QByteArrayView key, qint64 wallMs) const override;
@@ -84,6 +92,7 @@ private:
     std::map<QByteArray, core::Record> m_records;
     std::array<std::set<QByteArray>, core::kPartitionCount> m_keys; ///< By partition.
     std::set<QByteArray> m_locked;
+    mutable core::OpenViews m_views;
     std::multiset<quint64> m_clocks;
     std::multiset<qint64> m_expiries; ///< Of values.
     qint64 m_wallMs = 0;

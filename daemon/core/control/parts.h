@@ -41,7 +41,7 @@ struct Parts
     SyncResponder responder{node};
     Leases leases{node}; ///< Decides when this node may read alone.
     ClientRequests requests{node,      node.clock,    node.links, node.ownMemory, node.promises,
-                            node.disk, clusterMemory, handoff,    leases};
+                            node.disk, clusterMemory, handoff,    leases,         node.random};
     Purger purger{node, node.clock, node.saver, requests, sync};
     Evictor evictor{node, requests, leases};
     Mover mover{node, node.placement, node.saver, node.clock, node.links, requests, sync};

@@ -83,6 +83,8 @@ ClusterView ViewKeeper::view(Time now) const
     view.counts.commits = m_parts.requests.transactions().commitCount();
     view.counts.attempts = m_parts.requests.transactions().attemptCount();
     view.counts.conflicts = m_parts.requests.transactions().conflictCount();
+    view.counts.views = m_parts.requests.views().viewCount();
+    view.counts.viewBytes = m_parts.requests.views().keptBytes();
     view.counts.settledLocks = m_parts.requests.settler().settledCount();
     return view;
 }

@@ -73,6 +73,8 @@ struct ClusterCounts : DriverCounts
     qint64 commits = 0;        ///< Of the transactions that this node has coordinated.
     qint64 attempts = 0;       ///< The attempts that those have shared.
     qint64 conflicts = 0;      ///< See Transactions::conflictCount().
+    qint64 views = 0;          ///< Open now, see ViewHolder.
+    qint64 viewBytes = 0;      ///< The memory of the records that they keep.
     qint64 settledLocks = 0;   ///< See LockSettler::settledCount().
     bool operator==(const ClusterCounts &) const = default;
 };

@@ -14,6 +14,8 @@
 /// order. Nothing changes an effect after it was emitted.
 namespace dynakv::core {
 
+class TableView;
+
 /// Connects to a cluster address. A host name is resolved at each dial. Answered by LinkOpened, or
 /// by DialFailed after kDialTimeoutMs at the latest.
 struct Dial
@@ -31,6 +33,7 @@ struct CloseLink
     LinkId link = 0;
 };
 
+/// For kOwnLink, the driver passes the message to this node in a later turn, as Received.
 struct Send
 {
     LinkId link = 0;
@@ -93,6 +96,7 @@ struct AnswerListing
 {
     LinkId link = 0;
     ListRequest request = {};
+    std::shared_ptr<TableView> view = {}; ///< If the page is from a view, see pageOf().
 };
 
 /// A member asks for the compaction after an erasure. The driver begins it unless it has already,

@@ -29,6 +29,8 @@ inline constexpr FeatureLevel kExpiringCacheLevel = 3;
 /// Transactions share an attempt, and a commit has up to 15 MiB. An older node could not read such
 /// a commit, and would release its keys.
 inline constexpr FeatureLevel kJoinLevel = 3;
+/// Members open views for snapshots, and each step on a slot waits for the members with a lease.
+inline constexpr FeatureLevel kSnapshotLevel = 3;
 /// The highest level that this program knows.
 inline constexpr FeatureLevel kKnownLevel = 3;
 

@@ -119,7 +119,40 @@ bool areValuesOf(const std::vector<ListedKey> &keys, const std::vector<Record> &
     });
 }
 
+/// Removes the key at \a index and everything after it in the listing order, also groups.
+void truncate(Listing &listing, std::size_t index, Order order)
+{
+    const QByteArray key = listing.keys[index].key;
+    listing.keys.resize(index);
+    std::erase_if(listing.prefixes, [&](const ListedPrefix &group) {
+        return (group.prefix < key) != (order == Order::Ascending);
+    });
+    listing.hasMore = true;
+}
+
 } // namespace
+
+ListedKey rowOf(const Record &record)
+{
+    return {record.key, tagOf(record), record.value.size(), record.expiresAtMs, record.aheadS};
+}
+
+void addValues(ListedPage &page, const ListQuery &query, qsizetype bytesMax,
+               const std::function<std::optional<Record>(const QByteArray &key)> &find)
+{
+    Listing &listing = page.listing;
+    qsizetype bytes = 0;
+    page.values.reserve(listing.keys.size());
+    for (std::size_t i = 0; i < listing.keys.size(); ++i) {
+        auto record = find(listing.keys[i].key);
+        if (!record || !(query.hasDead || record->isLive(query.wallMs)))
+            continue;
+        bytes += record->key.size() + record->value.size() + record->contentType.size();
+        if (bytes > bytesMax && !page.values.empty())
+            return truncate(listing, i, query.order);
+        page.values.push_back(*std::move(record));
+    }
+}
 
 bool isAnswerTo(const ListQuery &query, const ListedPage &page)
 {
@@ -172,7 +205,6 @@ ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages)
         if (page.listing.hasMore && last)
             rows[*last].isLast = true;
         listing.totalEstimate = sum(listing.totalEstimate, page.listing.totalEstimate);
-        joined.locked.insert(joined.locked.end(), page.locked.begin(), page.locked.end());
     }
     qsizetype bytes = 0;
     int count = 0;

@@ -6,6 +6,7 @@
 
 #include <QByteArray>
 
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -40,6 +41,7 @@ struct ListQuery
     bool hasDead = false;
     bool hasHidden = false;  ///< The entries of histories are listed too. Needs no delimiter.
     bool hasExpired = false; ///< Expired values are listed too. Needs no delimiter and no values.
+    bool hasLocked = false;  ///< The same for all locked keys, also those without a value.
 
     /// Returns where the walk begins, or nothing if no key can be listed.
     [[nodiscard]] std::optional<Bound> start() const;
@@ -63,6 +65,8 @@ struct ListedKey
     quint32 aheadS = 0; ///< See Record::setUpdatedAt().
     bool operator==(const ListedKey &) const = default;
 };
+
+ListedKey rowOf(const Record &record);
 
 /// One row for all keys of a group.
 struct ListedPrefix
@@ -95,10 +99,13 @@ struct ListedPage
     /// Position in the answering member's stream of changes before the walk.
     quint64 boot = 0;
     quint64 seq = 0;
-    /// Keys below the prefix that were locked before the walk, at most limits::kPageKeysMax.
-    std::vector<QByteArray> locked = {};
     bool operator==(const ListedPage &) const = default;
 };
+
+/// Adds the values that \a find returns to \a page. It cuts the page at \a bytesMax, but always has
+/// space for one value.
+void addValues(ListedPage &page, const ListQuery &query, qsizetype bytesMax,
+               const std::function<std::optional<Record>(const QByteArray &key)> &find);
 
 /// Returns whether \a page can be an answer to \a query: each row was asked for, and the order is
 /// right. Missing rows cannot be noticed.

@@ -55,7 +55,9 @@ const char *kindName(std::size_t index)
                                       "compaction_request",
                                       "compaction_reply",
                                       "notes_request",
-                                      "notes_reply"};
+                                      "notes_reply",
+                                      "view_request",
+                                      "view_reply"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }
@@ -83,6 +85,11 @@ bool isQuery(const Message &message)
 
 Lane laneOf(const Message &message)
 {
+    // Writers wait while a snapshot opens. Only the record of a slot can be large.
+    if (const auto *const request = std::get_if<ViewRequest>(&message))
+        return request->records.empty() ? Lane::Control : Lane::Data;
+    if (const auto *const reply = std::get_if<ViewReply>(&message))
+        return reply->records.empty() ? Lane::Control : Lane::Data;
     const bool isControl =
         std::holds_alternative<Hello>(message) || std::holds_alternative<Refusal>(message) ||
         std::holds_alternative<Heartbeat>(message) || std::holds_alternative<Gossip>(message) ||

@@ -447,6 +447,11 @@ struct ListRequest
     qint64 waitMs = -1;
     /// A page with values ends at this size, but has space for one value.
     qsizetype pageBytesMax = base::limits::kValuePageBytesMax;
+    quint64 view = 0; ///< The page is from this view, for all its partitions. 0: from the table.
+    quint64 token = 0;
+    /// Only the keys that have changed since that view, which had that TableView::mark().
+    quint64 earlierView = 0;
+    quint64 earlierMark = 0;
     bool operator==(const ListRequest &) const = default;
 };
 struct ListReply
@@ -454,7 +459,49 @@ struct ListReply
     quint64 id = 0;
     bool isAnswered = false; ///< False: the receiver may lack writes, or is overloaded.
     ListedPage page = {};
+    enum class ViewEnd : quint8 { None, Gone, NoMemory };
+    ViewEnd viewEnd = ViewEnd::None; ///< Why a view has not answered.
     bool operator==(const ListReply &) const = default;
+};
+
+/// One step of a snapshot at a member that has a view of it, see SnapshotOpener.
+struct ViewRequest
+{
+    enum class Step : quint8 {
+        Open,      ///< Opens the view, and holds back acknowledgements.
+        Confirm,   ///< All views are open. That ends the hold.
+        ReadSlot,  ///< Asks for the record of the slot `key`, if it has a commit.
+        AddCommit, ///< The locked keys get their changes from `records`, which has one slot.
+        Close,     ///< The reader `reader` is done. There is no reply.
+        Drop,      ///< The snapshot has failed. There is no reply.
+    };
+    quint64 view = 0;
+    Step step = Step::Open;
+    quint64 token = 0;
+    QByteArray key = {}; ///< For Open, the prefix.
+    PartitionSet partitions = {};
+    quint16 reader = 0; ///< For Open, the number of readers.
+    qint64 holdMs = 0;  ///< Open: the longest hold. 0: there is no other view, and so no hold.
+    qint64 wallMs = 0;  ///< Confirm: the time of the snapshot.
+    std::vector<Record> records = {};
+    bool operator==(const ViewRequest &) const = default;
+};
+struct ViewReply
+{
+    static constexpr std::size_t kSlotsMax = 4096;
+
+    quint64 view = 0;
+    ViewRequest::Step step = ViewRequest::Step::Open;
+    bool isDone = false;
+    /// @name For Open
+    /// @{
+    qint64 wallMs = 0;
+    qint64 restMs = 0; ///< So long the sender must not hold, to make up for its earlier holds.
+    quint64 mark = 0;  ///< See TableView.
+    std::vector<QByteArray> slotKeys = {};
+    /// @}
+    std::vector<Record> records = {}; ///< For ReadSlot.
+    bool operator==(const ViewReply &) const = default;
 };
 
 /// Entries of the list of revoked tokens, see Revocations.
@@ -556,7 +603,8 @@ using AnyMessage =
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
                  ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
                  ChangesReply, LeaseRequest, LeaseStatus, ClockRequest, ClockReply, PrepareRequest,
-                 PrepareReply, CompactionRequest, CompactionReply, NotesRequest, NotesReply>;
+                 PrepareReply, CompactionRequest, CompactionReply, NotesRequest, NotesReply,
+                 ViewRequest, ViewReply>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 

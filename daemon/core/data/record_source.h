@@ -11,6 +11,7 @@
 #include <array>
 #include <bitset>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -58,6 +59,9 @@ struct SliceBounds
     std::size_t records = 0;
     qsizetype bytes = 0; ///< Keys and values. The last record may exceed it.
 };
+
+class TableView;
+struct ViewScope;
 
 /// Is told the key of a record, and whether the record is a value.
 using KeyVisitor = std::function<void(QByteArrayView key, bool isValue)>;
@@ -109,17 +113,9 @@ public:
             attempts.push_back(each.attempt);
         return attempts;
     }
-    /// Returns what ListedPage::locked is for \a query.
-    [[nodiscard]] std::vector<QByteArray> lockedKeys(const ListQuery &query) const
-    {
-        std::vector<QByteArray> keys;
-        for (HeldLock &each : locks(query.prefix)) {
-            if (!isSlotKey(each.key) && query.partitions[slotOf(each.key).partition] &&
-                std::ssize(keys) < base::limits::kPageKeysMax)
-                keys.push_back(std::move(each.key));
-        }
-        return keys;
-    }
+    [[nodiscard]] virtual Listing list(const ListQuery &query) const = 0;
+    /// Returns a view of the records as they are now. It ends with its last owner.
+    [[nodiscard]] virtual std::shared_ptr<TableView> openView(ViewScope scope) const = 0;
     /// Returns the greatest clock of all records, except those that are just being applied.
     [[nodiscard]] virtual quint64 newestClock() const = 0;
     /// Returns the number of records, tombstones included.

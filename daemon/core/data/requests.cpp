@@ -133,6 +133,21 @@ ListingOutcome refusalOf(const ListingRequest &, const QByteArray &why)
     return {{}, why};
 }
 
+SnapshotOutcome refusalOf(const SnapshotRequest &, const QByteArray &why)
+{
+    return {.status = SnapshotOutcome::Status::Refused, .detail = why};
+}
+
+std::monostate refusalOf(const EndSnapshot &, const QByteArray &)
+{
+    return {};
+}
+
+CutOutcome refusalOf(const CutRequest &, const QByteArray &why)
+{
+    return {.detail = why};
+}
+
 bool refusalOf(const WaitForWrites &, const QByteArray &)
 {
     return false;

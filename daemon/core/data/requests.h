@@ -5,6 +5,7 @@
 #include "daemon/core/data/erased_keys.h"
 #include "daemon/core/data/listing.h"
 #include "daemon/core/data/record.h"
+#include "daemon/core/data/snapshot_id.h"
 #include "shared/base/memory_budget.h"
 #include "daemon/core/data/write_condition.h"
 
@@ -320,7 +321,6 @@ struct ReadGroup
     /// The least versions, by the index of the key. See ReadRequest.
     std::map<std::size_t, Version> atLeast = {};
     std::map<std::size_t, Version> announced = {}; ///< The same.
-    bool seesLocks = false; ///< A locked record is the answer. Otherwise a read waits for its lock.
 };
 
 /// A page of keys that other members have to list, because this node is not caught up or has only
@@ -335,12 +335,12 @@ struct ListingRequest
     int timeoutMs = 3000;
     /// Partitions without a reachable member are left out. Otherwise they make the listing fail.
     bool mayBePartial = false;
-    enum class Locks : quint8 {
-        Ignore,   ///< A locked key has its old value.
-        Wait,     ///< It waits for the locks that are below the prefix, and lists then.
-        Snapshot, ///< A page without a successor never shows a part of a transaction.
-    };
-    Locks locks = Locks::Ignore;
+    /// The page is from this snapshot, whose prefix must cover that of the query.
+    std::optional<SnapshotId> snapshot = {};
+    quint64 token = 0; ///< The token for which the snapshot was opened.
+    /// An earlier snapshot that `snapshot` follows. The page has only the keys that may differ, and
+    /// a row without a value for those that are gone. It fails or has more if those are too many.
+    std::optional<SnapshotId> changedSince = {};
     bool operator==(const ListingRequest &) const = default;
 };
 
@@ -353,7 +353,54 @@ struct ListingOutcome
     int unread = 0;          ///< Partitions that no member has listed.
     /// MajorityLister: the keys, also deleted ones, on which the members that were asked differ.
     int keysDiffering = 0;
+    bool hasSnapshotEnded = false; ///< It is of no use to ask for this page again.
     bool operator==(const ListingOutcome &) const = default;
+};
+
+/// Opens a snapshot of the keys below a prefix, see SnapshotOpener.
+struct SnapshotRequest
+{
+    using Outcome = struct SnapshotOutcome;
+    QByteArray prefix = {};
+    quint64 token = 0; ///< The client's token. Only it can use the snapshot.
+    int timeoutMs = 3000;
+};
+
+struct SnapshotOutcome
+{
+    enum class Status : quint8 {
+        Open,
+        LowLevel,    ///< The cluster is below kSnapshotLevel.
+        SlowNetwork, ///< The round trips are too long for leases.
+        NoMajority,
+        Refused, ///< Another try may succeed.
+    };
+    Status status = Status::Open;
+    SnapshotId id = {};
+    qint64 wallMs = 0; ///< Its time, which decides what has expired.
+    QByteArray detail = {};
+};
+
+/// Says that a reader no longer needs its snapshot.
+struct EndSnapshot
+{
+    using Outcome = std::monostate;
+    SnapshotId id = {};
+    quint64 token = 0;
+};
+
+/// Asks for the clock of a PrefixDeletion, see ClockCut.
+struct CutRequest
+{
+    using Outcome = struct CutOutcome;
+    int timeoutMs = 3000;
+};
+
+struct CutOutcome
+{
+    quint64 clock = 0; ///< 0: the request was refused.
+    bool hasMajority = false;
+    QByteArray detail = {};
 };
 
 /// Waits until this node has all acknowledged writes of its partitions, see WriteWaits.
@@ -418,7 +465,8 @@ template <template <typename> typename Form, typename... Others>
 using ForEachRequest =
     std::variant<Others..., Form<WriteRequest>, Form<WriteGroup>, Form<ReadRequest>,
                  Form<ReadGroup>, Form<ListingRequest>, Form<WaitForWrites>, Form<ReplicaQuestion>,
-                 Form<OperatorRequest>, Form<TransactionRequest>>;
+                 Form<OperatorRequest>, Form<TransactionRequest>, Form<SnapshotRequest>,
+                 Form<EndSnapshot>, Form<CutRequest>>;
 
 /// Each returns the outcome of a request that this node does not accept now. \a why is for people.
 WriteOutcome refusalOf(const WriteRequest &request, const QByteArray &why);
@@ -426,6 +474,9 @@ std::vector<WriteOutcome> refusalOf(const WriteGroup &group, const QByteArray &w
 ReadOutcome refusalOf(const ReadRequest &request, const QByteArray &why);
 std::vector<ReadOutcome> refusalOf(const ReadGroup &group, const QByteArray &why);
 ListingOutcome refusalOf(const ListingRequest &request, const QByteArray &why);
+SnapshotOutcome refusalOf(const SnapshotRequest &request, const QByteArray &why);
+std::monostate refusalOf(const EndSnapshot &request, const QByteArray &why);
+CutOutcome refusalOf(const CutRequest &request, const QByteArray &why);
 bool refusalOf(const WaitForWrites &request, const QByteArray &why);
 std::vector<ReplicaView> refusalOf(const ReplicaQuestion &question, const QByteArray &why);
 OperatorOutcome refusalOf(const OperatorRequest &request, const QByteArray &why);

@@ -8,7 +8,7 @@ namespace dynakv::core {
 ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Links &links,
                                OwnMemory &ownMemory, Promises &promises, DiskSpace &disk,
                                const ClusterMemory &clusterMemory, HintedHandoff &handoff,
-                               Leases &leases)
+                               Leases &leases, Random &random)
     : Part(node)
     , m_clock(clock)
     , m_promises(promises)
@@ -23,6 +23,7 @@ ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Link
               [this](auto &write, bool keepsValue, auto &turn) {
                   return m_gate.refusalToPropose(write, keepsValue, turn);
               })
+    , m_snapshots(node, random, leases, m_lists)
 {
 }
 
@@ -30,15 +31,6 @@ void ClientRequests::handle(const Requested<WaitForWrites> &wait, const Turn &tu
 {
     waits().wait(m_node.placement.partitionsOf(m_node.state.node, Role::Reader),
                  wait.what.timeoutMs, answerTo<WaitForWrites>(wait.request), turn);
-}
-
-void ClientRequests::handle(const Requested<ListingRequest> &list, const Turn &turn)
-{
-    const Job<ListingRequest> job{list.what, answerTo<ListingRequest>(list.request)};
-    if (list.what.locks == ListingRequest::Locks::Ignore)
-        m_lists.handle(job, turn);
-    else
-        m_snapshots.list(job, turn);
 }
 
 void ClientRequests::computed(const Computed &computed, const Turn &turn)
@@ -75,6 +67,7 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         [&](const ClockReply &reply) {
             m_clock.observe(reply.clock, turn.now);
             m_writes.answered(link.id, reply);
+            m_cuts.answered(link.theirs->node, reply, turn);
         },
         [&](const PrepareRequest &request) {
             for (const Prepare &prepare : request.prepares)
@@ -101,13 +94,31 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
                 m_clock.observe(record.version.clock, turn.now);
             m_reader.answered(link.id, reply, turn);
         },
-        [&](const ListRequest &request) { m_lists.serve(link.id, request, turn); },
+        [](const Hello &) {}, // These two can come before the peer is known.
+        [](const Refusal &) {},
+        [&](const auto &) { receiveForLists(link.id, link.theirs->node, message, turn); },
+    };
+    std::visit(table, message);
+}
+
+void ClientRequests::receiveForLists(LinkId link, NodeId member, const Message &message,
+                                     const Turn &turn)
+{
+    const Cases table{
+        [&](const ListRequest &request) {
+            if (request.view != 0)
+                m_views.serve(link, request, turn);
+            else
+                m_lists.serve(link, request, turn);
+        },
         [&](const ListReply &reply) {
             // A deletion of the listed keys must get greater versions.
             for (const ListedKey &listed : reply.page.listing.keys)
                 m_clock.observe(listed.version.clock, turn.now);
-            m_lists.answered(link.id, reply, turn);
+            m_lists.answered(link, reply, turn);
         },
+        [&](const ViewRequest &request) { m_views.receive(link, request, turn); },
+        [&](const ViewReply &reply) { m_snapshots.answered(member, reply, turn); },
         [](const auto &) {},
     };
     std::visit(table, message);
@@ -117,6 +128,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
 /// those until none is left. Then the messages of the turn go out together.
 void ClientRequests::proceed(const Turn &turn)
 {
+    m_views.proceed(turn);
+    m_snapshots.proceed(turn);
     for (bool hasMore = true; hasMore;) {
         m_homes.follow(m_judge.busyPartitions(), turn.now.monoMs);
         m_router.routeAgain(turn);
@@ -169,6 +182,9 @@ void ClientRequests::tick(const Tick &tick, const Turn &turn)
     m_inquiry.expire(turn);
     m_reader.expire(turn);
     m_lists.expire(turn);
+    m_cuts.tick(turn);
+    m_views.tick(turn);
+    m_snapshots.tick(turn);
 }
 
 void ClientRequests::linkLost(const Link &lost, const Turn &turn)
@@ -183,6 +199,7 @@ void ClientRequests::linkLost(const Link &lost, const Turn &turn)
     m_inquiry.linkLost(link, turn);
     m_reader.linkLost(link, turn);
     m_lists.linkLost(link, turn);
+    m_snapshots.linkLost(lost.theirs->node, turn);
 }
 
 } // namespace dynakv::core

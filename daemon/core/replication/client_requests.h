@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/replication/lists/clock_cut.h"
 #include "daemon/core/replication/lists/list_coordinator.h"
 #include "daemon/core/replication/reads/read_coordinator.h"
 #include "daemon/core/replication/replica/replica_inquiry.h"
 #include "daemon/core/replication/routing/router.h"
+#include "daemon/core/replication/snapshots/snapshot_opener.h"
+#include "daemon/core/replication/snapshots/view_holder.h"
 #include "daemon/core/replication/transactions/lock_settler.h"
-#include "daemon/core/replication/transactions/snapshot_lister.h"
 #include "daemon/core/replication/transactions/transactions.h"
 
 namespace dynakv::core {
@@ -21,6 +23,7 @@ namespace dynakv::core {
 /// | updates      | UpdateJudge      | writes that depend on the old value                 |
 /// | reads        | ReadCoordinator  | reads that ask others, and the leases that avoid it |
 /// | lists        | ListCoordinator  | pages of keys from other members                    |
+/// | snapshots    | SnapshotOpener   | views of all partitions at one moment               |
 /// | transactions | Transactions     | changes of several keys, made of updates and reads  |
 /// | replica      | Acceptor         | what this node does for the requests of others      |
 class ClientRequests final : Part
@@ -28,7 +31,7 @@ class ClientRequests final : Part
 public:
     ClientRequests(const NodeContext &node, HybridClock &clock, Links &links, OwnMemory &ownMemory,
                    Promises &promises, DiskSpace &disk, const ClusterMemory &clusterMemory,
-                   HintedHandoff &handoff, Leases &leases);
+                   HintedHandoff &handoff, Leases &leases, Random &random);
 
     /// @name Requests
     /// @{
@@ -42,7 +45,23 @@ public:
         m_reads.handle(read, turn);
     }
     void handle(Requested<ReadGroup> &group, const Turn &turn) { m_reads.handle(group, turn); }
-    void handle(const Requested<ListingRequest> &list, const Turn &turn);
+    void handle(const Requested<ListingRequest> &list, const Turn &turn)
+    {
+        m_lists.handle({list.what, answerTo<ListingRequest>(list.request)}, turn);
+    }
+    void handle(const Requested<SnapshotRequest> &open, const Turn &turn)
+    {
+        m_snapshots.open({open.what, answerTo<SnapshotRequest>(open.request)}, turn);
+    }
+    void handle(const Requested<EndSnapshot> &end, const Turn &turn)
+    {
+        m_snapshots.end(end.what, turn);
+        turn.answer<EndSnapshot>(end.request, {});
+    }
+    void handle(const Requested<CutRequest> &cut, const Turn &turn)
+    {
+        m_cuts.find({cut.what, answerTo<CutRequest>(cut.request)}, turn);
+    }
     void handle(Requested<TransactionRequest> &request, const Turn &turn)
     {
         m_transactions.add({std::move(request.what), answerTo<TransactionRequest>(request.request)},
@@ -69,11 +88,8 @@ public:
     /// @{
     /// Ignores messages of membership and repair.
     void receive(const Link &link, const Message &message, const Turn &turn);
-    /// Takes this node's own answer to AnswerListing.
-    void listedHere(const ListReply &reply, const Turn &turn)
-    {
-        m_lists.answered(kOwnLink, reply, turn);
-    }
+    /// Takes a message about listings and views. \a link can be kOwnLink.
+    void receiveForLists(LinkId link, NodeId member, const Message &message, const Turn &turn);
     /// Begins all reads and listings again, and the writes that are not stored yet. What members
     /// have said under the old layout does not count.
     void layoutChanged(const Turn &turn);
@@ -83,7 +99,7 @@ public:
         return m_writes.committed(committed, turn);
     }
     void computed(const Computed &computed, const Turn &turn);
-    void exclusionsChanged(const Turn &turn) { m_replicator.exclusionsChanged(turn); }
+    void exclusionsChanged(const Turn &turn) { m_replicator.reviewAll(turn); }
     void stateSaved(const Turn &turn) { m_acceptor.reviewPromises(turn); }
     /// Answers what has waited long enough.
     void tick(const Tick &tick, const Turn &turn);
@@ -121,6 +137,7 @@ public:
     [[nodiscard]] const ListCoordinator &lists() const { return m_lists; }
     [[nodiscard]] const Transactions &transactions() const { return m_transactions; }
     [[nodiscard]] Transactions &transactions() { return m_transactions; }
+    [[nodiscard]] const ViewHolder &views() const { return m_views; }
     [[nodiscard]] const LockSettler &settler() const { return m_settler; }
     [[nodiscard]] WriteWaits &waits() { return m_lists.waits(); }
     [[nodiscard]] Homes &homes() { return m_homes; }
@@ -147,7 +164,9 @@ private:
     StepSender m_steps{m_router, m_reads};
     Transactions m_transactions{m_node, m_clock, m_steps, m_gate, m_homes, m_leases};
     LockSettler m_settler{m_node, m_steps, m_judge, m_homes, m_leases};
-    SnapshotLister m_snapshots{m_lists, m_steps, m_transactions};
+    ClockCut m_cuts{m_node, m_clock, m_voters, m_leases};
+    ViewHolder m_views{m_node, m_leases, m_acceptor, m_replicator};
+    SnapshotOpener m_snapshots;
 };
 
 } // namespace dynakv::core

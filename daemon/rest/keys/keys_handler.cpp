@@ -6,9 +6,7 @@
 #include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/keys/key_search.h"
 #include "daemon/rest/keys/list_page.h"
-#include "daemon/rest/keys/prefix_deletions.h"
-#include "daemon/rest/operations/job_view.h"
-#include "daemon/rest/request_options.h"
+#include "daemon/rest/keys/snapshot_handle.h"
 #include "daemon/rest/watch/watch_event.h"
 #include "daemon/table/table.h"
 #include "shared/base/api/key_text.h"
@@ -40,7 +38,10 @@ struct ListRequest
     bool isStale = false;       ///< The page may lack acknowledged writes.
     qint64 withoutMajority = 0; ///< With `majority`: the partitions that had no majority.
     qint64 unread = 0;          ///< The partitions that no member has listed.
-    qint64 differing = 0;       ///< With `majority`: the keys on which its members differ.
+    std::optional<SnapshotHandle> snapshot = {}; ///< The page is from this one.
+    std::optional<SnapshotHandle> changedSince = {};
+    quint64 token = 0;
+    qint64 differing = 0; ///< With `majority`: the keys on which its members differ.
 
     [[nodiscard]] bool looksAtValues() const { return !valueSearch.isEmpty() || !kind.isEmpty(); }
     [[nodiscard]] bool isSearch() const { return !search.isEmpty() || looksAtValues(); }
@@ -95,6 +96,14 @@ base::Result<ListRequest> readListRequest(const Query &query)
     if (*isMajority && (*isReversed || request.isSearch() || !request.list.delimiter.isEmpty()))
         return {base::ErrorCode::Invalid,
                 "'majority' cannot be used with a search, 'delimiter' or 'reverse'."};
+    if (const auto since = query.value("changed_since")) {
+        request.changedSince = SnapshotHandle::fromText(*since);
+        if (!request.changedSince || !*hasValues || *isMajority || *isReversed ||
+            request.isSearch() || !request.list.delimiter.isEmpty() || !request.list.from.isEmpty())
+            return {base::ErrorCode::Invalid,
+                    "'changed_since' takes the id of a snapshot. It needs 'values', and goes only "
+                    "with 'prefix' and 'limit'."};
+    }
     return request;
 }
 
@@ -134,6 +143,8 @@ HttpResponse pageResponse(const ListRequest &request, const table::Listing &list
     QByteArray next;
     if (page.hasMore && !page.lastRow.isEmpty()) {
         next = PageCursor{page.lastRow}.toText(identityOf(request.list));
+        if (request.snapshot)
+            next += '.' + request.snapshot->toText();
         json.text("next", next);
     }
     if (request.isSearch())
@@ -142,12 +153,14 @@ HttpResponse pageResponse(const ListRequest &request, const table::Listing &list
         json.integer("partitions_without_majority", request.withoutMajority);
     if (request.list.hasDead || request.mayBePartial)
         json.integer("partitions_unread", request.unread);
-    if (request.list.hasDead)
+    if (request.list.hasDead && !request.snapshot)
         json.integer("keys_differing", request.differing);
     json.integer("total_estimate", listing.totalEstimate);
     HttpResponse response = jsonResponse(json.endObject().take());
     response.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
     markStale(response, request.isStale);
+    if (request.snapshot)
+        response.headers.emplace_back("DynaKV-Snapshot", request.snapshot->toText());
     if (!next.isEmpty())
         response.headers.emplace_back("Link", linkToNext(request, next));
     return response;
@@ -209,7 +222,7 @@ HandlerResult listFromMajority(const ListRequest &request, const table::ListQuer
         if (!outcome.page)
             return unavailableResponse("overload", outcome.detail);
         ListRequest listed = request;
-        listed.isStale = outcome.withoutMajority > 0;
+        listed.isStale |= outcome.withoutMajority > 0;
         listed.withoutMajority = outcome.withoutMajority;
         listed.differing = outcome.keysDiffering;
         listed.unread = outcome.unread;
@@ -218,100 +231,118 @@ HandlerResult listFromMajority(const ListRequest &request, const table::ListQuer
     return Pending<core::ListingRequest>{{list, true, base::limits::kMajorityPageMs}, toResponse};
 }
 
-base::Result<QByteArray> prefixFrom(const Query &query)
+/// Lists \a list as it is now, from this node's table if that is enough.
+HandlerResult listPlainly(const ListRequest &request, const table::ListQuery &list,
+                          const EventId &eventId, const ApiContext &context)
 {
-    const QByteArray prefix = query.value("prefix").value_or(QByteArray());
-    const auto isAll = query.flag("all");
-    if (!isAll)
-        return isAll.error();
-    if (prefix.size() > base::limits::kKeyBytesMax)
-        return {base::ErrorCode::Invalid, "No key is longer than 1024 bytes."};
-    if (prefix.isEmpty() && !*isAll)
-        return {base::ErrorCode::Invalid, "Without a prefix this deletes every key: nothing was "
-                                          "changed. Name one, or say so with ?all=true."};
-    if (!prefix.isEmpty() && *isAll)
-        return {base::ErrorCode::Invalid, "'all' goes without a prefix only: nothing was changed."};
-    return prefix;
+    if (list.hasDead)
+        return listFromMajority(request, list, eventId, context);
+    const auto view = context.coordinator.clusterView();
+    if (view->listsAlone(context.coordinator.monoMs()))
+        return listAlone(request, list, eventId, context);
+    const auto then = [request, view, eventId, &context](const core::ListingOutcome &outcome) {
+        if (!outcome.page)
+            return notListedResponse(outcome, *context.coordinator.clusterView());
+        // If this node has all keys, the id is that of the one member that has listed. A watch on
+        // this node starts with a `reset` then.
+        const EventId theirs = {outcome.page->boot, outcome.page->seq};
+        ListRequest listed = request;
+        listed.isStale |= outcome.isStale;
+        listed.unread = outcome.unread;
+        return listedResponse(listed, *outcome.page,
+                              view->placement.hasAllKeys() ? theirs : eventId);
+    };
+    return Pending<core::ListingRequest>{{list, request.hasValues || request.looksAtValues(),
+                                          base::limits::kRequestTimeoutMsDefault,
+                                          request.mayBePartial},
+                                         then};
 }
 
-HttpResponse countResponse(const table::Listing &listing, bool isStale)
+/// Returns the answer to `changed_since`, or nothing if \a page is not all of it.
+std::optional<HttpResponse> changesResponse(const ListRequest &request,
+                                            const core::ListedPage &page, const EventId &eventId)
 {
-    const auto listed = static_cast<qint64>(listing.keys.size());
-    HttpResponse response = jsonResponse([&](JsonWriter &json) {
-        json.integer("count",
-                     listing.hasMore ? std::max(listed + 1, listing.totalEstimate) : listed);
-        if (listing.hasMore || isStale)
-            json.flag("estimated", true);
+    JsonWriter deleted;
+    deleted.beginArray();
+    const ReadLive findValue = readFrom(page.values);
+    const ListPage rows = makeListPage(page.listing, table::Order::Ascending, [&](const auto &key) {
+        auto record = findValue(key);
+        if (!record)
+            deleted.beginObject().bytes("key", key).endObject();
+        return record;
     });
-    markStale(response, isStale);
+    if (rows.hasMore)
+        return std::nullopt;
+    HttpResponse response = jsonResponse([&](JsonWriter &json) {
+        json.raw("keys", rows.keys).raw("prefixes", rows.prefixes);
+        json.raw("deleted", deleted.endArray().take()).flag("changes_only", true);
+        json.integer("total_estimate", std::ssize(page.values));
+    });
+    response.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
+    response.headers.emplace_back("DynaKV-Snapshot", request.snapshot.value().toText());
     return response;
 }
 
-HttpResponse deletedResponse(qint64 deleted)
+/// Lists \a list from the snapshot of \a request.
+HandlerResult listFromSnapshot(const ListRequest &request, const table::ListQuery &list,
+                               const EventId &eventId, const ApiContext &context)
 {
-    return jsonResponse([deleted](JsonWriter &json) { json.integer("deleted", deleted); });
-}
-
-/// Answers for the first keys, which the request itself has deleted. Leaves the rest to a job.
-HttpResponse firstStepResponse(const std::vector<core::WriteOutcome> &outcomes,
-                               PrefixDeletions::Order rest, bool hasMore, const ApiContext &context)
-{
-    const auto failed = std::ranges::find_if(
-        outcomes, [](const auto &each) { return each.status != core::WriteOutcome::Status::Done; });
-    const auto held = weakest(outcomes);
-    if (failed != outcomes.end()) {
-        // Keys of different members can have different outcomes.
-        const core::Readiness readiness = context.coordinator.clusterView()->readiness;
-        if (isUnknown(*failed) || !(held || std::ranges::any_of(outcomes, isUnknown)))
-            return failureResponse(*failed, readiness);
-        const Failure failure = failureOf(*failed, readiness);
-        return http::unknownOutcomeResponse(
-            failure.code, "Only some keys were deleted. For the others: " + failure.detail);
-    }
-    rest.deleted = std::ssize(outcomes); // A node that is behind may not know that they existed.
-    if (!hasMore) {
-        HttpResponse response = deletedResponse(rest.deleted);
-        addDurability(response, *held);
-        return response;
-    }
-    // Several members may have made the versions. Each knows the clocks of its own keys.
-    const auto newest = context.coordinator.clusterView()->placement.hasAllKeys()
-                            ? outcomes.begin()
-                            : std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version);
-    rest.options.purpose = core::PrefixDeletion{newest->version.clock};
-    if (const auto job = context.deletions.begin(rest))
-        return acceptedResponse(viewOf(*job), context);
-    return http::unknownOutcomeResponse(
-        "overload", "The node runs too many deletion jobs, or cannot start a thread: " +
-                        QByteArray::number(rest.deleted) +
-                        " keys were deleted, the others were not. Repeat the request.");
-}
-
-/// Returns why the disk of this node would not store its part of a deletion, or null.
-const core::Problem *diskFaultFor(const core::WriteRequest &options, const core::ClusterView &view)
-{
-    const core::Problem *const slow = view.ownProblem(core::ProblemKind::DiskSlow);
-    const bool isTooSlow = slow && slow->stopsWrites && !view.placement.hasAllKeys() &&
-                           options.timeoutMs <= base::limits::kRequestTimeoutMsDefault;
-    return isTooSlow ? slow : view.ownProblem(core::ProblemKind::FileBroken);
-}
-
-/// Deletes the keys of \a listing, which is the first page of the prefix.
-HandlerResult firstStep(const table::Listing &listing, PrefixDeletions::Order order,
-                        const ApiContext &context)
-{
-    if (listing.keys.empty())
-        return deletedResponse(0);
-    Pending<core::WriteGroup> group;
-    group.request.writes.reserve(listing.keys.size());
-    for (const table::ListedKey &listed : listing.keys)
-        group.request.writes.emplace_back(order.options).key = listed.key;
-    order.after = listing.keys.back().key;
-    order.expected = listing.totalEstimate;
-    group.toResponse = [&context, order, hasMore = listing.hasMore](const auto &outcomes) {
-        return firstStepResponse(outcomes, order, hasMore, context);
+    const SnapshotHandle &snapshot = request.snapshot.value();
+    core::ListingRequest asked{.query = list,
+                               .hasValues = request.hasValues || request.looksAtValues(),
+                               .timeoutMs = list.hasDead ? base::limits::kMajorityPageMs
+                                                         : base::limits::kRequestTimeoutMsDefault,
+                               .snapshot = snapshot.id,
+                               .token = request.token};
+    asked.query.hasDead = false;
+    if (request.changedSince && !list.after && snapshot.id.follows(request.changedSince->id))
+        asked.changedSince = request.changedSince->id;
+    const auto answerTo = [=, &context, asksForChanges = asked.changedSince.has_value()](
+                              const core::ListingOutcome &outcome) -> std::optional<HttpResponse> {
+        if (outcome.hasSnapshotEnded)
+            return problemResponse(410, "snapshot_ended", outcome.detail);
+        if (asksForChanges)
+            return outcome.page ? changesResponse(request, *outcome.page, eventId) : std::nullopt;
+        return outcome.page ? listedResponse(request, *outcome.page, eventId)
+                            : notListedResponse(outcome, *context.coordinator.clusterView());
     };
-    return withMemory(std::move(group), context);
+    const auto then = [=, &context](const core::ListingOutcome &outcome) -> HandlerResult {
+        auto response = answerTo(outcome);
+        if (!response) {
+            ListRequest whole = request;
+            whole.changedSince.reset();
+            return listFromSnapshot(whole, list, eventId, context);
+        }
+        // The client can repeat a later page that has failed. It never gets the id of a first one.
+        const bool goesOn =
+            outcome.page
+                ? std::ranges::any_of(response->headers,
+                                      [](const auto &each) { return each.first == "Link"; })
+                : list.after.has_value();
+        if (outcome.hasSnapshotEnded || (snapshot.endsWithList && !goesOn))
+            context.coordinator.submit(core::EndSnapshot{snapshot.id, request.token}, [](auto) {});
+        return *std::move(response);
+    };
+    return Pending<core::ListingRequest>{std::move(asked), then};
+}
+
+/// Lists the first page from a new snapshot. If the cluster can have none, it lists plainly.
+HandlerResult listFromNewSnapshot(const ListRequest &request, const table::ListQuery &list,
+                                  const EventId &eventId, const ApiContext &context)
+{
+    const auto then = [=, &context](const core::SnapshotOutcome &outcome) -> HandlerResult {
+        using enum core::SnapshotOutcome::Status;
+        const auto view = context.coordinator.clusterView();
+        if (outcome.status == Refused)
+            return notListedResponse({.detail = outcome.detail}, *view);
+        ListRequest listed = request;
+        listed.isStale = outcome.status == NoMajority;
+        if (outcome.status != Open)
+            return listPlainly(listed, list, eventId, context);
+        listed.snapshot = SnapshotHandle::of(outcome.id, list.prefix, true);
+        return listFromSnapshot(listed, list, eventIdOf(outcome.id, eventId, *view), context);
+    };
+    return Pending<core::SnapshotRequest>{{list.prefix, request.token}, then};
 }
 
 } // namespace
@@ -327,12 +358,15 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
     if (parameters->isSearch())
         list.limit = base::limits::kPageKeysMax;
     // Taken before the clock and the listing, so that every later change has a later event id.
-    const auto view = context.coordinator.clusterView();
-    const bool hasAllKeys = view->placement.hasAllKeys();
-    const EventId eventId = idBeforeListing(context.table, *view);
+    const EventId eventId = idBeforeListing(context.table, *context.coordinator.clusterView());
     list.wallMs = context.wallMs();
+    parameters->token = request.rights->id;
+    QByteArray snapshot = request.snapshot == "true" ? QByteArray() : request.snapshot;
     if (const auto after = query.value("after")) {
-        const auto cursor = PageCursor::fromText(*after, identityOf(list));
+        // The cursor of a snapshot has its id after a dot.
+        const qsizetype dot = after->indexOf('.');
+        const auto cursor =
+            PageCursor::fromText(dot < 0 ? *after : after->first(dot), identityOf(list));
         if (!cursor || !cursor->lastKey.startsWith(list.prefix)) {
             return problemResponse(
                 400, "bad_cursor",
@@ -340,37 +374,22 @@ HandlerResult getKeys(const HttpRequest &request, const Query &query, const ApiC
                 "'from' to start at a key.");
         }
         list.after = cursor->lastKey;
+        snapshot = dot < 0 ? snapshot : after->sliced(dot + 1);
     }
-    if (list.hasDead)
-        return listFromMajority(*parameters, list, eventId, context);
-    if (!request.snapshot.isEmpty() && request.snapshot != "true")
-        return problemResponse(400, "bad_parameter", "DynaKV-Snapshot can only be true.");
-    const bool isSnapshot = !request.snapshot.isEmpty() && !list.after;
-    const auto listsAlone = [&] { return view->listsAlone(context.coordinator.monoMs()); };
-    // A transaction that shows in the page has had a lock here, before the walk or during it.
-    const quint64 lockChanges = context.table.lockChanges();
-    if (listsAlone() && (!isSnapshot || context.table.lockedKeys(list).empty())) {
-        HttpResponse page = listAlone(*parameters, list, eventId, context);
-        if (!isSnapshot || (context.table.lockChanges() == lockChanges && listsAlone()))
-            return page;
+    if (snapshot.isEmpty()) {
+        return request.snapshot.isEmpty() || list.after
+                   ? listPlainly(*parameters, list, eventId, context)
+                   : listFromNewSnapshot(*parameters, list, eventId, context);
     }
-    using Locks = core::ListingRequest::Locks;
-    return Pending<core::ListingRequest>{
-        {list, parameters->hasValues || parameters->looksAtValues(),
-         base::limits::kRequestTimeoutMsDefault, parameters->mayBePartial,
-         isSnapshot ? Locks::Snapshot : Locks::Ignore},
-        [parameters = *parameters, hasAllKeys, eventId,
-         &context](const core::ListingOutcome &outcome) {
-            if (!outcome.page)
-                return notListedResponse(outcome, *context.coordinator.clusterView());
-            // If this node has all keys, the id is that of the one member that has listed. A
-            // watch on this node starts with a `reset` then.
-            const EventId theirs = {outcome.page->boot, outcome.page->seq};
-            ListRequest listed = parameters;
-            listed.isStale = outcome.isStale;
-            listed.unread = outcome.unread;
-            return listedResponse(listed, *outcome.page, hasAllKeys ? theirs : eventId);
-        }};
+    parameters->snapshot = SnapshotHandle::fromText(snapshot);
+    if (!parameters->snapshot || !parameters->snapshot->covers(list.prefix))
+        return problemResponse(400, "bad_parameter",
+                               "DynaKV-Snapshot takes true, or the id of a snapshot whose prefix "
+                               "covers that of the list.");
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+    // The snapshot is older than this node's place, so a watch has to start with a `reset`.
+    return listFromSnapshot(*parameters, list, EventId(), context);
 }
 
 HandlerResult getWatch(const HttpRequest &request, const Query &query, const ApiContext &context)
@@ -413,58 +432,6 @@ HandlerResult getWatch(const HttpRequest &request, const Query &query, const Api
     }
     return PendingWatch{prefix, *hasValues, after, static_cast<int>(*heartbeatSeconds) * 1000,
                         std::min(*sinceMs, context.wallMs())};
-}
-
-HandlerResult deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
-{
-    if (auto refused = refusedBody(request))
-        return *std::move(refused);
-    if (request.ifMatch || request.ifNoneMatch || !request.atLeast.isEmpty())
-        return problemResponse(400, "bad_condition", "A prefix has no version to compare with.");
-    const auto prefix = prefixFrom(query);
-    if (!prefix)
-        return problemResponse(400, "bad_parameter", prefix.error().message);
-    const auto isDryRun = query.flag("dry_run");
-    if (!isDryRun)
-        return problemResponse(400, "bad_parameter", isDryRun.error().message);
-    const auto acceptsStale = query.flag("without_majority");
-    if (!acceptsStale)
-        return problemResponse(400, "bad_parameter", acceptsStale.error().message);
-    core::WriteRequest options;
-    options.kind = core::RecordKind::Tombstone;
-    if (auto refused = readWriteOptions(request, query, context, options))
-        return *std::move(refused);
-    if (auto refused = refusedUntilCaughtUp(context))
-        return *std::move(refused);
-
-    const auto view = context.coordinator.clusterView();
-    // Refuse before other members delete their keys, so that the client can try another node.
-    if (const auto *fault = diskFaultFor(options, *view); fault && !*isDryRun)
-        return unavailableResponse("not_ready", fault->text + "; nothing was changed");
-    const PrefixDeletions::Order order{.prefix = *prefix,
-                                       .options = options,
-                                       .token = request.rights->id,
-                                       .acceptsStale = *acceptsStale};
-    const auto then = [&context, order, isDryRun = *isDryRun](const table::Listing &listing,
-                                                              bool isStale) -> HandlerResult {
-        if (isDryRun)
-            return countResponse(listing, isStale);
-        if (isStale && !order.acceptsStale)
-            return unavailableResponse("too_few_replicas",
-                                       kKeysUnknown + QByteArray("; nothing was changed"));
-        return firstStep(listing, order, context);
-    };
-    const table::ListQuery list{
-        .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
-    // The new keys of a transaction that is under way are not listed yet.
-    if (view->listsAlone(context.coordinator.monoMs()) && context.table.lockedKeys(list).empty())
-        return then(context.table.list(list), false);
-    return Pending<core::ListingRequest>{
-        {list, false, options.timeoutMs, false, core::ListingRequest::Locks::Wait},
-        [&context, then](const core::ListingOutcome &outcome) {
-            return outcome.page ? then(outcome.page->listing, outcome.isStale)
-                                : notListedResponse(outcome, *context.coordinator.clusterView());
-        }};
 }
 
 } // namespace dynakv::rest

@@ -97,6 +97,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
     table::ListQuery query;
     query.prefix = order.prefix;
     query.after = order.after;
+    query.hasLocked = true;
     query.limit = base::limits::kPageKeysMax;
     const auto failure = [this, &job](const QByteArray &why) -> QByteArray {
         if (why == kNodeStopped ||

@@ -32,8 +32,8 @@ inline constexpr char kKeysUnknown[] = "no member is sure to know all keys with 
                                        "or connect the members that `dynakv status` names";
 
 /// Deletes all keys of a prefix, a thousand at a time, one prefix after the other. Each tombstone
-/// has the clock of the request. So a value that was written after the request wins, even if the
-/// deletion reaches its key later.
+/// has the clock of the request, see core::ClockCut. So a value that was written after the request
+/// wins, even if the deletion reaches its key later.
 ///
 /// Thread: any. The work is done on its own thread, which waits for the coordinator.
 class PrefixDeletions

@@ -446,6 +446,9 @@ void addClusterFamilies(MetricsText &text, const core::ClusterView &view)
     text.counter("transaction_conflicts_total",
                  "Times that a transaction waited or began again because of another request.",
                  counts.conflicts);
+    text.gauge("snapshots", "Snapshots of which this node holds a view.", counts.views);
+    text.gauge("snapshot_bytes", "Memory of the old records that those views keep.",
+               counts.viewBytes);
     text.counter("transaction_settled_locks_total",
                  "Attempts whose locks this node ended, because their coordinator did not.",
                  counts.settledLocks);

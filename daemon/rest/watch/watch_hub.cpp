@@ -86,6 +86,8 @@ WatchHub::WatchHub(const ApiContext &context, int beatMs, Post post)
     m_clock.start();
     m_turnTimer.setSingleShot(true);
     QObject::connect(&m_turnTimer, &QTimer::timeout, &m_turnTimer, [this] { turn(); });
+    m_restTimer.setSingleShot(true);
+    QObject::connect(&m_restTimer, &QTimer::timeout, &m_restTimer, [this] { wakeWhenMore(); });
     QObject::connect(&m_beatTimer, &QTimer::timeout, &m_beatTimer, [this] { beat(); });
 }
 
@@ -227,10 +229,19 @@ void WatchHub::turn()
     wakeWhenMore();
 }
 
+/// A pass costs a write for each client, however few changes it has. So while changes keep coming,
+/// the hub rests after it has served many clients, and the next pass takes more changes.
 void WatchHub::wakeWhenMore()
 {
-    if (m_isArmed || m_watchers.empty())
+    constexpr qint64 kRestMsMax = 100;
+    constexpr qint64 kOwedMsMax = 200; // So a few changes in a row do not wait.
+    if (m_isArmed || m_watchers.empty() || m_restTimer.isActive())
         return;
+    const qint64 nowMs = m_clock.elapsed();
+    const qint64 restMs = std::clamp<qint64>(std::exchange(m_partsSent, 0) - 1, 0, kRestMsMax);
+    m_restUntilMs = std::clamp(m_restUntilMs, nowMs - kOwedMsMax, nowMs) + restMs;
+    if (m_restUntilMs > nowMs && restMs > 0)
+        return m_restTimer.start(static_cast<int>(m_restUntilMs - nowMs));
     m_isArmed = true;
     m_changes.whenMore(m_passSeq, [post = m_post, weak = std::weak_ptr(m_self)] {
         post([weak] {
@@ -295,6 +306,7 @@ void WatchHub::serve(Watcher &watcher)
     if (goesOn && watcher.cursor.seq < m_passSeq)
         enqueue(watcher);
     // Last, because sendPart() may destroy the watcher.
+    m_partsSent += text.isEmpty() ? 0 : 1;
     if (!text.isEmpty())
         watcher.connection.sendPart(text);
 }

@@ -110,6 +110,9 @@ private:
     QElapsedTimer m_clock;
     QTimer m_turnTimer;
     QTimer m_beatTimer;
+    QTimer m_restTimer;
+    qint64 m_restUntilMs = 0;
+    qint64 m_partsSent = 0;                       ///< Since the last rest.
     std::set<Watcher *, InOrder> m_watchers = {}; ///< Sorted by filter.
     std::deque<Watcher *> m_queue = {};           ///< Null for a client that has left.
     quint64 m_passSeq = 0;                        ///< Every client gets the changes up to here.

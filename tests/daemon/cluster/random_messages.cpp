@@ -206,6 +206,7 @@ core::ListReply RandomMessages::listReply()
         each = record();
     result.page.boot = number();
     result.page.seq = number();
+    result.viewEnd = static_cast<core::ListReply::ViewEnd>(m_random.bounded(3));
     return result;
 }
 
@@ -358,6 +359,11 @@ core::Message RandomMessages::message(std::size_t index)
         request.pageBytesMax = m_random.bounded(100'000);
         request.waitMs = m_random.bounded(-1, 3000);
         request.query.partitions = leafSet();
+        request.query.hasLocked = coin();
+        request.view = number();
+        request.token = number();
+        request.earlierView = number();
+        request.earlierMark = number();
         return request;
     }
     case 21:
@@ -400,6 +406,25 @@ core::Message RandomMessages::message(std::size_t index)
     case 36:
         return core::NotesReply{number(),
                                 std::vector<core::Opaque>(m_random.bounded(4U), {bytes(0, 100)})};
+    case 37:
+        return core::ViewRequest{number(),
+                                 static_cast<core::ViewRequest::Step>(m_random.bounded(6)),
+                                 number(),
+                                 bytes(0, 1024),
+                                 leafSet(),
+                                 static_cast<quint16>(number()),
+                                 m_random.bounded(1400),
+                                 static_cast<qint64>(number()),
+                                 records};
+    case 38:
+        return core::ViewReply{number(),
+                               static_cast<core::ViewRequest::Step>(m_random.bounded(6)),
+                               coin(),
+                               static_cast<qint64>(number()),
+                               m_random.bounded(100'000),
+                               number(),
+                               std::vector(m_random.bounded(4U), bytes(1, 100)),
+                               records};
     default: {
         core::ChangesReply reply{
             number(), static_cast<qint64>(number() >> 1), number() | 1, number(), {}, coin(),

@@ -196,20 +196,20 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
     request.query.delimiter = "/";
     request.query.after = "p/a";
     request.query.order = core::Order::Descending;
-    QCOMPARE(encodeMessage(request).toHex(), "0000004b1e00ae0107"
+    QCOMPARE(encodeMessage(request).toHex(), "000000551e00b30107"
                                              "0242702f03412f0440"
                                              "0543702f61061864070108f4095820" +
                                                  QByteArray(64, 'f') +
-                                                 "0a200b1a000800000cf40df40ef4");
+                                                 "0a200b1a000800000cf40df40ef4"
+                                                 "0ff41000110012001300");
     core::ListReply reply{7, true};
     reply.page.listing.keys = {{"p/b", {0x11, 0xa1}, 5, 0, 6}};
     reply.page.listing.prefixes = {{"p/c/", 3, true}};
     reply.page.listing.totalEstimate = 4;
     reply.page.boot = 9;
     reply.page.seq = 2;
-    reply.page.locked = {"k"};
     QCOMPARE(encodeMessage(reply).toHex(),
-             "000000521f00aa010702f503"
+             "000000501f00aa010702f503"
              "5829"
              "000000000000001100000000000000a100000000000000050000000000000000"
              "00000006"
@@ -217,7 +217,7 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
              "044f"
              "0000000000000003010004702f632f"
              "05f40604070908020940"
-             "0a81416b");
+             "0b00");
 }
 
 void TestMessageCodec::truncatedMessageIsRefused()

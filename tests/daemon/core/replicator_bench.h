@@ -191,7 +191,7 @@ struct ReplicatorBench : ContextBench
                 addLink(link, link);
                 leases.receive(node.links.at(link), LeaseStatus{0, members, members}, turn);
             }
-            replicator.exclusionsChanged(turn);
+            replicator.reviewAll(turn);
         });
     }
 

@@ -83,6 +83,8 @@ void SteppedNode::begin(AnyCall call)
                 : testing::transactOn(table, all->request, ++m_clock, wallMs, m_view->purgeLimit));
     } else if (const auto *read = std::get_if<Call<core::ReadRequest>>(&call)) {
         read->done({.record = table.find(read->request.key), .isStale = m_isStale});
+    } else if (const auto *cut = std::get_if<Call<core::CutRequest>>(&call)) {
+        cut->done({++m_clock, !m_isStale});
     } else {
         const auto &listing = std::get<Call<core::ListingRequest>>(call);
         listing.done(

@@ -18,11 +18,17 @@ ApiFixture::ApiFixture(qint64 nowMs, qsizetype valueBytesMax)
 rest::HandlerResult ApiFixture::route(const http::HttpRequest &request)
 {
     rest::HandlerResult answer = rest::route(request, context);
-    if (const auto *const wait = std::get_if<rest::Pending<core::WaitForWrites>>(&answer)) {
-        bool hasWrites = false;
-        coordinator.submit(wait->request, [&hasWrites](bool outcome) { hasWrites = outcome; });
-        answer = wait->toResponse(hasWrites);
-    }
+    const auto carryOut = [&]<typename Request>(std::type_identity<Request>) {
+        if (const auto *const pending = std::get_if<rest::Pending<Request>>(&answer)) {
+            typename Request::Outcome outcome{};
+            coordinator.submit(pending->request, [&outcome](auto each) { outcome = each; });
+            answer = pending->toResponse(outcome);
+        }
+    };
+    carryOut(std::type_identity<core::WaitForWrites>());
+    carryOut(std::type_identity<core::CutRequest>());
+    carryOut(std::type_identity<core::SnapshotRequest>());
+    carryOut(std::type_identity<core::EndSnapshot>());
     const auto *const work = std::get_if<rest::Pending<rest::FileWork>>(&answer);
     return work != nullptr ? work->request.run() : answer;
 }

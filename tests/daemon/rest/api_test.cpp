@@ -31,6 +31,11 @@ HttpRequest ApiTest::put(const QByteArray &target, const QByteArray &body,
 HttpResponse ApiTest::response(const HttpRequest &request)
 {
     auto answer = m_api->route(request);
+    while (const auto *listing = std::get_if<rest::Pending<core::ListingRequest>>(&answer)) {
+        core::ListingOutcome outcome;
+        m_api->coordinator.submit(listing->request, [&outcome](auto each) { outcome = each; });
+        answer = listing->toResponse(outcome);
+    }
     HttpResponse made{-1, {}, "a write", {}};
     if (const auto *response = std::get_if<HttpResponse>(&answer))
         made = *response;
@@ -38,12 +43,6 @@ HttpResponse ApiTest::response(const HttpRequest &request)
         m_api->coordinator.submit(read->request, [&made, read](const core::ReadOutcome &outcome) {
             made = read->toResponse(outcome);
         });
-    }
-    if (const auto *listing = std::get_if<rest::Pending<core::ListingRequest>>(&answer)) {
-        m_api->coordinator.submit(
-            listing->request, [&made, listing](const core::ListingOutcome &outcome) {
-                made = std::get<http::HttpResponse>(listing->toResponse(outcome));
-            });
     }
     return made;
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/daemon/rest/fake_coordinator.h"
 
+#include "daemon/cluster/listing_worker.h"
+#include "daemon/core/data/table_view.h"
 #include "daemon/core/replication/updates/update_round.h"
 #include "daemon/updates/functions.h"
 #include "tests/support/local_transaction.h"
@@ -103,9 +105,59 @@ core::ListingOutcome FakeCoordinator::answerTo(const core::ListingRequest &reque
     const std::lock_guard lock(m_mutex);
     if (m_fixedListing)
         return *m_fixedListing;
+    if (request.snapshot) {
+        if (!m_snapshots.contains(request.snapshot->view))
+            return {.detail = "it has ended", .hasSnapshotEnded = true};
+        core::ListRequest asked{.query = request.query, .hasValues = request.hasValues};
+        if (request.changedSince) {
+            asked.earlierView = request.changedSince->view;
+            asked.earlierMark = request.changedSince->holders.at(0).mark;
+        }
+        const core::ListReply reply =
+            cluster::listFromView(asked, *m_snapshots.at(request.snapshot->view), *m_table);
+        return {reply.isAnswered ? std::optional(reply.page) : std::nullopt};
+    }
     if (m_view.readiness == core::Readiness::Ready)
         return {.page = core::ListedPage{m_table->list(request.query)}, .isStale = isStale()};
     return {{}, "no other member is reachable"};
+}
+
+core::SnapshotOutcome FakeCoordinator::answerTo(const core::SnapshotRequest &request)
+{
+    const std::lock_guard lock(m_mutex);
+    if (m_snapshotStatus != core::SnapshotOutcome::Status::Open)
+        return {m_snapshotStatus};
+    const qint64 wallMs = core::Version{m_clock}.clockMs();
+    const auto view =
+        m_table->openView({.id = ++m_lastSnapshot, .prefix = request.prefix, .wallMs = wallMs});
+    m_snapshots[m_lastSnapshot] = view;
+    return {.id = {.view = m_lastSnapshot, .holders = {{kSelf, view->mark()}}}, .wallMs = wallMs};
+}
+
+std::monostate FakeCoordinator::answerTo(const core::EndSnapshot &request)
+{
+    const std::lock_guard lock(m_mutex);
+    m_snapshots.erase(request.id.view);
+    return {};
+}
+
+void FakeCoordinator::answerSnapshotsWith(core::SnapshotOutcome::Status status)
+{
+    const std::lock_guard lock(m_mutex);
+    m_snapshotStatus = status;
+}
+
+std::size_t FakeCoordinator::openSnapshots() const
+{
+    const std::lock_guard lock(m_mutex);
+    return m_snapshots.size();
+}
+
+core::CutOutcome FakeCoordinator::answerTo(const core::CutRequest &)
+{
+    const std::lock_guard lock(m_mutex);
+    m_clock = std::max(m_clock, m_table->newestClock());
+    return {++m_clock, !isStale()};
 }
 
 bool FakeCoordinator::answerTo(const core::WaitForWrites &)

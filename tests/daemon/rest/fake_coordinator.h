@@ -44,6 +44,8 @@ public:
     void answerWith(const QByteArray &key, core::WriteOutcome outcome);
     void answerReadsWith(core::ReadOutcome outcome);
     void answerListingsWith(core::ListingOutcome outcome);
+    void answerSnapshotsWith(core::SnapshotOutcome::Status status);
+    [[nodiscard]] std::size_t openSnapshots() const;
     void setRevoked(std::vector<core::RevokedToken> tokens);
     /// Makes all following writes wait until release().
     void hold();
@@ -75,6 +77,9 @@ private:
     core::ListingOutcome answerTo(const core::ListingRequest &request);
     std::vector<core::ReplicaView> answerTo(const core::ReplicaQuestion &question);
     core::TransactionOutcome answerTo(const core::TransactionRequest &request);
+    core::SnapshotOutcome answerTo(const core::SnapshotRequest &request);
+    std::monostate answerTo(const core::EndSnapshot &request);
+    core::CutOutcome answerTo(const core::CutRequest &request);
     bool answerTo(const core::WaitForWrites &wait);
     core::OperatorOutcome answerTo(const core::OperatorRequest &request);
 
@@ -92,6 +97,9 @@ private:
     std::map<QByteArray, core::WriteOutcome> m_fixedByKey = {};
     std::optional<core::ReadOutcome> m_fixedRead = {};
     std::optional<core::ListingOutcome> m_fixedListing = {};
+    core::SnapshotOutcome::Status m_snapshotStatus = core::SnapshotOutcome::Status::Open;
+    std::map<quint64, std::shared_ptr<core::TableView>> m_snapshots = {};
+    quint64 m_lastSnapshot = 0;
     core::WriteRequest m_last = {};
     std::atomic<qint64> m_monoMs = 0;
     int m_submitted = 0;

@@ -239,7 +239,7 @@ void TestBatch::lockedKeyIsNotReadFromTheTable()
     };
     QVERIFY(asksNode("/key/k", {}, {}) && !asksNode("/key/other", {}, {}));
     QVERIFY(asksNode("/v1/keys", "prefix=k", "true"));
-    QVERIFY(!asksNode("/v1/keys", "prefix=k", {}) && !asksNode("/v1/keys", "prefix=o", "true"));
+    QVERIFY(!asksNode("/v1/keys", "prefix=k", {}));
 }
 
 void TestBatch::batchesShareLimitedMemory()

@@ -151,7 +151,7 @@ private Q_SLOTS:
 
     void nodeThatIsBehindDeletesKeysThatItLacks()
     {
-        m_api->coordinator.setBehind();
+        m_api->coordinator.setBehind(true);
         m_api->coordinator.answerListingsWith({core::ListedPage{{.keys = {{.key = "a"}}}}});
         QCOMPARE(remove("?prefix=a").body, "{\"deleted\":1}");
         QVERIFY(m_api->table.find("a"));
@@ -160,8 +160,7 @@ private Q_SLOTS:
     void nodeThatWasPausedAsksOthers()
     {
         m_api->coordinator.outliveLease();
-        const HandlerResult answer =
-            route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
+        const HandlerResult answer = begin(Method::Delete, "/v1/keys?prefix=a");
         QVERIFY(std::holds_alternative<Pending<core::ListingRequest>>(answer));
     }
 

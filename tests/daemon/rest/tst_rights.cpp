@@ -38,8 +38,10 @@ const std::map<QByteArray, Row> kTable{
      {"rw", "/v1/keys?prefix=a/", {"/v1/keys", "/v1/keys?prefix=a", "/v1/keys?from=a/"}}},
     {"DELETE /v1/keys", {"w", "/v1/keys?prefix=a/", {"/v1/keys?all=true", "/v1/keys?prefix=a"}}},
     {"GET /v1/watch", {"rw", "/v1/watch?prefix=a/", {"/v1/watch", "/v1/watch?prefix=b"}}},
-    {"POST /v1/batch", {"rwm", "/v1/batch"}}, // Each line is checked.
-    {"POST /v1/redis", {"rwm", "/v1/redis"}}, // Each command is checked.
+    {"POST /v1/batch", {"rwm", "/v1/batch"}},         // Each line is checked.
+    {"POST /v1/redis", {"rwm", "/v1/redis"}},         // Each command is checked.
+    {"POST /v1/snapshots", {"rwm", "/v1/snapshots"}}, // Each list is checked.
+    {"DELETE /v1/snapshots/{id}", {"rwm", "/v1/snapshots/1"}},
     {"GET /membership", {"rwm", "/membership"}},
     {"GET /v1/cluster", {"rwm", "/v1/cluster"}},
     {"GET /livez", {"rwm-", "/livez"}},

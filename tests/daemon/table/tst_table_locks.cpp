@@ -73,7 +73,8 @@ private Q_SLOTS:
         }
         table.purgeAll({.clock = 100, .expiredMs = 100});
         QCOMPARE(table.locks({}).size(), 3U);
-        QCOMPARE(table.lockedKeys({}), (std::vector<QByteArray>{"p/deleted", "p/expired"}));
+        QCOMPARE(table.list({.wallMs = 100}).keys.size(), 0U);
+        QCOMPARE(table.list({.wallMs = 100, .hasLocked = true}).keys.size(), 2U);
         QVERIFY(!table.readLive("p/expired", 0, [](auto) { QFAIL("it was read"); }));
         QCOMPARE(table.list({.hasDead = true, .hasHidden = true}).keys.size(), 2U);
         QCOMPARE(table.stats().keys(), 1);

@@ -23,6 +23,7 @@ TEXT = "redis/0/text"
 # The routes whose arguments have no effect on their memory.
 PLAIN = """GET /membership,
 GET /v1/cluster, GET /v1/key-replicas/{key}, GET /v1/key-replicas, GET /v1/stats, GET /v1/top,
+POST /v1/snapshots, DELETE /v1/snapshots/{id},
 GET /v1/restored, POST /v1/restored, GET /v1/jobs, GET /v1/jobs/{id}, DELETE /v1/jobs/{id}, POST /v1/admin/compact,
 POST /v1/admin/copies, POST /v1/admin/forget, POST /v1/admin/cache, DELETE /v1/admin/cache, GET /v1/admin/history,
 POST /v1/admin/history, POST /v1/admin/leave, POST /v1/admin/repair, POST /v1/admin/revoke, GET /v1/revoked-tokens,

@@ -28,6 +28,8 @@ CLIENTS = 2
 CROWD = 2000
 # A row that gets one of these errors has not reached the work of its command.
 MISTAKE = re.compile(rb"(?:^|\r\n)-(?:WRONGTYPE|ERR (?:syntax|wrong number|unknown command|Protocol error)).*")
+# The last reply of a connection whose command does not fit beside that of another client.
+NO_SPACE = b"-TRYAGAIN too many large commands and replies are under way; nothing was changed\r\n"
 
 
 def encode(row: Row) -> bytes:
@@ -111,7 +113,7 @@ class LargestRequests(real_nodes.NodeTest):
                 with self.measured(b" ".join(word[:12] for word in row[0][:5]).decode()), ThreadPoolExecutor() as pool:
                     for replies in pool.map(exchange, [wire] * CLIENTS):
                         self.assertIsNone(MISTAKE.search(replies), name)
-                        self.assertTrue(replies.endswith(b"+OK\r\n"), replies[-200:])
+                        self.assertTrue(replies.endswith((b"+OK\r\n", NO_SPACE)), replies[-200:])
                 intact = intact | keys if only_reads else set() if name.startswith("flush") else intact - keys
                 exchange(b"del new other\r\n")
 

@@ -192,12 +192,14 @@ private:
 } // namespace
 
 /// Transactions, quorum reads, quorum writes and updates are strictly serializable together. No
-/// read with a lease and no snapshot shows a part of a transaction.
+/// read with a lease and no snapshot shows a part of a transaction, and a snapshot has each
+/// acknowledged write.
 class TestSerializable : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
     void searchFindsWrongAnswers();
+    void checkerFindsWrongSnapshots();
     void healthyClusterDecidesEverything();
     void requestsHaveOneOrder();
     void earlyPurgesKeepThatOrder();
@@ -228,6 +230,18 @@ void TestSerializable::searchFindsWrongAnswers()
     QVERIFY(
         isStrictlySerializable({{both, unknown, {old, {}, 50, 51}, {unknown.writes, {}, 60, 61}}}));
     QVERIFY(!isStrictlySerializable({{both, unknown, {{{0, 2}, {1, 1}}, {}, 50, 51}}}));
+}
+
+void TestSerializable::checkerFindsWrongSnapshots()
+{
+    using serial::isSnapshot;
+    const serial::Values ones{{0, 1}, {1, 1}};
+    const serial::Values twos{{0, 2}, {1, 2}};
+    const serial::History history{{{{}, ones, 10, 20}, {ones, twos, 15, 40}}};
+    QVERIFY(isSnapshot(history, ones, 30) && isSnapshot(history, twos, 30));
+    QVERIFY(!isSnapshot(history, {{0, 2}, {1, 1}}, 30));
+    QVERIFY(!isSnapshot(history, {{0, 1}, {1, serial::kNothing}}, 12));
+    QVERIFY(!isSnapshot(history, ones, 41));
 }
 
 Counts TestSerializable::runSeeds(int seeds, const QList<Trouble> &troubles)
@@ -268,8 +282,9 @@ void TestSerializable::requestsHaveOneOrder()
     Counts counts = runSeeds(seeds, {Faults, Moves, Faults, FullMemory, Faults, Moves, Retiring});
     for (const char *what :
          {"transaction done", "transaction too_few_replicas", "transaction full", "settled locks",
-          "retirements", "joined", "snapshot done", "read with a lease done",
-          "plain read of several keys done", "no answer"})
+          "retirements", "joined", "snapshot done", "snapshot of several views done",
+          "snapshot ended", "read with a lease done", "plain read of several keys done",
+          "no answer"})
         QVERIFY2(seeds < 20 || counts[what] > 0, what);
 }
 

@@ -76,43 +76,6 @@ private Q_SLOTS:
         }
     }
 
-    void snapshotOfManyBusyKeysDelaysWritersLittle()
-    {
-        TransactionBench bench;
-        for (int i = 0; i < 400; ++i)
-            bench.put(0, "p/" + keyOf(i), "0", kAll);
-        bench.run(1000);
-        std::array<std::pair<std::size_t, qint64>, 24> open{};
-        int next = 0;
-        const auto send = [&](int node) {
-            next = (next + 37) % 400;
-            return std::pair(
-                bench.transact(
-                    node, settingAll({"p/" + keyOf(next), "p/" + keyOf((next + 211) % 400)}, "1")),
-                bench.nowMs());
-        };
-        std::ranges::generate(open, [&] { return send(0); });
-        std::size_t listing = 0;
-        qint64 longestMs = 0;
-        for (int ms = 0; ms < 3000; ++ms, bench.run(1)) {
-            if (ms == 500)
-                listing = bench.list(1, {.query = {.prefix = "p/", .limit = 1000},
-                                         .timeoutMs = 2000,
-                                         .locks = ListingRequest::Locks::Snapshot});
-            for (auto &each : open) {
-                if (const auto &outcome = bench.transactionOutcome(each.first)) {
-                    QCOMPARE(outcome->written.status, WriteStatus::Done);
-                    longestMs = std::max(longestMs, bench.nowMs() - each.second);
-                    each = send(ms % 3);
-                }
-            }
-        }
-        const ListingOutcome outcome = bench.listingResult(listing).outcome;
-        QVERIFY2(longestMs < 1000, QByteArray::number(longestMs).constData());
-        QVERIFY2(outcome.page && !outcome.isStale, outcome.detail.constData());
-        QCOMPARE(outcome.page->listing.keys.size(), 402U);
-    }
-
     void slowTransactionRunsAgainAfterItWasSettled()
     {
         TransactionBench bench;
@@ -230,8 +193,7 @@ private Q_SLOTS:
         const quint64 before = bench.records(1).newestClock() + 1;
         bench.run(100);
         const std::size_t later = bench.beginSlowly(settingAll({"p/a", "p/b", "p/new"}, "1"), 300);
-        const std::size_t listing =
-            bench.list(1, {.query = {.prefix = "p/"}, .locks = ListingRequest::Locks::Wait});
+        const std::size_t listing = bench.list(1, {.query = {.prefix = "p/", .hasLocked = true}});
         QVERIFY(bench.until([&] { return bench.hasCommit(1); }));
         // The clock of this deletion is above those of the locks, but it has begun before the
         // commit.

@@ -53,7 +53,41 @@ State firstStateOf(const History &history)
     return state;
 }
 
+/// Returns whether \a key can have \a value at some time after \a operation has written it.
+bool mayFollow(const History &history, const Operation &operation, std::size_t key, Value value)
+{
+    const auto found = operation.finds.find(key);
+    if (value != kNothing && operation.endedMs != kNever && found != operation.finds.end() &&
+        found->second == value)
+        return false;
+    bool isKnown = value == kNothing; // The history lacks the operations that were refused.
+    for (const Operation &each : history.operations) {
+        const auto write = each.writes.find(key);
+        if (write == each.writes.end() ||
+            (write->second != value &&
+             (value != kNothing || !history.expiring.contains(write->second))))
+            continue;
+        if (each.endedMs >= operation.beganMs)
+            return true;
+        isKnown = true;
+    }
+    return !isKnown;
+}
+
 } // namespace
+
+bool isSnapshot(const History &history, const Values &values, qint64 beganMs)
+{
+    return std::ranges::all_of(history.operations, [&](const Operation &each) {
+        const bool isShown = std::ranges::any_of(each.writes, [&](const auto &write) {
+            return write.second != kNothing && values.at(write.first) == write.second;
+        });
+        return (!isShown && each.endedMs >= beganMs) ||
+               std::ranges::all_of(each.writes, [&](const auto &write) {
+                   return mayFollow(history, each, write.first, values.at(write.first));
+               });
+    });
+}
 
 bool isStrictlySerializable(const History &history)
 {

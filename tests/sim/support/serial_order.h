@@ -40,4 +40,9 @@ struct History
 /// after those that had ended when it began.
 bool isStrictlySerializable(const History &history);
 
+/// Returns whether a snapshot can find \a values, if it began at \a beganMs: it has each write that
+/// had ended by then, and all of each operation of which it shows a value, unless a later write
+/// hides that. Unlike a read, it can show an operation that fails afterwards.
+bool isSnapshot(const History &history, const Values &values, qint64 beganMs);
+
 } // namespace dynakv::sim::serial

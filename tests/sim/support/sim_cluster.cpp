@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/sim/support/sim_cluster.h"
 
+#include "daemon/core/data/view_page.h"
 #include "daemon/core/data/key_hash.h"
 #include "daemon/core/placement/planner.h"
 
@@ -350,6 +351,30 @@ size_t SimCluster::list(int node, const core::ListingRequest &request)
     return index;
 }
 
+std::shared_ptr<std::optional<core::SnapshotOutcome>>
+SimCluster::openSnapshot(int node, const core::SnapshotRequest &request)
+{
+    auto result = std::make_shared<std::optional<core::SnapshotOutcome>>();
+    m_snapshots.push_back(result);
+    deliver(node, m_nodes[at(node)].boot,
+            core::Requested<core::SnapshotRequest>{m_snapshots.size() - 1, request});
+    return result;
+}
+
+std::shared_ptr<std::optional<core::CutOutcome>> SimCluster::cut(int node)
+{
+    auto result = std::make_shared<std::optional<core::CutOutcome>>();
+    m_clockCuts.push_back(result);
+    deliver(node, m_nodes[at(node)].boot,
+            core::Requested<core::CutRequest>{m_clockCuts.size() - 1, {}});
+    return result;
+}
+
+void SimCluster::endSnapshot(int node, const core::EndSnapshot &request)
+{
+    deliver(node, m_nodes[at(node)].boot, core::Requested<core::EndSnapshot>{0, request});
+}
+
 size_t SimCluster::plainRead(int node, const QByteArray &key)
 {
     const auto record = readsAlone(node, key) ? records(node).find(key) : std::nullopt;
@@ -454,7 +479,11 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
 {
     bool isViewNew = false;
     for (core::Effect &effect : effects) {
-        if (auto *send = std::get_if<core::Send>(&effect)) {
+        if (auto *send = std::get_if<core::Send>(&effect); send && send->link == core::kOwnLink) {
+            schedule(0, [this, node = machine.index, boot = machine.boot, sent = send->message] {
+                deliver(node, boot, core::Received{core::kOwnLink, sent});
+            });
+        } else if (send) {
             transmit(machine, send->link, std::move(send->message));
         } else if (auto *dialled = std::get_if<core::Dial>(&effect)) {
             dial(machine, *dialled);
@@ -498,10 +527,18 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
                 m_violation = "a listing was answered twice";
             m_listingResults[listing->request].isAnswered = true;
             m_listingResults[listing->request].outcome = std::move(listing->outcome);
+        } else if (auto *opened = std::get_if<core::Answered<core::SnapshotRequest>>(&effect)) {
+            if (std::exchange(*m_snapshots[opened->request], opened->outcome))
+                m_violation = "a snapshot was answered twice";
+        } else if (auto *clock = std::get_if<core::Answered<core::CutRequest>>(&effect)) {
+            *m_clockCuts[clock->request] = clock->outcome;
         } else if (auto *asked = std::get_if<core::AnswerListing>(&effect)) {
-            const core::ListReply page{
-                asked->request.id, true,
-                machine.records->list(asked->request.query, asked->request.hasValues)};
+            const core::ListRequest &request = asked->request;
+            const core::ListReply page =
+                asked->view
+                    ? core::pageOf(request, *asked->view)
+                    : core::ListReply{request.id, true,
+                                      machine.records->list(request.query, request.hasValues)};
             if (asked->link != core::kOwnLink)
                 transmit(machine, asked->link, page);
             else

@@ -272,6 +272,11 @@ public:
     size_t plainRead(int node, const QByteArray &key);
     /// The same for list(). The page has values.
     size_t plainList(int node, const QByteArray &prefix);
+    /// Each sends a request to a node. The result has the outcome when the node has answered.
+    std::shared_ptr<std::optional<core::SnapshotOutcome>>
+    openSnapshot(int node, const core::SnapshotRequest &request);
+    std::shared_ptr<std::optional<core::CutOutcome>> cut(int node);
+    void endSnapshot(int node, const core::EndSnapshot &request);
     /// Sends a listing to a node and returns the number to pass to listingResult().
     size_t list(int node, const core::ListingRequest &request);
     [[nodiscard]] const ListingResult &listingResult(size_t listing) const
@@ -485,6 +490,8 @@ private:
     core::ReadGroup::Outcome m_groupRead;
     std::optional<bool> m_hasWrites;
     std::vector<ListingResult> m_listingResults;
+    std::vector<std::shared_ptr<std::optional<core::SnapshotOutcome>>> m_snapshots;
+    std::vector<std::shared_ptr<std::optional<core::CutOutcome>>> m_clockCuts;
     std::vector<std::optional<core::OperatorOutcome>> m_operations;
     std::vector<std::optional<core::TransactionOutcome>> m_transactions;
     std::vector<QByteArray> m_log;

@@ -62,7 +62,9 @@ TransactionClients::Poll TransactionClients::begin(int node)
     if (choice < 14)
         return read(node, key);
     if (m_use == Use::Whole)
-        return choice < 17 ? readWithLease(node) : list(node);
+        return choice < 17 ? readWithLease(node) : readSnapshot(node);
+    if (random(4) == 0)
+        return readSnapshot(node);
     return choice == 19 && m_deletions++ == 0 ? deleteByPrefix(node) : write(node, key);
 }
 
@@ -264,24 +266,52 @@ TransactionClients::Poll TransactionClients::readPlainly(int node)
     };
 }
 
-TransactionClients::Poll TransactionClients::list(int node)
+TransactionClients::Poll TransactionClients::readSnapshot(int node)
 {
-    const core::ListingRequest request{.query = {.prefix = m_prefix},
-                                       .hasValues = true,
-                                       .locks = core::ListingRequest::Locks::Snapshot};
-    return [this, asked = m_cluster.list(node, request)] {
-        const auto &[isAnswered, outcome] = m_cluster.listingResult(asked);
-        if (isAnswered && outcome.page && !outcome.isStale) {
-            std::vector<serial::Value> values;
-            for (const core::Record &record : outcome.page->values)
-                values.push_back(numberIn(&record));
-            values.resize(serial::kKeys, kNothing);
-            checkWhole(values, "snapshot");
-        } else if (isAnswered) {
-            ++m_counts["snapshot failed"];
-        }
+    SnapshotRead read{m_cluster.nowMs(),
+                      m_cluster.openSnapshot(node, {.prefix = m_prefix, .timeoutMs = 2000})};
+    return [this, read]() mutable { return readPage(read); };
+}
+
+/// Each page has one or two keys, and comes from any node after a pause.
+bool TransactionClients::readPage(SnapshotRead &read)
+{
+    const auto &opened = *read.opened;
+    if (!opened || opened->status != core::SnapshotOutcome::Status::Open) {
+        m_counts["snapshot failed"] += opened ? 1 : 0;
+        return opened.has_value();
+    }
+    const int node = random(m_cluster.count());
+    if (!read.page) {
+        if (random(20) == 0 && isReady(m_cluster, node))
+            read.page = m_cluster.list(
+                node, {.query = {.prefix = m_prefix, .after = read.after, .limit = 1 + random(2)},
+                       .hasValues = true,
+                       .snapshot = opened->id});
+        return false;
+    }
+    const auto &[isAnswered, outcome] = m_cluster.listingResult(*read.page);
+    if (!isAnswered || !outcome.page) {
+        m_counts["snapshot ended"] += isAnswered ? 1 : 0;
         return isAnswered;
-    };
+    }
+    read.page.reset();
+    for (const core::Record &record : outcome.page->values) {
+        read.values[record.key.sliced(m_prefix.size()).toULongLong()] = numberIn(&record);
+        read.after = record.key;
+    }
+    if (outcome.page->listing.hasMore)
+        return false;
+    m_cluster.endSnapshot(node, {opened->id});
+    std::vector<serial::Value> values;
+    for (const std::size_t key : allKeys())
+        values.push_back(read.values[key]);
+    if (m_use == Use::Whole)
+        checkWhole(values, "snapshot");
+    ++m_counts[opened->id.holders.size() > 1 ? "snapshot of several views done"
+                                             : "snapshot of one view done"];
+    m_snapshots.push_back(read);
+    return true;
 }
 
 void TransactionClients::checkWhole(const std::vector<serial::Value> &values, const char *what)
@@ -305,8 +335,12 @@ QByteArray TransactionClients::check()
         if (m_operations.back().endedMs == serial::kNever)
             return "a read failed in a healthy cluster";
     }
+    const serial::History history{{m_operations.begin(), m_operations.end()}, m_expiring};
+    const auto torn = std::ranges::find_if(m_snapshots, [&history](const SnapshotRead &each) {
+        return !serial::isSnapshot(history, each.values, each.beganMs);
+    });
     if (!m_wrong.isEmpty() ||
-        serial::isStrictlySerializable({{m_operations.begin(), m_operations.end()}, m_expiring}))
+        (torn == m_snapshots.end() && serial::isStrictlySerializable(history)))
         return m_wrong;
     for (const serial::Operation &each : m_operations) {
         if (!each.finds.empty() || !each.writes.empty())
@@ -314,6 +348,9 @@ QByteArray TransactionClients::check()
                   each.endedMs == serial::kNever ? -1 : each.endedMs,
                   describe(each.finds).constData(), describe(each.writes).constData());
     }
+    if (torn != m_snapshots.end())
+        return QByteArray::number(torn->beganMs) + ": a snapshot of " + m_prefix + " has found" +
+               describe(torn->values);
     return "no order explains the answers below " + m_prefix;
 }
 

@@ -42,6 +42,15 @@ private:
         qint64 beganMs = 0;
     };
 
+    struct SnapshotRead
+    {
+        qint64 beganMs = 0;
+        std::shared_ptr<std::optional<core::SnapshotOutcome>> opened = {};
+        std::optional<std::size_t> page = {}; ///< The one that is under way.
+        std::optional<QByteArray> after = {};
+        serial::Values values = {};
+    };
+
     [[nodiscard]] QByteArray keyOf(std::size_t key) const
     {
         return m_prefix + QByteArray::number(key);
@@ -60,7 +69,9 @@ private:
     Poll deleteByPrefix(int node);
     Poll readWithLease(int node);
     Poll readPlainly(int node);
-    Poll list(int node);
+    Poll readSnapshot(int node);
+    /// Returns whether the snapshot has been read, or has failed.
+    bool readPage(SnapshotRead &read);
     void checkWhole(const std::vector<serial::Value> &values, const char *what);
 
     SimCluster &m_cluster;
@@ -70,6 +81,7 @@ private:
     std::array<Client, 6> m_clients = {};
     int m_node = 0; ///< That of the last request.
     std::deque<serial::Operation> m_operations;
+    std::vector<SnapshotRead> m_snapshots; ///< The complete ones.
     std::set<serial::Value> m_expiring;
     serial::Value m_lastValue = 0;
     int m_deletions = 0;

@@ -27,6 +27,7 @@ public:
     void beginAgain(const Turn &turn);
     void expire(const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
+    void listedElsewhere(const PartitionSet &partitions) { m_listings.listedElsewhere(partitions); }
 
     [[nodiscard]] WriteWaits &waits() { return m_waits; }
     [[nodiscard]] quint64 watchResets() const { return m_listings.watchResets(); }

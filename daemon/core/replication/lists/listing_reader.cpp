@@ -8,6 +8,14 @@ namespace dynakv::core {
 namespace {
 
 constexpr const char *kOverloaded = "overloaded: too much is being listed";
+constexpr const char *kHolderLost =
+    "the snapshot has ended, because a member that holds it does not answer; begin again";
+constexpr const char *kViewGone =
+    "the snapshot has ended: it was closed or not used for a minute, a member has restarted, too "
+    "many were open, or it is that of another token; begin again";
+constexpr const char *kViewWithoutMemory =
+    "the snapshot has ended, because a member had no memory for the keys that changed meanwhile "
+    "(--max-memory); begin again";
 
 } // namespace
 
@@ -92,17 +100,11 @@ PartitionSet ListingReader::partitionsAt(LinkId link) const
 void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *fault,
                         const Turn &turn)
 {
+    if (at->what.snapshot)
+        return askViews(at, turn);
     const qint64 leftMs = at->deadlineMs - turn.now.monoMs;
     const bool isLastChance = at->links.size() == 1 && (at->isStale || at->refused.empty());
     const qint64 dueMs = turn.now.monoMs + (isLastChance ? leftMs : (leftMs + 1) / 2);
-    // A snapshot must not end early only because others list too.
-    const auto sharing = at->what.locks == ListingRequest::Locks::Snapshot
-                             ? 1
-                             : std::ranges::count_if(m_listings, [](const Open &each) {
-                                   return each.what.hasValues;
-                               });
-    const qsizetype pageBytes =
-        std::max(base::limits::kValuePageBytesMax / std::max<qsizetype>(sharing, 1), kPageBytesMin);
     do {
         const auto best = std::ranges::max_element(at->links, {}, [&](LinkId link) {
             const std::size_t count = (partitionsAt(link) & wanted).count();
@@ -111,7 +113,7 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
         ListRequest request{++m_node.ids, at->what.query, at->what.hasValues};
         if (!at->isStale)
             request.waitMs = leftMs / 3;
-        request.pageBytesMax = pageBytes;
+        request.pageBytesMax = pageBytes();
         PartitionSet &part = request.query.partitions;
         part = best == at->links.end() ? PartitionSet() : partitionsAt(*best) & wanted;
         if (part.none() && leftMs > 0 && !std::exchange(at->isStale, true)) {
@@ -131,13 +133,51 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
     } while (wanted.any());
 }
 
+void ListingReader::askViews(Listings::iterator at, const Turn &turn)
+{
+    const ListingRequest &what = at->what;
+    for (std::size_t i = 0; i < what.snapshot->holders.size(); ++i) {
+        const NodeId member = what.snapshot->holders[i].node;
+        const Link *const link = m_node.links.to(member);
+        if (!m_leases.isReachable(member, turn.now.monoMs) ||
+            (link == nullptr && member != m_node.state.node)) {
+            at->hasSnapshotEnded = true;
+            return finish(at, kHolderLost, turn);
+        }
+        ListRequest request{.id = ++m_node.ids,
+                            .query = what.query,
+                            .hasValues = what.hasValues,
+                            .pageBytesMax = pageBytes(),
+                            .view = what.snapshot->view,
+                            .token = what.token};
+        if (what.changedSince) {
+            request.earlierView = what.changedSince->view;
+            request.earlierMark = what.changedSince->holders.at(i).mark;
+        } else if (what.snapshot->holders.size() > 1) { // Each has only its part of the rows.
+            request.query.limit = std::min(what.query.limit, what.query.limit * 2 / 3 + 16);
+        }
+        const LinkId to = link != nullptr ? link->id : kOwnLink;
+        at->questions[request.id] = {to, ~PartitionSet(), at->deadlineMs};
+        turn.send(to, std::move(request));
+    }
+}
+
+qsizetype ListingReader::pageBytes() const
+{
+    const auto sharing =
+        std::ranges::count_if(m_listings, [](const Open &each) { return each.what.hasValues; });
+    return std::max(base::limits::kValuePageBytesMax / std::max<qsizetype>(sharing, 1),
+                    kPageBytesMin);
+}
+
 /// Answers the client with the pages, or with \a fault if there are none.
 void ListingReader::finish(Listings::iterator at, const char *fault, const Turn &turn)
 {
     const auto unread = at->what.mayBePartial ? (~at->what.query.partitions).count() : 0;
     ListingOutcome outcome{.isStale = at->isStale || unread > 0,
-                           .unread = static_cast<int>(unread)};
-    if (at->pages.empty())
+                           .unread = static_cast<int>(unread),
+                           .hasSnapshotEnded = at->hasSnapshotEnded};
+    if (at->pages.empty() || (at->what.snapshot && *fault != 0))
         outcome.detail = fault;
     else if (at->pages.size() == 1)
         outcome.page = std::move(at->pages.front());
@@ -155,6 +195,11 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
     if (at == m_listings.end())
         return;
     const auto isIt = [&reply](quint64 id, const Question &) { return id == reply.id; };
+    if (reply.viewEnd != ListReply::ViewEnd::None) {
+        at->hasSnapshotEnded = true;
+        return passOn(
+            isIt, reply.viewEnd == ListReply::ViewEnd::Gone ? kViewGone : kViewWithoutMemory, turn);
+    }
     if (!reply.isAnswered) {
         if (std::ranges::count(at->refused, link) == 0)
             at->refused.push_back(link);
@@ -170,14 +215,20 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
         m_weightOfValues =
             std::min(2 + static_cast<std::size_t>(bytes / kBytesPerWeight), kListingsMax / 2);
     }
-    // The peer may lack writes that this node has. No event of this node would bring those.
-    m_needsReset |= link != kOwnLink && m_node.readiness == Readiness::Ready &&
-                    (at->questions.at(reply.id).partitions & partitionsAt(kOwnLink)).any();
+    if (link != kOwnLink && !at->what.snapshot)
+        listedElsewhere(at->questions.at(reply.id).partitions);
     at->questions.erase(reply.id);
     at->pages.push_back(reply.page);
     if (at->questions.empty())
         finish(at, "", turn);
     beginWaiting(turn);
+}
+
+/// The peer may lack writes that this node has. No event of this node would bring those.
+void ListingReader::listedElsewhere(const PartitionSet &partitions)
+{
+    m_needsReset |=
+        m_node.readiness == Readiness::Ready && (partitions & partitionsAt(kOwnLink)).any();
 }
 
 void ListingReader::linkLost(LinkId link, const Turn &turn)
@@ -198,6 +249,16 @@ void ListingReader::expire(const Turn &turn)
         m_needsReset = false;
         ++m_watchResets;
     }
+    for (auto it = m_listings.begin(); it != m_listings.end();) {
+        const auto at = it++;
+        at->hasSnapshotEnded =
+            at->what.snapshot &&
+            std::ranges::any_of(at->what.snapshot->holders, [&](const auto &holder) {
+                return !m_leases.isReachable(holder.node, nowMs);
+            });
+        if (at->hasSnapshotEnded)
+            finish(at, kHolderLost, turn);
+    }
     passOn([nowMs](quint64, const Question &question) { return nowMs >= question.dueMs; },
            "no member answered in time", turn);
 }
@@ -217,7 +278,9 @@ void ListingReader::passOn(const std::function<bool(quint64, const Question &)> 
             wanted |= each.second.partitions;
             return true;
         });
-        if (wanted.any())
+        if (wanted.any() && at->what.snapshot)
+            finish(at, fault, turn);
+        else if (wanted.any())
             ask(at, wanted, fault, turn);
         else if (at->hasWaitedTooLong(turn.now.monoMs))
             finish(at, kOverloaded, turn);

@@ -17,6 +17,8 @@ namespace dynakv::core {
 ///
 /// A member lists only if it has all acknowledged writes, see WriteWaits. If none has, the members
 /// are asked again for what they have, and the listing is *stale*.
+///
+/// A page of a snapshot comes from the members that hold its views. No other can replace them.
 class ListingReader : Part
 {
 public:
@@ -46,6 +48,8 @@ public:
     void linkLost(LinkId link, const Turn &turn);
     /// Asks the next member if one takes too long.
     void expire(const Turn &turn);
+    /// Says that a client gets the keys of \a partitions from another member.
+    void listedElsewhere(const PartitionSet &partitions);
     /// See ClusterView::watchResets.
     [[nodiscard]] quint64 watchResets() const { return m_watchResets; }
 
@@ -66,6 +70,7 @@ private:
         std::deque<LinkId> refused = {}; ///< The links to the members that may lack writes.
         bool isStale = false;
         bool hasBegun = false;
+        bool hasSnapshotEnded = false;
 
         /// With less than half of its time, a listing would probably cause work and then fail.
         [[nodiscard]] bool hasWaitedTooLong(qint64 nowMs) const
@@ -78,6 +83,8 @@ private:
     [[nodiscard]] PartitionSet partitionsAt(LinkId link) const;
     void beginWaiting(const Turn &turn);
     void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
+    void askViews(Listings::iterator at, const Turn &turn);
+    [[nodiscard]] qsizetype pageBytes() const;
     void finish(Listings::iterator at, const char *fault, const Turn &turn);
     void passOn(const std::function<bool(quint64, const Question &)> &isOver, const char *fault,
                 const Turn &turn);

@@ -56,8 +56,7 @@ ListingOutcome newestOf(const ListQuery &query, std::vector<ListedPage> pages,
         outcome.keysDiffering += holders < asked[slotOf(best->key).partition] ? 1 : 0;
         if (!best->isLive(wallMs))
             continue;
-        listing.keys.push_back(
-            {best->key, tagOf(*best), best->value.size(), best->expiresAtMs, best->aheadS});
+        listing.keys.push_back(rowOf(*best));
         outcome.page->values.push_back(std::move(*best));
     }
     return outcome;

@@ -94,7 +94,7 @@ void ReadCoordinator::readNext(const std::shared_ptr<Reads> &reads, const Turn &
             request.atLeast = least->second;
         if (const auto told = group.announced.find(place); told != group.announced.end())
             request.announced = told->second;
-        read({std::move(request), then}, group.seesLocks, turn);
+        read({std::move(request), then}, false, turn);
     }
     if (reads->ended == reads->begun)
         reads->answer(std::move(reads->outcomes), turn);

@@ -30,7 +30,7 @@ public:
     void handle(const Requested<ReadRequest> &event, const Turn &turn);
     void handle(Requested<ReadGroup> &group, const Turn &turn);
     void read(Job<ReadGroup> group, const Turn &turn);
-    /// For \a seesLocks, see ReadGroup.
+    /// With \a seesLocks, a locked record is the answer. Otherwise a read waits for its lock.
     void read(Job<ReadRequest> job, bool seesLocks, const Turn &turn);
     /// Asks the voters of the key for their records, or for a promise.
     void ask(Question question, const Turn &turn);

@@ -204,8 +204,19 @@ void Acceptor::send(LinkId link, PushAck ack, const Turn &turn)
 {
     if (link == kOwnLink)
         m_ownReplies.emplace_back(std::move(ack));
+    else if (m_heldAcks)
+        m_heldAcks->emplace_back(link, std::move(ack));
     else
         turn.send(link, std::move(ack));
+}
+
+void Acceptor::endHold(const Turn &turn)
+{
+    auto held = std::exchange(m_heldAcks, std::nullopt).value();
+    for (auto &[link, ack] : held) {
+        if (m_links.all().contains(link))
+            turn.send(link, std::move(ack));
+    }
 }
 
 void Acceptor::linkLost(LinkId link)

@@ -57,6 +57,11 @@ public:
     void reviewPromises(const Turn &turn);
     void linkLost(LinkId link);
 
+    /// From now on, no copy of this node counts for a write, see ViewHolder.
+    void beginHold() { m_heldAcks.emplace(); }
+    void endHold(const Turn &turn);
+    [[nodiscard]] bool isHolding() const { return m_heldAcks.has_value(); }
+
     /// Counts \a record as on its way to the table, until endStoring().
     void beginStoring(const Record &record);
     void endStoring(const Record &record, const Turn &turn);
@@ -129,6 +134,7 @@ private:
     std::multimap<QByteArray, Promised> m_promised;
     Outbox<Promise> m_answers;
     std::vector<OwnReply> m_ownReplies;
+    std::optional<std::vector<std::pair<LinkId, PushAck>>> m_heldAcks; ///< Set during a hold.
     /// Every record in the table is at least this durable. Records are appended to one file, so
     /// that a sync for the last one covers all before it.
     Durability m_heldAtLeast = Durability::Sync;

@@ -95,16 +95,14 @@ bool Router::mayShareCommit(const std::vector<WriteRequest> &writes, const Turn 
 void Router::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
-    const bool hasLocks = m_node.records.hasLocks();
     const auto routeOfEach = [&](WriteRequest &write, std::size_t) {
         if (write.is<TransactionStep>())
             m_clock.observe(tagOfStep(write).clock, turn.now); // Its ballot must be above its tag.
         // A lock keeps the old tag, so a deletion by prefix waits at the home, and compares then.
-        if (hasLocks && write.is<PrefixDeletion>()) {
-            const auto clock = write.deletionClock();
-            if (const auto held = m_node.records.find(write.key); held && isLocked(*held))
-                write.purpose = StampedDeletion{*clock, {*clock, 0}};
-        }
+        if (const auto *const deletion = std::get_if<PrefixDeletion>(&write.purpose);
+            deletion && routeOf(write, origin, nowMs).kind == Route::Kind::Here &&
+            m_writes.mayBeLocked(write.key, nowMs))
+            write.purpose = StampedDeletion{deletion->clock, {deletion->clock, 0}};
         // A restored entry has a version of another cluster. Later writes must get greater ones.
         // The clock never goes back, so a client must not be able to move it far.
         if (const auto entry = HistoryEntry::fromRecordKey(write.key))

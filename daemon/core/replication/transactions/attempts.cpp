@@ -53,10 +53,6 @@ void Transactions::proceed(const Shared &joint, const Turn &turn)
 bool Transactions::run(const Shared &joint, const Turn &turn)
 {
     Workspace &space = joint->space;
-    if (joint->members.front()->task) {
-        runTask(joint, turn);
-        return false;
-    }
     if (space.wallMs == 0) {
         space.wallMs = turn.wallMs();
         space.purgeLimit = m_node.purgeLimit();
@@ -91,29 +87,6 @@ bool Transactions::computed(const Computed &computed, const Turn &turn)
     if (done)
         proceed(done.mapped(), turn);
     return !done.empty();
-}
-
-void Transactions::runTask(const Shared &joint, const Turn &turn)
-{
-    const Transaction open = joint->members.front();
-    const auto done = [this, joint, open](const std::any &reply,
-                                          const std::vector<QByteArray> &moreKeys,
-                                          const Turn &later) {
-        if (!moreKeys.empty() && open->stage != Stage::Ended) {
-            joint->members.clear();
-            declare(*open, moreKeys);
-            leave(open, Obstacle::Transactions, later);
-        } else {
-            open->what.function = [reply, keys = open->declared](const TransactionInput &input) {
-                for (const QByteArray &key : keys)
-                    input.find(key, TransactionInput::Need::Head);
-                return TransactionResult{.reply = reply};
-            };
-            joint->space.run(std::array{&open->run}, [] { return true; });
-        }
-        proceed(joint, later);
-    };
-    open->task(done, turn);
 }
 
 /// Removes the members whose runs cannot count in this attempt. Returns whether there were any.

@@ -109,8 +109,7 @@ bool Transactions::takes(const Joint &joint, const Open &open, const QByteArray 
     if (!mayJoin() || joint.phase > Joint::Phase::Locking || joint.members.empty())
         return false;
     const Open &first = *joint.members.front();
-    if (open.task || first.task || open.what.effort == Effort::Slow ||
-        kindOf(open.what.effort) != kindOf(joint.effort) ||
+    if (open.what.effort == Effort::Slow || kindOf(open.what.effort) != kindOf(joint.effort) ||
         open.what.concern != first.what.concern || open.what.durability != first.what.durability ||
         joint.keyCount + open.declared.size() > kJointKeysMax ||
         joint.bytes + open.what.bytes > kShortBytesMax)

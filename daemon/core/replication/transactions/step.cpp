@@ -196,6 +196,11 @@ bool isFinishStep(const WriteRequest &write)
     return isStep(write, "finish");
 }
 
+bool waitsForLeases(const WriteRequest &write)
+{
+    return isFinishStep(write) || (write.is<TransactionStep>() && isSlotKey(write.key));
+}
+
 bool endsLock(const WriteRequest &write)
 {
     return isFinishStep(write) || isStep(write, "release");

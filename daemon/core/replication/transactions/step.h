@@ -73,8 +73,9 @@ WriteRequest emptyStep(const Attempt &attempt);
 bool isLockStep(const WriteRequest &write);
 /// Whether \a write finishes or releases a key.
 bool endsLock(const WriteRequest &write);
-/// Whether its answer must wait until all lease holders have the record, even if it is unchanged.
 bool isFinishStep(const WriteRequest &write);
+/// Whether its answer must wait until all lease holders have the record, even if it is unchanged.
+bool waitsForLeases(const WriteRequest &write);
 /// Returns the tag that a finish gives to its key. Zero for other steps.
 Version tagOfStep(const WriteRequest &write);
 /// Whether \a write has to wait while its key is locked.

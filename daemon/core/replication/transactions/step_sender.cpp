@@ -120,17 +120,6 @@ void StepSender::readNext(const std::shared_ptr<Sending<ReadRequest>> &sending, 
         soon(std::move(sending->then));
 }
 
-void StepSender::read(ReadGroup group, Read then, const Turn &turn)
-{
-    auto answer = [this, then = std::move(then)](ReadGroup::Outcome outcomes,
-                                                 const Turn &) mutable {
-        soon([then = std::move(then), outcomes = std::move(outcomes)](const Turn &later) {
-            then(outcomes, later);
-        });
-    };
-    m_reads.read(Job<ReadGroup>{std::move(group), std::move(answer)}, turn);
-}
-
 void StepSender::finish(const Attempt &attempt, Commit commit, Ended then, const Turn &turn)
 {
     const auto all = std::make_shared<const Commit>(std::move(commit));

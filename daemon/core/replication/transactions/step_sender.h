@@ -16,7 +16,6 @@ class StepSender
 {
 public:
     using Task = std::function<void(const Turn &)>;
-    using Read = std::function<void(const ReadGroup::Outcome &, const Turn &)>;
     using Ended = std::function<void(const WriteOutcome &, const Turn &)>;
     /// The requests of a step. `take` gets the outcome of each, and must not send anything.
     template <typename Request>
@@ -49,7 +48,6 @@ public:
     void write(WriteRequest update, const WriteRequest &options, Ended then, const Turn &turn);
     /// A locked record is the answer to such a read.
     void read(Step<ReadRequest> step, int timeoutMs, Task then, const Turn &turn);
-    void read(ReadGroup group, Read then, const Turn &turn);
     /// Rule 6: finishes each key of \a commit. Gives a failure if there is one.
     void finish(const Attempt &attempt, Commit commit, Ended then, const Turn &turn);
     /// Releases \a keys, and gives those for which that has failed.

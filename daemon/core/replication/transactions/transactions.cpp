@@ -8,10 +8,9 @@
 /// A transaction from its arrival to its answer.
 namespace dynakv::core {
 
-void Transactions::add(Job<TransactionRequest> request, const Turn &turn, Task task)
+void Transactions::add(Job<TransactionRequest> request, const Turn &turn)
 {
-    const auto open = std::make_shared<Open>(
-        Open{std::move(request), ++m_lastId, std::move(task), turn.now.monoMs});
+    const auto open = std::make_shared<Open>(Open{std::move(request), ++m_lastId, turn.now.monoMs});
     TransactionRequest &what = open->what;
     open->run = {&what, what.memory ? what.memory->bytes() : 0};
     m_open.emplace_hint(m_open.end(), open->id, open);

@@ -40,14 +40,7 @@ public:
     {
     }
 
-    /// Gets the reply of a Task. With \a moreKeys, the task runs again with those locks too.
-    using TaskDone =
-        std::function<void(std::any reply, const std::vector<QByteArray> &moreKeys, const Turn &)>;
-    /// Stands in for the function of a request, and changes nothing. It may take several turns.
-    /// Until then the declared keys stay locked.
-    using Task = std::function<void(TaskDone, const Turn &)>;
-
-    void add(Job<TransactionRequest> request, const Turn &turn, Task task = {});
+    void add(Job<TransactionRequest> request, const Turn &turn);
     /// Returns false if \a computed is not for a transaction.
     bool computed(const Computed &computed, const Turn &turn);
     /// Ends the transactions whose time is up.
@@ -73,7 +66,6 @@ private:
     struct Open : Job<TransactionRequest>
     {
         RequestId id = 0;
-        Task task = {};
         qint64 sinceMs = 0;
         qint64 extraMs = 0; ///< What its size adds to its time-out.
         Stage stage = Stage::Open;
@@ -165,7 +157,7 @@ private:
     void proceed(const Shared &joint, const Turn &turn);
     StepSender::Task thenProceed(const Shared &joint);
     bool run(const Shared &joint, const Turn &turn);
-    void runTask(const Shared &joint, const Turn &turn);
+
     bool review(Joint &joint, const Turn &turn);
     bool lacksKey(const Joint &joint, const Transaction &open, const std::vector<Place> &keys,
                   const Turn &turn);

@@ -241,9 +241,9 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
         // The lock is gone, and the parked updates come first.
         if (!queue.parked.empty() && !round.lock() && !endsLock(update.what))
             break;
-        // A plain write or a finish is answered only when the members with a lease have it or its
-        // successor.
-        const bool mustSpread = (update.what.stampedVersion() || isFinishStep(update.what)) && old;
+        // These are answered only when the members with a lease have the record or its successor.
+        const bool mustSpread =
+            (update.what.stampedVersion() || waitsForLeases(update.what)) && old;
         // A transaction was checked for space before its commit, and must then be able to end.
         const bool needsNoSpace = step->keepsValue || isFinishStep(update.what);
         if (!step->next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {

@@ -407,6 +407,8 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
     // No write is acknowledged before it is on the disk of its coordinator.
     DYNAKV_INVARIANT(pending.state == State::Spreading &&
                      pending.holders.contains(m_node.state.node));
+    if (m_acceptor.isHolding())
+        return;
     updateReplicas(pending);
     const qint64 nowMs = turn.now.monoMs;
     const bool isDue = nowMs >= pending.deadlineMs;
@@ -535,7 +537,7 @@ void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QBy
     }
 }
 
-void Replicator::exclusionsChanged(const Turn &turn)
+void Replicator::reviewAll(const Turn &turn)
 {
     for (auto it = m_pending.begin(); it != m_pending.end();) {
         if (const auto write = it++; write->second.state == State::Spreading)

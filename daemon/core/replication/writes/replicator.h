@@ -97,8 +97,8 @@ public:
     /// A member answers a push. \a isIntact: whether it counts, see Standing.
     void acknowledged(LinkId link, const PushAck &ack, bool isIntact, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
-    /// Answers the writes that have waited for an exclusion.
-    void exclusionsChanged(const Turn &turn);
+    /// Answers the writes that have waited for an exclusion, or for the end of a hold.
+    void reviewAll(const Turn &turn);
     /// Answers the writes whose time is up, and calls the members late that keep writes waiting.
     void expire(const Turn &turn);
 

@@ -34,6 +34,15 @@ void WriteCoordinator::write(Job<WriteGroup> group, const Turn &turn)
     coordinate(std::move(group), hasClocks, turn);
 }
 
+bool WriteCoordinator::mayBeLocked(const QByteArray &key, qint64 nowMs) const
+{
+    const quint8 partition = slotOf(key).partition;
+    const auto held = m_node.records.hasLocks() ? m_node.records.find(key) : std::nullopt;
+    return ((held && isLocked(*held)) || !m_leases.lease().covers(partition, nowMs) ||
+            m_acceptor.stateOnTheWay(key).version != Version{}) &&
+           m_leases.reachesMajority(partition, nowMs);
+}
+
 bool WriteCoordinator::committed(const Committed &committed, const Turn &turn)
 {
     if (m_acceptor.committed(committed, turn)) {

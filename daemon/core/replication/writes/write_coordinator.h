@@ -34,6 +34,9 @@ public:
     /// A write needs the clocks of all acknowledged writes, or an earlier write could beat it.
     /// Under a lease this node's table has them. Other writes wait for the clocks of a majority.
     void write(Job<WriteGroup> group, const Turn &turn);
+    /// Whether the home of \a key has to decide a PrefixDeletion, because a transaction has locked
+    /// the key, or may have. Without a majority no home could.
+    [[nodiscard]] bool mayBeLocked(const QByteArray &key, qint64 nowMs) const;
     /// Acknowledges the push of a peer, or pushes the write of a client to the other members.
     /// Returns false if \a committed does not answer an Append of a write.
     bool committed(const Committed &committed, const Turn &turn);
