@@ -15,6 +15,7 @@ dynakv_library(dynakv_core
         data/history.h data/history.cpp
         data/hybrid_clock.h data/hybrid_clock.cpp
         data/invariant.h
+        data/kept_records.h data/kept_records.cpp
         data/key_hash.h data/key_hash.cpp
         data/layout.h data/layout.cpp
         data/listing.h data/listing.cpp

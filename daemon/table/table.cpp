@@ -197,8 +197,7 @@ Applied Table::apply(const core::RecordView &record)
 {
     const std::scoped_lock lock(m_impl->writer);
     const core::KeySlot slot = core::slotOf(record.key);
-    if (!m_impl->views.isEmpty())
-        m_impl->views.beforeStoring(record, *this);
+    m_impl->kept->beforeStoring(record, *this);
     // The number of records must not dip while one is replaced: 0 means that the table is empty.
     bool isNew = true;
     std::optional<KeyChange> untoldExpiry;
@@ -611,8 +610,7 @@ bool Table::purge(const core::PurgeBound &bound, int max)
             m_impl->boot != 0 && expiry.atMs != 0 &&
             !m_impl->expiries.wasTaken(ExpiryIndex::Watches, expiry))
             m_impl->tell(ChangeKind::Expire, {expiry});
-        if (!m_impl->views.isEmpty())
-            m_impl->views.beforeRemoving(due->key(), *this);
+        m_impl->kept->beforeRemoving(due->key(), *this);
         const core::KeySlot slot = core::slotOf(due->key());
         const auto removed =
             m_impl->partitions[slot.partition].remove(*due, slot.leaf, m_impl->treeKey);

@@ -111,6 +111,7 @@ public:
                     const std::function<bool(const core::RecordView &)> &visit) const;
 
     [[nodiscard]] Listing list(const ListQuery &query) const override;
+    [[nodiscard]] const std::shared_ptr<core::KeptRecords> &keptRecords() const override;
     [[nodiscard]] std::shared_ptr<core::TableView> openView(core::ViewScope scope) const override;
     /// Returns the keys of \a scope that have changed since the view \a id had its \a mark.
     /// Nothing: changes() no longer has them all, or they are more than \a max.

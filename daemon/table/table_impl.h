@@ -84,7 +84,7 @@ struct Table::Impl
     ExpiryIndex expiries;
     DeadIndex dead; ///< A locked record is not in it.
     LockIndex locks;
-    core::OpenViews views;             ///< Guarded by `writer`.
+    const std::shared_ptr<core::KeptRecords> kept = std::make_shared<core::KeptRecords>();
     std::atomic<qint64> deadBytes = 0; ///< The sum of DeadIndex::chargeFor().
     ChangeRing changes;
     WatchDemand watchDemand;

@@ -14,11 +14,16 @@ quint64 masked(quint64 number, quint64 id, quint64 boot)
 
 } // namespace
 
+const std::shared_ptr<core::KeptRecords> &Table::keptRecords() const
+{
+    return m_impl->kept;
+}
+
 std::shared_ptr<core::TableView> Table::openView(core::ViewScope scope) const
 {
     const std::scoped_lock lock(m_impl->writer);
     const quint64 mark = masked(changes().lastSeq(), scope.id, boot());
-    return m_impl->views.open(*this, std::move(scope), mark);
+    return std::make_shared<core::TableView>(*this, std::move(scope), mark);
 }
 
 std::optional<std::set<QByteArray>>
@@ -46,14 +51,14 @@ Table::changedKeys(quint64 id, quint64 mark, const core::ViewScope &scope, std::
 void Table::keepForViews(quint8 partition)
 {
     Bound bound;
-    for (Walk walk = Walk::SliceFull; walk == Walk::SliceFull && !m_impl->views.isEmpty();) {
+    for (Walk walk = Walk::SliceFull; walk == Walk::SliceFull && m_impl->kept->hasViews();) {
         std::vector<QByteArray> keys;
         walk = visitSlice(partition, bound, [&keys](const core::RecordView &record) {
             keys.push_back(record.key.toByteArray());
             return true;
         });
         for (const QByteArray &key : keys)
-            m_impl->views.beforeRemoving(key, *this);
+            m_impl->kept->beforeRemoving(key, *this);
     }
 }
 

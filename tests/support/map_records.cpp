@@ -53,8 +53,7 @@ void MapRecords::toggleInRoots(const core::Record &record) const
 
 bool MapRecords::apply(const core::Record &record)
 {
-    if (!m_views.isEmpty())
-        m_views.beforeStoring(core::viewOf(record), *this);
+    m_kept->beforeStoring(core::viewOf(record), *this);
     const auto [at, isNew] = m_records.try_emplace(record.key, record);
     if (isNew) {
         m_keys[core::slotOf(record.key).partition].insert(record.key);
@@ -73,7 +72,7 @@ void MapRecords::purge(const core::PurgeBound &bound)
     std::erase_if(m_records, [&](const auto &each) {
         if (!core::isPurgeable(each.second, bound))
             return false;
-        m_views.beforeRemoving(each.first, *this);
+        m_kept->beforeRemoving(each.first, *this);
         m_keys[core::slotOf(each.first).partition].erase(each.first);
         count(each.second, -1);
         return true;
@@ -83,7 +82,7 @@ void MapRecords::purge(const core::PurgeBound &bound)
 void MapRecords::drop(quint8 partition)
 {
     for (const QByteArray &key : std::exchange(m_keys[partition], {})) {
-        m_views.beforeRemoving(key, *this);
+        m_kept->beforeRemoving(key, *this);
         count(m_records.extract(key).mapped(), -1);
     }
 }

@@ -43,7 +43,11 @@ public:
     }
     [[nodiscard]] std::shared_ptr<core::TableView> openView(core::ViewScope scope) const override
     {
-        return m_views.open(*this, std::move(scope), 0);
+        return std::make_shared<core::TableView>(*this, std::move(scope), 0);
+    }
+    [[nodiscard]] const std::shared_ptr<core::KeptRecords> &keptRecords() const override
+    {
+        return m_kept;
     }
     [[nodiscard]] std::optional<core::Record> find(QByteArrayView key) const override;
     [[nodiscard]] std::optional<core::Stamp> stampOf(QByteArrayView key) const override;
@@ -92,7 +96,7 @@ private:
     std::map<QByteArray, core::Record> m_records;
     std::array<std::set<QByteArray>, core::kPartitionCount> m_keys; ///< By partition.
     std::set<QByteArray> m_locked;
-    mutable core::OpenViews m_views;
+    std::shared_ptr<core::KeptRecords> m_kept = std::make_shared<core::KeptRecords>();
     std::multiset<quint64> m_clocks;
     std::multiset<qint64> m_expiries; ///< Of values.
     qint64 m_wallMs = 0;

@@ -60,6 +60,7 @@ struct SliceBounds
     qsizetype bytes = 0; ///< Keys and values. The last record may exceed it.
 };
 
+class KeptRecords;
 class TableView;
 struct ViewScope;
 
@@ -114,6 +115,7 @@ public:
         return attempts;
     }
     [[nodiscard]] virtual Listing list(const ListQuery &query) const = 0;
+    [[nodiscard]] virtual const std::shared_ptr<KeptRecords> &keptRecords() const = 0;
     /// Returns a view of the records as they are now. It ends with its last owner.
     [[nodiscard]] virtual std::shared_ptr<TableView> openView(ViewScope scope) const = 0;
     /// Returns the greatest clock of all records, except those that are just being applied.

@@ -49,8 +49,10 @@ struct TableView::Changes
 
 TableView::TableView(const RecordSource &source, ViewScope scope, quint64 mark)
     : m_source(source)
+    , m_kept(source.keptRecords())
     , m_scope(std::move(scope))
     , m_mark(mark)
+    , m_number(m_kept->open(m_scope))
     , m_wallMs(m_scope.wallMs)
 {
     std::set<Attempt> attempts;
@@ -64,10 +66,10 @@ TableView::TableView(const RecordSource &source, ViewScope scope, quint64 mark)
 std::optional<Record> TableView::find(const QByteArray &key) const
 {
     auto record = m_source.find(key);
+    m_kept->correct(m_number, key, record);
     const std::scoped_lock lock(m_mutex);
-    const auto kept = m_kept.find(key);
-    if (kept != m_kept.end())
-        record = kept->second;
+    if (const auto finished = m_finished.find(key); finished != m_finished.end())
+        record = finished->second;
     return record;
 }
 
@@ -90,7 +92,7 @@ Listing TableView::list(ListQuery query) const
         recount(changes.groups, query, page);
         closePage(page, query);
         page.totalEstimate = std::max<qint64>(page.totalEstimate, std::ssize(page.keys));
-        if (!page.hasMore || !page.lastRow.isEmpty() || m_isLost)
+        if (!page.hasMore || !page.lastRow.isEmpty() || isLost())
             return page;
         query.after = reached; // All these rows are newer than the view.
     }
@@ -100,36 +102,28 @@ Listing TableView::list(ListQuery query) const
 TableView::Changes TableView::changesFor(const ListQuery &query, const QByteArray &lastRow) const
 {
     Changes changes;
-    const auto take = [&](auto at, auto end) {
-        for (; at != end && std::ssize(changes.rows) <= query.limit; ++at) {
-            const auto &[key, record] = *at;
-            const QByteArray group = key.left(query.groupBytesOf(key));
-            if (!key.startsWith(query.prefix) ||
-                (!lastRow.isEmpty() &&
-                 comesBefore(query.order, lastRow, group.isEmpty() ? key : group)))
-                return;
-            if (isSlotKey(key) || (isHidden(key) && !query.hasHidden))
-                continue;
-            if (!group.isEmpty()) {
-                changes.groups.insert(group);
-                continue;
-            }
-            changes.keys.push_back(key);
-            if (record && record->isLive(query.wallMs))
-                changes.rows.push_back(rowOf(*record));
+    const auto take = [&](const QByteArray &key, const KeptRecords::State &kept) {
+        const QByteArray group = key.left(query.groupBytesOf(key));
+        if (!lastRow.isEmpty() && comesBefore(query.order, lastRow, group.isEmpty() ? key : group))
+            return false;
+        if (isSlotKey(key) || (isHidden(key) && !query.hasHidden))
+            return true;
+        if (!group.isEmpty()) {
+            changes.groups.insert(group);
+            return true;
         }
+        changes.keys.push_back(key);
+        const auto finished = m_finished.find(key);
+        const Record *const record = finished != m_finished.end() ? &finished->second
+                                     : kept                       ? &*kept
+                                                                  : nullptr;
+        if (record != nullptr && record->isLive(query.wallMs))
+            changes.rows.push_back(rowOf(*record));
+        return std::ssize(changes.rows) <= query.limit;
     };
-    const auto start = query.start();
-    if (!start)
-        return changes;
-    const bool isAscending = query.order == Order::Ascending;
     const std::scoped_lock lock(m_mutex);
-    const auto at = start->isExclusive == isAscending ? m_kept.upper_bound(start->key)
-                                                      : m_kept.lower_bound(start->key);
-    if (isAscending)
-        take(at, m_kept.end());
-    else
-        take(std::make_reverse_iterator(start->key.isEmpty() ? m_kept.end() : at), m_kept.rend());
+    if (const auto start = query.start())
+        m_kept->visit(m_number, query.prefix, *start, query.order, take);
     return changes;
 }
 
@@ -161,23 +155,29 @@ void TableView::recount(const std::set<QByteArray> &groups, const ListQuery &que
 std::set<QByteArray> TableView::changedKeys(const QByteArray &prefix, std::size_t max) const
 {
     std::set<QByteArray> keys;
-    const std::scoped_lock lock(m_mutex);
-    for (auto at = m_kept.lower_bound(prefix);
-         at != m_kept.end() && at->first.startsWith(prefix) && keys.size() < max; ++at) {
-        if (!isHidden(at->first))
-            keys.insert(keys.end(), at->first);
-    }
+    m_kept->visit(m_number, prefix, {prefix}, Order::Ascending,
+                  [&](const QByteArray &key, const auto &) {
+                      if (!isHidden(key))
+                          keys.insert(keys.end(), key);
+                      return keys.size() < max;
+                  });
     return keys;
 }
 
+/// The key counts as changed from now on, so a listing looks at it.
 void TableView::replace(Record record)
 {
+    m_kept->beforeStoring({.key = record.key}, m_source);
+    const std::scoped_lock lock(m_mutex);
     const QByteArray key = record.key;
-    keep(key, std::move(record), true);
+    m_finished[key] = std::move(record);
 }
 
-void TableView::addFinish(Task task)
+void TableView::addFinish(Task task, qint64 bytes)
 {
+    m_kept->charge(m_number, bytes);
+    if (isLost())
+        return;
     const std::scoped_lock lock(m_mutex);
     m_finishes.push_back(std::move(task));
 }
@@ -189,78 +189,6 @@ void TableView::finishLocks()
     lock.unlock();
     for (const Task &task : tasks)
         task(*this);
-}
-
-void TableView::lose()
-{
-    Kept freed;
-    const std::scoped_lock lock(m_mutex);
-    m_isLost = true;
-    m_scope.space->usedBytes -= m_keptBytes.exchange(0);
-    freed.swap(m_kept);
-}
-
-/// Whether it needs the record of \a key before that changes.
-bool TableView::lacks(const QByteArray &key, quint8 partition) const
-{
-    if (m_isLost || !m_scope.partitions[partition] ||
-        !(key.startsWith(m_scope.prefix) || isSlotKey(key)))
-        return false;
-    const std::scoped_lock lock(m_mutex);
-    return !m_kept.contains(key);
-}
-
-/// Only a locked slot has a commit.
-bool TableView::shows(const std::optional<Record> &record) const
-{
-    return record &&
-           (isLocked(*record) || (record->isLive(m_scope.wallMs) && !isSlotKey(record->key)));
-}
-
-void TableView::keep(const QByteArray &key, std::optional<Record> record, bool replaces)
-{
-    constexpr qint64 kEntryBytes = 288; // The node of the map, and the heads of the byte arrays.
-    const qint64 bytes = kEntryBytes + key.size() + (record ? record->value.size() : 0);
-    if (m_scope.space->usedBytes + bytes > m_scope.space->bytesMax)
-        return lose();
-    const std::scoped_lock lock(m_mutex);
-    if (m_isLost)
-        return;
-    const auto [at, isNew] = m_kept.try_emplace(key);
-    if (isNew || replaces)
-        at->second = std::move(record);
-    m_keptBytes += bytes;
-    m_scope.space->usedBytes += bytes;
-}
-
-std::shared_ptr<TableView> OpenViews::open(const RecordSource &source, ViewScope scope,
-                                           quint64 mark)
-{
-    std::erase_if(m_views, [](const auto &each) { return each.expired(); });
-    auto view = std::make_shared<TableView>(source, std::move(scope), mark);
-    m_views.push_back(view);
-    return view;
-}
-
-void OpenViews::beforeStoring(const RecordView &record, const RecordSource &source)
-{
-    const QByteArray lent = QByteArray::fromRawData(record.key.data(), record.key.size());
-    const quint8 partition = slotOf(record.key).partition;
-    const bool isGone = record.kind == RecordKind::Tombstone && !isLocked(record);
-    std::optional<Record> old;
-    QByteArray key; // The views share the bytes of both.
-    std::erase_if(m_views, [&](const std::weak_ptr<TableView> &each) {
-        const auto view = each.lock();
-        if (!view || !view->lacks(lent, partition))
-            return !view;
-        if (key.isEmpty()) {
-            old = source.find(record.key);
-            key = old ? old->key : record.key.toByteArray();
-        }
-        if (const bool isShown = view->shows(old); isShown || !isGone)
-            view->keep(key, isShown ? old : std::nullopt, false);
-        return false;
-    });
 }
 
 } // namespace dynakv::core

@@ -282,7 +282,7 @@ private Q_SLOTS:
         HttpRequest request = test::requestFor(Method::Delete, "/v1/keys?prefix=a");
         request.rights = std::make_shared<const security::Rights>(
             security::Rights{.id = 7, .writePrefixes = {"a"}});
-        HandlerResult answer = route(request, m_api->context);
+        HandlerResult answer = m_api->route(request);
         const auto &group = std::get<Pending<core::WriteGroup>>(answer);
         const auto outcomes = write(group);
         m_api->coordinator.setRevoked({{7, 0}});

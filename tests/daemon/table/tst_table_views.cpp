@@ -152,15 +152,67 @@ private Q_SLOTS:
         };
         for (const char *key : {"p/a", "p/b", "q"})
             put(key);
-        const auto space = std::make_shared<core::ViewSpace>();
-        auto view = table.openView({.prefix = "p/", .space = space});
+        const core::KeptRecords &kept = *table.keptRecords();
+        std::vector<std::shared_ptr<core::TableView>> views(300);
+        std::ranges::generate(views, [&table] { return table.openView({.prefix = "p/"}); });
         put("q");
-        QCOMPARE(space->usedBytes.load(), 0);
+        QCOMPARE(kept.bytes(), 0);
         for (int i = 0; i < 100; ++i)
             put("p/a");
-        QVERIFY(space->usedBytes > 1000 && space->usedBytes < 2000);
-        view.reset();
-        QCOMPARE(space->usedBytes.load(), 0);
+        QVERIFY(kept.bytes() > 1000 && kept.bytes() < 2000);
+        views.clear();
+        QCOMPARE(kept.bytes(), 0);
+    }
+
+    void viewsOfManyMomentsOpenAndCloseInAnyOrder()
+    {
+        struct Reader
+        {
+            std::shared_ptr<core::TableView> view;
+            QByteArrayList rows;
+        };
+        ViewBench bench(1);
+        const auto rowsIn = [](core::TableView &view) {
+            return rowsOf({.prefix = view.scope().prefix},
+                          std::bind_front(pageFrom, std::ref(view)));
+        };
+        std::array<Reader, 8> readers;
+        for (int step = 0; step < 3000; ++step) {
+            for (int i = bench.random.bounded(20); i > 0; --i)
+                bench.change();
+            Reader &reader = readers.at(bench.random.bounded(8U));
+            if (reader.view)
+                QCOMPARE(rowsIn(*reader.view), reader.rows);
+            core::ViewScope scope{.prefix = bench.anyKey().left(bench.random.bounded(3)),
+                                  .wallMs = bench.random.bounded(2000)};
+            scope.partitions >>= bench.random.bounded(2U) * 128;
+            reader.view = bench.table.openView(scope);
+            reader.rows = rowsIn(*reader.view);
+        }
+        readers = {};
+        QCOMPARE(bench.table.keptRecords()->bytes(), 0);
+    }
+
+    void viewThatNobodyReadsGivesWayFirst()
+    {
+        table::Table table;
+        quint64 clock = 0;
+        const auto put = [&] {
+            table.apply(
+                Record{.key = "p", .version = {++clock, 1}, .value = QByteArray(1000, 'v')});
+        };
+        table.keptRecords()->setBytesMax(10'000);
+        put();
+        const auto quiet = table.openView({.prefix = "q"});
+        const auto backup = table.openView({});
+        std::vector<std::shared_ptr<core::TableView>> abandoned;
+        for (int i = 0; i < 50; ++i) {
+            put();
+            abandoned.push_back(table.openView({.prefix = "p"}));
+            QCOMPARE(backup->list({}).keys.at(0).version.clock, 1U);
+        }
+        QVERIFY(!quiet->isLost() && !backup->isLost() && abandoned.front()->isLost());
+        QVERIFY(table.keptRecords()->bytes() <= 10'000);
     }
 
     void tableTellsWhatHasChangedSinceAView()

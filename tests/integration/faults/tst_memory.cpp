@@ -141,12 +141,12 @@ void TestMemory::deletingTinyValuesDoesNotFillTheMemory()
         return metrics.mid(metrics.indexOf(name) + name.size()).split('\n').first().toLongLong();
     };
     QVERIFY(usedBytes() > 0);
-    // The node purges nothing for five minutes, and starts with 85 % of its memory in use.
+    // The node starts with 85 % of its memory in use, so it may purge the tombstones early.
     m_cluster->node(0).setOptions({QStringLiteral("--max-memory=%1").arg(usedBytes() * 100 / 85)});
     m_cluster->node(0).killHard();
     QVERIFY(m_cluster->node(0).restart());
     QVERIFY(rest().del("/v1/keys?all=true&durability=os").status < 300);
-    QVERIFY(QTest::qWaitFor([this] { return stat("tombstones") == kKeys; }, 120'000));
+    QVERIFY(QTest::qWaitFor([this] { return stat("keys") == 0; }, 120'000));
     QVERIFY(QTest::qWaitFor([this] { return rest().putValue("new", "1"); }, 30'000));
 }
 

@@ -99,7 +99,9 @@ void TestRenewedKeys::groupDeletesTheRenewedKeyAgain()
     });
     WriteRequest renewal = renewalOf("renewed");
     renewal.concern = kQuorum;
-    QCOMPARE(outcomeAtOnce(cluster, cluster.write(1, renewal)).status, WriteStatus::Done);
+    cluster.write(1, renewal);
+    cluster.run(100); // Node 0 keeps its lease, so it deletes without asking the homes.
+    QVERIFY(cluster.readsAlone(0, "renewed") && cluster.records(1).find("renewed")->version > old);
     QCOMPARE(cluster.records(0).find("renewed")->version, old);
     int forwarded = 0;
     cluster.setDelay([&](int, int, const Message &message) {

@@ -258,6 +258,17 @@ private Q_SLOTS:
         QVERIFY(bench.pageOf(1, id).hasSnapshotEnded);
     }
 
+    void nodeThatIsCutOffDoesNotCallItEnded()
+    {
+        SnapshotBench bench;
+        const SnapshotId id = bench.opened(0).id;
+        bench.setCutBothWays(2, 0, true);
+        bench.setCutBothWays(2, 1, true);
+        const ListingOutcome outcome = bench.pageOf(2, id);
+        QVERIFY(!outcome.page && !outcome.hasSnapshotEnded);
+        QCOMPARE(bench.valuesOf(1, id), "00");
+    }
+
     void snapshotServesOnlyItsTokenAndItsPrefix()
     {
         SnapshotBench bench;

@@ -133,17 +133,30 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
     } while (wanted.any());
 }
 
+/// Without a majority, this node may be the one that is lost, and others can still serve the page.
+bool ListingReader::finishIfHolderIsLost(Listings::iterator at, const Turn &turn)
+{
+    const qint64 nowMs = turn.now.monoMs;
+    if (std::ranges::all_of(at->what.snapshot->holders, [&](const SnapshotId::Holder &holder) {
+            return m_leases.isReachable(holder.node, nowMs);
+        }))
+        return false;
+    at->hasSnapshotEnded = m_leases.reachesEachMajority(nowMs);
+    finish(at,
+           at->hasSnapshotEnded
+               ? kHolderLost
+               : "this node reaches neither a majority nor the members that hold the snapshot",
+           turn);
+    return true;
+}
+
 void ListingReader::askViews(Listings::iterator at, const Turn &turn)
 {
+    if (finishIfHolderIsLost(at, turn))
+        return;
     const ListingRequest &what = at->what;
     for (std::size_t i = 0; i < what.snapshot->holders.size(); ++i) {
-        const NodeId member = what.snapshot->holders[i].node;
-        const Link *const link = m_node.links.to(member);
-        if (!m_leases.isReachable(member, turn.now.monoMs) ||
-            (link == nullptr && member != m_node.state.node)) {
-            at->hasSnapshotEnded = true;
-            return finish(at, kHolderLost, turn);
-        }
+        const Link *const link = m_node.links.to(what.snapshot->holders[i].node);
         ListRequest request{.id = ++m_node.ids,
                             .query = what.query,
                             .hasValues = what.hasValues,
@@ -250,14 +263,8 @@ void ListingReader::expire(const Turn &turn)
         ++m_watchResets;
     }
     for (auto it = m_listings.begin(); it != m_listings.end();) {
-        const auto at = it++;
-        at->hasSnapshotEnded =
-            at->what.snapshot &&
-            std::ranges::any_of(at->what.snapshot->holders, [&](const auto &holder) {
-                return !m_leases.isReachable(holder.node, nowMs);
-            });
-        if (at->hasSnapshotEnded)
-            finish(at, kHolderLost, turn);
+        if (const auto at = it++; at->what.snapshot)
+            finishIfHolderIsLost(at, turn);
     }
     passOn([nowMs](quint64, const Question &question) { return nowMs >= question.dueMs; },
            "no member answered in time", turn);

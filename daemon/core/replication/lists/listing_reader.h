@@ -83,6 +83,7 @@ private:
     [[nodiscard]] PartitionSet partitionsAt(LinkId link) const;
     void beginWaiting(const Turn &turn);
     void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
+    bool finishIfHolderIsLost(Listings::iterator at, const Turn &turn);
     void askViews(Listings::iterator at, const Turn &turn);
     [[nodiscard]] qsizetype pageBytes() const;
     void finish(Listings::iterator at, const char *fault, const Turn &turn);

@@ -281,4 +281,11 @@ bool Leases::reachesMajority(quint8 partition, qint64 nowMs) const
            majorityOf(static_cast<int>(voters.size()));
 }
 
+bool Leases::reachesEachMajority(qint64 nowMs) const
+{
+    return std::ranges::all_of(m_node.placement.groups(), [&](const auto &group) {
+        return reachesMajority(group.first, nowMs);
+    });
+}
+
 } // namespace dynakv::core

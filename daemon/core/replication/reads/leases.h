@@ -82,6 +82,8 @@ public:
     /// partners send them. For other members, the failure detector decides.
     [[nodiscard]] bool isReachable(NodeId member, qint64 nowMs) const;
     [[nodiscard]] bool reachesMajority(quint8 partition, qint64 nowMs) const;
+    /// The same for all partitions.
+    [[nodiscard]] bool reachesEachMajority(qint64 nowMs) const;
     /// @}
 
     /// What has changed.

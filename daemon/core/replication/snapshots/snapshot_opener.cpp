@@ -38,9 +38,7 @@ void SnapshotOpener::proceed(const Turn &turn)
         return answerAll(*status, turn);
     if (const auto split = choose(own, nowMs))
         return begin(*split, turn);
-    if (!std::ranges::all_of(m_node.placement.groups(), [&](const auto &group) {
-            return m_leases.reachesMajority(group.first, nowMs);
-        }))
+    if (!m_leases.reachesEachMajority(nowMs))
         return answerAll(SnapshotOutcome::Status::NoMajority, turn);
     m_avoidedUntilMs.clear(); // With a majority, the leases come back.
     m_nextMs = nowMs + kTickMs;

@@ -63,11 +63,11 @@ ViewReply ViewHolder::open(const ViewRequest &request, const Turn &turn)
     if (!isInTime(opening, nowMs) || m_views.contains(request.view))
         return reply;
     measureSpace();
-    View view{m_node.records.openView(
-                  {request.view, request.key, request.partitions, turn.wallMs(), m_space}),
-              request.token,
-              {},
-              nowMs};
+    View view{
+        m_node.records.openView({request.view, request.key, request.partitions, turn.wallMs()}),
+        request.token,
+        {},
+        nowMs};
     const std::set<QByteArray> &slotKeys = view.table->slotKeys();
     if (slotKeys.size() > ViewReply::kSlotsMax)
         return reply;
@@ -102,7 +102,7 @@ bool ViewHolder::carryOut(const ViewRequest &request, View &view, ViewReply &rep
             reply.records.push_back(*std::move(slot));
     }
     for (const Record &slot : request.records)
-        view.table->addFinish(std::bind_front(finishInView, slot));
+        view.table->addFinish(std::bind_front(finishInView, slot), 2 * slot.value.size());
     return !view.table->isLost();
 }
 
@@ -158,20 +158,15 @@ void ViewHolder::tick(const Turn &turn)
     std::erase_if(m_views, [&turn](const auto &each) {
         return turn.now.monoMs - each.second.usedMs >= kIdleMs;
     });
-    if (m_views.empty())
-        return;
-    // The largest view goes before a small one finds no space, and before the table needs it.
-    measureSpace();
-    if (m_space->usedBytes > m_space->bytesMax / 8 * 7)
-        std::ranges::max_element(m_views, {}, [](const auto &each) {
-            return each.second.table->keptBytes();
-        })->second.table->lose();
+    if (!m_views.empty())
+        measureSpace();
 }
 
-void ViewHolder::measureSpace()
+void ViewHolder::measureSpace() const
 {
     if (const qint64 limitBytes = m_node.config.memoryBytesMax; limitBytes > 0)
-        m_space->bytesMax = std::max(limitBytes - m_node.records.memoryBytes(), kSpaceBytesMin);
+        m_node.records.keptRecords()->setBytesMax(
+            std::max(limitBytes - m_node.records.memoryBytes(), kSpaceBytesMin));
 }
 
 void ViewHolder::endOneView()
@@ -181,7 +176,7 @@ void ViewHolder::endOneView()
         ++counts[view.token];
     m_views.erase(std::ranges::max_element(m_views, {}, [&counts](const auto &each) {
         const View &view = each.second;
-        return std::tuple(view.table->isLost(), counts.at(view.token), -view.usedMs);
+        return std::pair(counts.at(view.token), -view.usedMs);
     }));
 }
 

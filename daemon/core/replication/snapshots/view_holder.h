@@ -12,9 +12,9 @@ class ViewHolder : Part
 {
 public:
     static constexpr qint64 kIdleMs = 60'000; ///< A view ends so long after its last page.
-    /// Each view costs each write a look. Beyond this limit, the token with the most views loses
-    /// the one that it has not used for the longest time.
-    static constexpr std::size_t kViewsMax = 256;
+    /// Beyond this limit, the token with the most views loses the one that it has not used for the
+    /// longest time.
+    static constexpr std::size_t kViewsMax = 10'000;
     static constexpr qint64 kRestPerHold = 20; ///< Rule 5.
     /// The views may use what the table leaves of the memory limit, and always so much.
     static constexpr qint64 kSpaceBytesMin = qint64{16} << 20;
@@ -37,7 +37,7 @@ public:
     void tick(const Turn &turn);
 
     [[nodiscard]] qint64 viewCount() const { return std::ssize(m_views); }
-    [[nodiscard]] qint64 keptBytes() const { return m_space->usedBytes; }
+    [[nodiscard]] qint64 keptBytes() const { return m_node.records.keptRecords()->bytes(); }
 
 private:
     struct View
@@ -62,12 +62,11 @@ private:
     [[nodiscard]] qint64 leaseEndOf(const PartitionSet &partitions) const;
     [[nodiscard]] bool isInTime(const Opening &opening, qint64 nowMs) const;
     void endOneView();
-    void measureSpace();
+    void measureSpace() const;
 
     const Leases &m_leases;
     Acceptor &m_acceptor;
     Replicator &m_replicator;
-    std::shared_ptr<ViewSpace> m_space = std::make_shared<ViewSpace>();
     std::map<quint64, View> m_views;
     std::map<quint64, Opening> m_openings;
     std::optional<qint64> m_holdsSinceMs;
