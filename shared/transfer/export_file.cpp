@@ -141,8 +141,13 @@ Result<void> ExportFile::writeOut(QByteArrayView bytes)
 
 Result<void> ExportFile::flush()
 {
+    // One large sync at the end would stall the writes of a node on the same disk.
+    constexpr qint64 kSyncBytes = qint64{4} << 20;
+    const qint64 before = m_size;
     const QByteArray bytes = std::exchange(m_pending, {});
-    return bytes.isEmpty() ? Result<void>() : writeOut(bytes);
+    if (const auto written = bytes.isEmpty() ? Result<void>() : writeOut(bytes); !written)
+        return written.error();
+    return m_file && m_size / kSyncBytes > before / kSyncBytes ? m_file->sync() : Result<void>();
 }
 
 Result<ExportTrailer> ExportFile::finish(const Coverage &coverage)
