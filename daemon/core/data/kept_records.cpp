@@ -55,7 +55,8 @@ void KeptRecords::index(Number number, const ViewScope &scope, int sign)
     }
     if (numbers.empty())
         m_byPrefix.erase(scope.prefix);
-    if ((m_prefixSizes[scope.prefix.size()] += sign) == 0)
+    m_prefixSizes[scope.prefix.size()] += sign;
+    if (m_prefixSizes[scope.prefix.size()] == 0)
         m_prefixSizes.erase(scope.prefix.size());
     for (std::size_t i = 0; i < m_partitionUses.size(); ++i)
         m_partitionUses[i] += scope.partitions[i] ? sign : 0;
