@@ -35,7 +35,7 @@ base::Result<std::vector<KeyRead>> readKeyReads(const Response &response);
 /// Lists one page. The reader is readPage(), or readValuePage() if the query asks for values.
 Request listRequest(const ListQuery &query);
 
-/// What a node answers if it is asked for a snapshot.
+/// The response of `POST /v1/snapshots`.
 struct OpenedSnapshot
 {
     QByteArray id = {};     ///< Empty if no snapshot is possible.

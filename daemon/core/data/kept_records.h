@@ -37,7 +37,7 @@ public:
     /// The table must not change during this call.
     Number open(const ViewScope &scope);
     void close(Number view);
-    /// False if \a view had to give way for lack of memory. What it has read since then is wrong.
+    /// False if \a view was closed to free memory. Discard what was read from it.
     [[nodiscard]] bool isOpen(Number view) const;
 
     /// To be called before \a source stores \a record.

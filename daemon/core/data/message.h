@@ -496,7 +496,7 @@ struct ViewReply
     /// @name For Open
     /// @{
     qint64 wallMs = 0;
-    qint64 restMs = 0; ///< So long the sender must not hold, to make up for its earlier holds.
+    qint64 restMs = 0; ///< How long the sender needs without a hold, see rule 5 of snapshots.
     quint64 mark = 0;  ///< See TableView.
     std::vector<QByteArray> slotKeys = {};
     /// @}

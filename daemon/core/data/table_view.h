@@ -46,7 +46,7 @@ public:
     /// To be called before a read.
     void finishLocks();
 
-    /// Whether it has given way for lack of memory. What it has returned since then is wrong.
+    /// Whether it was closed to free memory. Check this after a read, and discard the result.
     [[nodiscard]] bool isLost() const { return !m_kept->isOpen(m_number); }
     void lose() { m_kept->close(m_number); }
 
