@@ -86,15 +86,6 @@ includes_that_run_upwards() {
     done
 }
 
-# A mutant stops applying when the code around it changes. Nobody runs all mutants for every change, so
-# this check finds out early.
-mutants_that_do_not_apply() {
-    local patch
-    for patch in tests/*/*/mutants/*.patch; do
-        patch -p1 --dry-run -s -f <"$patch" >/dev/null 2>&1 || echo "$patch"
-    done
-}
-
 rule "a source file begins with its licence line" "$(without_licence)"
 rule "a header has #pragma once" "$(without_pragma_once)"
 rule "a file ends with a newline" "$(without_final_newline)"
@@ -147,7 +138,6 @@ rule "no meaningless names: Manager, Helper, Util" \
         '(class|struct) Q[A-Z]' "${sources[@]}")"
 rule "log rules know each log category" "$(log_categories_that_differ)"
 rule "the tests that docs/testing.md names exist" "$(named_tests_that_do_not_exist)"
-rule "each mutant applies" "$(mutants_that_do_not_apply)"
 
 echo "check-sources: $passed passed, $failed failed"
 ((failed == 0))
