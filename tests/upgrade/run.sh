@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Checks the promises of CHANGELOG.md against the released commit that it names. Builds that commit in
+# Checks the promises of docs/compatibility.md against the last release in CHANGELOG.md. Builds that commit in
 # build/released. The new dynakvd and dynakv come from the PATH. `.ci/run upgrade` calls this.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
