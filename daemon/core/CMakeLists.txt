@@ -60,13 +60,13 @@ dynakv_library(dynakv_core
         membership/own_address.h membership/own_address.cpp
         membership/replacement.h membership/replacement.cpp
         membership/revocations.h membership/revocations.cpp
+        replication/voting/homes.h replication/voting/homes.cpp
+        replication/voting/leases.h replication/voting/leases.cpp
+        replication/voting/voters.h replication/voting/voters.cpp
         replication/replica/acceptor.h replication/replica/acceptor.cpp
         replication/replica/compaction_inquiry.h replication/replica/compaction_inquiry.cpp
         replication/replica/outbox.h
         replication/replica/replica_inquiry.h replication/replica/replica_inquiry.cpp
-        replication/reads/leases.h replication/reads/leases.cpp
-        replication/reads/quorum_reader.h replication/reads/quorum_reader.cpp
-        replication/reads/read_coordinator.h replication/reads/read_coordinator.cpp
         replication/writes/clock_round.h replication/writes/clock_round.cpp
         replication/writes/cluster_memory.h replication/writes/cluster_memory.cpp
         replication/writes/hinted_handoff.h replication/writes/hinted_handoff.cpp
@@ -75,34 +75,34 @@ dynakv_library(dynakv_core
         replication/writes/replicator.h replication/writes/replicator.cpp
         replication/writes/write_coordinator.h replication/writes/write_coordinator.cpp
         replication/writes/write_gate.h replication/writes/write_gate.cpp
+        replication/reads/quorum_reader.h replication/reads/quorum_reader.cpp
+        replication/reads/read_coordinator.h replication/reads/read_coordinator.cpp
         replication/updates/plain_write_order.h replication/updates/plain_write_order.cpp
+        replication/updates/slot.cpp
+        replication/updates/step.h replication/updates/step.cpp
         replication/updates/turn_line.h
         replication/updates/update_judge.h replication/updates/update_judge.cpp
         replication/updates/update_lanes.cpp
         replication/updates/update_round.h replication/updates/update_round.cpp
-        replication/snapshots/snapshot_opener.h replication/snapshots/snapshot_opener.cpp
-        replication/snapshots/view_holder.h replication/snapshots/view_holder.cpp
         replication/lists/clock_cut.h replication/lists/clock_cut.cpp
         replication/lists/list_coordinator.h replication/lists/list_coordinator.cpp
         replication/lists/listing_reader.h replication/lists/listing_reader.cpp
         replication/lists/majority_lister.h replication/lists/majority_lister.cpp
         replication/lists/write_waits.h replication/lists/write_waits.cpp
-        replication/routing/forwarder.h replication/routing/forwarder.cpp
-        replication/routing/homes.h replication/routing/homes.cpp
-        replication/routing/router.h replication/routing/router.cpp
-        replication/routing/voters.h replication/routing/voters.cpp
+        replication/snapshots/snapshot_opener.h replication/snapshots/snapshot_opener.cpp
+        replication/snapshots/view_holder.h replication/snapshots/view_holder.cpp
         replication/transactions/attempts.cpp
         replication/transactions/committing.cpp
         replication/transactions/joining.cpp
         replication/transactions/lock_settler.h replication/transactions/lock_settler.cpp
         replication/transactions/locking.cpp
         replication/transactions/reading.cpp
-        replication/transactions/slot.cpp
         replication/transactions/slot_pool.h replication/transactions/slot_pool.cpp
-        replication/transactions/step.h replication/transactions/step.cpp
         replication/transactions/step_sender.h replication/transactions/step_sender.cpp
         replication/transactions/transactions.h replication/transactions/transactions.cpp
         replication/transactions/workspace.h replication/transactions/workspace.cpp
+        replication/routing/forwarder.h replication/routing/forwarder.cpp
+        replication/routing/router.h replication/routing/router.cpp
         replication/client_requests.h replication/client_requests.cpp
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/snapshots/view_holder.h"
-#include "daemon/core/replication/transactions/step.h"
+#include "daemon/core/replication/updates/step.h"
 #include "tests/sim/support/transaction_bench.h"
 
 #include <QTest>

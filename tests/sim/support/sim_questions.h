@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/key_hash.h"
-#include "daemon/core/replication/routing/homes.h"
+#include "daemon/core/replication/voting/homes.h"
 #include "tests/sim/support/sim_cluster.h"
 
 #include <QDebug>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/routing/voters.h"
+#include "daemon/core/replication/voting/voters.h"
 
 #include <list>
 

@@ -3,7 +3,7 @@
 
 #include "daemon/core/replication/lists/listing_reader.h"
 #include "daemon/core/replication/lists/majority_lister.h"
-#include "daemon/core/replication/routing/voters.h"
+#include "daemon/core/replication/voting/voters.h"
 
 namespace dynakv::core {
 

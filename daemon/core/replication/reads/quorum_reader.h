@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/replica/acceptor.h"
-#include "daemon/core/replication/reads/leases.h"
+#include "daemon/core/replication/voting/leases.h"
 
 #include <QVarLengthArray>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/reads/quorum_reader.h"
-#include "daemon/core/replication/routing/voters.h"
+#include "daemon/core/replication/voting/voters.h"
 
 #include <memory>
 

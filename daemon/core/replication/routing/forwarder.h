@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/request_limit.h"
-#include "daemon/core/replication/routing/homes.h"
+#include "daemon/core/replication/voting/homes.h"
 #include "daemon/core/replication/replica/outbox.h"
 
 #include <map>

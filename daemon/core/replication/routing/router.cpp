@@ -2,7 +2,7 @@
 #include "daemon/core/replication/routing/router.h"
 
 #include "daemon/core/data/history.h"
-#include "daemon/core/replication/transactions/step.h"
+#include "daemon/core/replication/updates/step.h"
 #include "daemon/core/replication/writes/joined_writes.h"
 
 #include <algorithm>

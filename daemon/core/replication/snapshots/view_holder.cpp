@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/snapshots/view_holder.h"
 
-#include "daemon/core/replication/transactions/step.h"
+#include "daemon/core/replication/updates/step.h"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 
 #include "daemon/core/replication/reads/read_coordinator.h"
 #include "daemon/core/replication/routing/router.h"
-#include "daemon/core/replication/transactions/step.h"
+#include "daemon/core/replication/updates/step.h"
 
 namespace dynakv::core {
 

@@ -2,7 +2,7 @@
 #include "daemon/core/replication/updates/update_judge.h"
 
 #include "daemon/core/data/invariant.h"
-#include "daemon/core/replication/transactions/step.h"
+#include "daemon/core/replication/updates/step.h"
 #include "daemon/core/replication/writes/clock_round.h"
 
 #include <algorithm>

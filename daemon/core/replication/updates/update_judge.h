@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/writes/cluster_memory.h"
-#include "daemon/core/replication/routing/homes.h"
+#include "daemon/core/replication/voting/homes.h"
 #include "daemon/core/replication/reads/quorum_reader.h"
 #include "daemon/core/replication/writes/replicator.h"
 #include "daemon/core/replication/updates/turn_line.h"

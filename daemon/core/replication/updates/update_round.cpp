@@ -3,7 +3,7 @@
 
 #include "daemon/core/data/invariant.h"
 #include "daemon/core/data/tombstone_marks.h"
-#include "daemon/core/replication/transactions/step.h"
+#include "daemon/core/replication/updates/step.h"
 
 namespace dynakv::core {
 namespace {

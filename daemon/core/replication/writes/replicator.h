@@ -3,7 +3,7 @@
 
 #include "daemon/core/replication/replica/acceptor.h"
 #include "daemon/core/replication/writes/history_writer.h"
-#include "daemon/core/replication/reads/leases.h"
+#include "daemon/core/replication/voting/leases.h"
 
 #include <QVarLengthArray>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/routing/homes.h"
+#include "daemon/core/replication/voting/homes.h"
 
 namespace dynakv::core {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/reads/leases.h"
+#include "daemon/core/replication/voting/leases.h"
 
 #include "daemon/core/data/invariant.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/routing/voters.h"
+#include "daemon/core/replication/voting/voters.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/reads/leases.h"
+#include "daemon/core/replication/voting/leases.h"
 
 #include <array>
 #include <map>
