@@ -4,7 +4,7 @@
 #include "daemon/app/key_import.h"
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
-#include "daemon/cluster/node_service.h"
+#include "daemon/cluster/driver/node_service.h"
 #include "daemon/redis/context.h"
 #include "daemon/rest/rest_server.h"
 #include "daemon/storage/storage_worker.h"

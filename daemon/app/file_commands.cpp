@@ -2,7 +2,7 @@
 #include "daemon/app/file_commands.h"
 
 #include "daemon/app/usage.h"
-#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/core/state/placement.h"
 #include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_worker.h"

@@ -2,7 +2,7 @@
 #include "daemon/app/file_commands.h"
 
 #include "daemon/app/usage.h"
-#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/storage/recovery/merged_files.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/base/api/hidden_keys.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/key_import.h"
 
-#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/core/data/lock.h"
 #include "daemon/storage/recovery/file_walk.h"
 #include "daemon/storage/recovery/merged_files.h"

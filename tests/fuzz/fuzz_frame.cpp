@@ -3,9 +3,9 @@
 // Fuzzes the cluster protocol: frames and messages. The first input byte is the size of the pieces
 // in which the parser gets the rest. An accepted message must stay the same when it is encoded and
 // decoded again.
-#include "daemon/cluster/frame_codec.h"
-#include "daemon/cluster/message_codec.h"
-#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/cluster/wire/frame_codec.h"
+#include "daemon/cluster/wire/message_codec.h"
+#include "daemon/cluster/wire/persisted_state_codec.h"
 #include "tests/fuzz/require.h"
 
 #include <algorithm>

@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-/// The messages of the cluster protocol. daemon/cluster/message_codec.h encodes them.
+/// The messages of the cluster protocol. daemon/cluster/wire/message_codec.h encodes them.
 namespace dynakv::core {
 
 /// Nodes with different numbers refuse each other. A receiver skips unknown fields and messages.

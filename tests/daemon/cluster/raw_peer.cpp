@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/daemon/cluster/raw_peer.h"
 
-#include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/wire/message_codec.h"
 
 #include <QHostAddress>
 #include <QNetworkProxy>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/background_pacer.h"
+#include "daemon/cluster/driver/background_pacer.h"
 #include "shared/base/mailbox.h"
 
 #include <QTest>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/change_follower.h"
-#include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/driver/change_follower.h"
+#include "daemon/cluster/wire/message_codec.h"
 #include "daemon/table/table.h"
 #include "daemon/table/watch_demand.h"
 

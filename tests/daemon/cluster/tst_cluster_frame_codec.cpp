@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/frame_codec.h"
+#include "daemon/cluster/wire/frame_codec.h"
 
 #include <QTest>
 #include <QtEndian>

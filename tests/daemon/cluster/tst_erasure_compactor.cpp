@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/erasure_compactor.h"
+#include "daemon/cluster/driver/erasure_compactor.h"
 #include "tests/daemon/rest/fake_file_keeper.h"
 
 #include <QTest>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/group_in_parts.h"
+#include "daemon/cluster/driver/group_in_parts.h"
 
 #include <QTest>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/link.h"
-#include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/transport/link.h"
+#include "daemon/cluster/wire/message_codec.h"
 #include "tests/daemon/cluster/raw_peer.h"
 
 #include <QSignalSpy>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/link_cipher.h"
+#include "daemon/cluster/transport/link_cipher.h"
 #include "shared/security/authority.h"
 
 #include <QTest>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/cbor_fields.h"
-#include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/wire/cbor_fields.h"
+#include "daemon/cluster/wire/message_codec.h"
 #include "daemon/storage/format/record_codec.h"
 #include "tests/daemon/cluster/random_messages.h"
 

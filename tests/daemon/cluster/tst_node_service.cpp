@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/message_codec.h"
-#include "daemon/cluster/node_service.h"
-#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/cluster/wire/message_codec.h"
+#include "daemon/cluster/driver/node_service.h"
+#include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/core/data/hybrid_clock.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/table/table.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/note_relay.h"
+#include "daemon/cluster/driver/note_relay.h"
 
 #include <QRandomGenerator>
 #include <QTest>

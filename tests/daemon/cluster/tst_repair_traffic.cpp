@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/wire/message_codec.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "daemon/core/repair/sync_session.h"
 #include "daemon/table/table.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/frame_codec.h"
-#include "daemon/cluster/send_queue.h"
+#include "daemon/cluster/wire/frame_codec.h"
+#include "daemon/cluster/transport/send_queue.h"
 #include "shared/base/log_throttle.h"
 
 #include <QTest>

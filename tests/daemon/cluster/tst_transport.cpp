@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/link_cipher.h"
-#include "daemon/cluster/transport.h"
+#include "daemon/cluster/transport/link_cipher.h"
+#include "daemon/cluster/transport/transport.h"
 #include "daemon/core/data/effect.h"
 #include "tests/daemon/cluster/raw_peer.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/write_window.h"
+#include "daemon/cluster/driver/write_window.h"
 
 #include <QTest>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/daemon/rest/fake_coordinator.h"
 
-#include "daemon/cluster/listing_worker.h"
+#include "daemon/cluster/driver/listing_worker.h"
 #include "daemon/core/data/table_view.h"
 #include "daemon/core/replication/updates/update_round.h"
 #include "daemon/updates/functions.h"

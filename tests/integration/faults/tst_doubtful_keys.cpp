@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/storage/storage_worker.h"
 #include "tests/support/cluster_fixture.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/wire/message_codec.h"
 #include "tests/support/cluster_fixture.h"
 #include "tests/integration/support/frame_relay.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/cluster/frame_codec.h"
+#include "daemon/cluster/wire/frame_codec.h"
 #include "shared/base/endpoint.h"
 
 #include <QThread>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/sim/support/real_store.h"
 
-#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/cluster/wire/persisted_state_codec.h"
 
 namespace dynakv::sim {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/sim/support/real_wire.h"
 
-#include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/wire/message_codec.h"
 #include "daemon/core/data/message.h"
 
 namespace dynakv::sim {

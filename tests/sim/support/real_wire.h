@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/cluster/frame_codec.h"
-#include "daemon/cluster/send_queue.h"
+#include "daemon/cluster/wire/frame_codec.h"
+#include "daemon/cluster/transport/send_queue.h"
 #include "daemon/core/data/random.h"
 #include "tests/sim/support/sim_cluster.h"
 
