@@ -5,7 +5,7 @@
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
 #include "daemon/cluster/driver/node_service.h"
-#include "daemon/redis/context.h"
+#include "daemon/redis/sessions/context.h"
 #include "daemon/rest/rest_server.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/table/table.h"

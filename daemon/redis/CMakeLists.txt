@@ -5,67 +5,80 @@ find_path(LUA51_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 lua-5.1 REQUIRED)
 find_library(LUA51_LIBRARY NAMES lua5.1 lua-5.1 lua NAMES_PER_DIR REQUIRED)
 dynakv_library(dynakv_redis
     SOURCES
-        audience.h audience.cpp
-        channel_names.h channel_names.cpp
-        channels.h channels.cpp
-        collection_commands.h collection_commands.cpp
-        hash_commands.cpp list_commands.cpp set_commands.cpp sorted_set_commands.cpp
-        combining_commands.cpp move_commands.cpp
-        command_log.h command_log.cpp
-        command_reader.h command_reader.cpp
-        commands.h commands.cpp
-        config_command.cpp
-        connection.h connection.cpp
-        connection_commands.cpp
-        context.h
-        counter_commands.cpp
-        database_commands.h database_commands.cpp
-        eviction_policy.h
-        expiry.h expiry_commands.cpp
-        glob.h glob.cpp
-        handlers.h
-        info_command.cpp
-        key_space.h
-        lua_bit.cpp lua_strings.cpp
-        lua_json.h lua_json.cpp lua_json_decoder.cpp lua_json_encoder.cpp
-        lua_libraries.h lua_libraries.cpp
-        lua_memory.h lua_memory.cpp
-        lua_pattern.h lua_pattern.cpp
-        lua_sandbox.h lua_sandbox.cpp
-        lua_values.h
-        new_scripts.h
-        notifications.h notifications.cpp
-        notify_setting.h notify_setting.cpp
-        numbers.h numbers.cpp
-        pipeline.h pipeline.cpp pipeline_runs.cpp
-        program.h program.cpp
-        publication.h
-        random_entries.h random_entries.cpp
-        refusals.h refusals.cpp
-        request.h request_run.h request_run.cpp
-        resp.h resp.cpp
-        script.h script.cpp
-        script_budget.h
-        script_commands.cpp
-        script_run.h script_functions.cpp script_replies.cpp
-        sentinel.h sentinel.cpp sentinel_commands.cpp
-        session.h session.cpp
-        key_context.h key_context.cpp
-        several_keys.cpp
-        sort_command.cpp
-        sorted_set_range.h sorted_set_range.cpp
-        store.h store.cpp
-        subscribe_commands.cpp
-        subscriber_reports.h subscriber_reports.cpp
-        subscriptions.h subscriptions.cpp
-        task_gate.h
-        transaction_commands.cpp
-        task.h
-        transaction.h transaction.cpp
-        unsupported_commands.h unsupported_commands.cpp
-        upgrade.h upgrade.cpp
-        value_commands.cpp
-        wide_scripts.h
+        protocol/command_reader.h protocol/command_reader.cpp
+        protocol/commands.h protocol/commands.cpp
+        protocol/glob.h protocol/glob.cpp
+        protocol/key_space.h
+        protocol/numbers.h protocol/numbers.cpp
+        protocol/refusals.h protocol/refusals.cpp
+        protocol/resp.h protocol/resp.cpp
+        protocol/unsupported_commands.h protocol/unsupported_commands.cpp
+        channels/audience.h channels/audience.cpp
+        channels/channel_names.h channels/channel_names.cpp
+        channels/channels.h channels/channels.cpp
+        channels/notifications.h channels/notifications.cpp
+        channels/notify_setting.h channels/notify_setting.cpp
+        channels/publication.h
+        channels/subscriber_reports.h channels/subscriber_reports.cpp
+        channels/subscriptions.h channels/subscriptions.cpp
+        channels/task_gate.h
+        sentinel/sentinel.h sentinel/sentinel.cpp
+        programs/key_context.h programs/key_context.cpp
+        programs/program.h programs/program.cpp
+        programs/script_budget.h
+        programs/transaction.h programs/transaction.cpp
+        scripting/lua_bit.cpp
+        scripting/lua_json.h scripting/lua_json.cpp
+        scripting/lua_json_decoder.cpp
+        scripting/lua_json_encoder.cpp
+        scripting/lua_libraries.h scripting/lua_libraries.cpp
+        scripting/lua_memory.h scripting/lua_memory.cpp
+        scripting/lua_pattern.h scripting/lua_pattern.cpp
+        scripting/lua_sandbox.h scripting/lua_sandbox.cpp
+        scripting/lua_strings.cpp
+        scripting/lua_values.h
+        scripting/script.h scripting/script.cpp
+        scripting/script_functions.cpp
+        scripting/script_replies.cpp
+        scripting/script_run.h
+        sessions/command_log.h sessions/command_log.cpp
+        sessions/connection.h sessions/connection.cpp
+        sessions/context.h
+        sessions/new_scripts.h
+        sessions/pipeline.h sessions/pipeline.cpp
+        sessions/pipeline_runs.cpp
+        sessions/request.h
+        sessions/request_run.h sessions/request_run.cpp
+        sessions/session.h sessions/session.cpp
+        sessions/store.h sessions/store.cpp
+        sessions/task.h
+        sessions/upgrade.h sessions/upgrade.cpp
+        sessions/wide_scripts.h
+        commands/collection_commands.h commands/collection_commands.cpp
+        commands/combining_commands.cpp
+        commands/config_command.cpp
+        commands/connection_commands.cpp
+        commands/counter_commands.cpp
+        commands/database_commands.h commands/database_commands.cpp
+        commands/eviction_policy.h
+        commands/expiry.h
+        commands/expiry_commands.cpp
+        commands/handlers.h
+        commands/hash_commands.cpp
+        commands/info_command.cpp
+        commands/list_commands.cpp
+        commands/move_commands.cpp
+        commands/random_entries.h commands/random_entries.cpp
+        commands/script_commands.cpp
+        commands/sentinel_commands.cpp
+        commands/set_commands.cpp
+        commands/several_keys.cpp
+        commands/sort_command.cpp
+        commands/sorted_set_commands.cpp
+        commands/sorted_set_range.h commands/sorted_set_range.cpp
+        commands/subscribe_commands.cpp
+        commands/transaction_commands.cpp
+        commands/value_commands.cpp
     LINK dynakv_http dynakv_table dynakv_text)
 target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA51_INCLUDE_DIR}")
 target_link_libraries(dynakv_redis PRIVATE "${LUA51_LIBRARY}")

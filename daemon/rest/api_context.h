@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
-#include "daemon/redis/request.h"
+#include "daemon/redis/sessions/request.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/metrics/http_metrics.h"
 #include "daemon/rest/metrics/token_use.h"

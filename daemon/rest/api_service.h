@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/http/server.h"
-#include "daemon/redis/request_run.h"
+#include "daemon/redis/sessions/request_run.h"
 #include "daemon/rest/api_context.h"
 #include "daemon/rest/metrics/request_log.h"
 #include "daemon/rest/watch/watch_hub.h"

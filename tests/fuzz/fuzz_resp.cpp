@@ -2,7 +2,7 @@
 
 // Fuzzes the reader of Redis commands. How the input is cut into pieces must not matter, and each
 // command must be read again from its own encoding.
-#include "daemon/redis/command_reader.h"
+#include "daemon/redis/protocol/command_reader.h"
 #include "tests/fuzz/require.h"
 
 #include <cstdint>

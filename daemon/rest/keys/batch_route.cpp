@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/upgrade.h"
+#include "daemon/redis/sessions/upgrade.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/handlers.h"
 #include "daemon/rest/http_names.h"

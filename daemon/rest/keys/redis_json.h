@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/redis/request.h"
+#include "daemon/redis/sessions/request.h"
 #include "shared/base/result.h"
 
 /// The JSON of `POST /v1/redis`. docs/rest-api.md describes it.

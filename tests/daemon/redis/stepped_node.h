@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/redis/command_reader.h"
-#include "daemon/redis/session.h"
+#include "daemon/redis/protocol/command_reader.h"
+#include "daemon/redis/sessions/session.h"
 #include "daemon/table/table.h"
 
 #include <deque>

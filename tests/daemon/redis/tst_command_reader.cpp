@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/command_reader.h"
-#include "daemon/redis/glob.h"
+#include "daemon/redis/protocol/command_reader.h"
+#include "daemon/redis/protocol/glob.h"
 
 #include <QTest>
 

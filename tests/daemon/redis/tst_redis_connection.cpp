@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/connection.h"
+#include "daemon/redis/sessions/connection.h"
 #include "tests/daemon/redis/stepped_node.h"
 #include "tests/daemon/rest/server_fixture.h"
 

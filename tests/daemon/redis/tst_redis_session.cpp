@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/updates/update_round.h"
-#include "daemon/redis/key_context.h"
+#include "daemon/redis/programs/key_context.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QRegularExpression>

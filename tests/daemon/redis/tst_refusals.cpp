@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/refusals.h"
-#include "daemon/redis/unsupported_commands.h"
+#include "daemon/redis/protocol/refusals.h"
+#include "daemon/redis/protocol/unsupported_commands.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QRegularExpression>

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/commands/handlers.h"
+#include "daemon/redis/sessions/session.h"
+#include "daemon/redis/programs/key_context.h"
+
+#include <algorithm>
+
+namespace dynakv::redis {
+namespace {
+
+constexpr qsizetype kClientNameBytesMax = 1024;
+
+/// Answers if it returns false. DynaKV has no users, so the token alone decides.
+bool logIn(const QByteArray &user, const QByteArray &password, Session &session)
+{
+    QByteArray error;
+    if (session.host.isProtected())
+        error = session.host.logIn(password);
+    else if (user != "default")
+        error = "WRONGPASS invalid username-password pair or user is disabled.";
+    if (!error.isEmpty())
+        session.reject(error);
+    return error.isEmpty();
+}
+
+/// Answers if it returns false.
+bool setName(const QByteArray &name, Session &session)
+{
+    if (name.size() > kClientNameBytesMax ||
+        !std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; })) {
+        session.reject("ERR Client names cannot contain spaces, newlines or special characters.");
+        return false;
+    }
+    session.state.name = name;
+    return true;
+}
+
+void describe(const Command &command, Reply &reply)
+{
+    const bool hasFixedKeys = command.firstKey == 1;
+    const bool isMovable = command.has(Command::Script) || command.has(Command::Counted);
+    const int lastKey = command.has(Command::TwoKeys)       ? 2
+                        : command.keyStep > 0 && !isMovable ? -1
+                                                            : 1;
+    reply.array(10);
+    reply.bulk(command.name);
+    reply.integer(command.arity);
+    const bool hasAccess =
+        (command.firstKey > 0 || command.has(Command::Writes)) && !command.has(Command::Script);
+    reply.array(int{hasAccess} + int{isMovable});
+    if (hasAccess)
+        reply.status(command.has(Command::Writes) ? "write" : "readonly");
+    if (isMovable)
+        reply.status("movablekeys");
+    reply.integer(hasFixedKeys ? 1 : 0);
+    reply.integer(hasFixedKeys ? lastKey : 0);
+    reply.integer(hasFixedKeys ? std::max(command.keyStep, 1) : 0);
+    for (int i = 0; i < 4; ++i) // Categories, tips, key specifications and subcommands.
+        reply.array(0);
+}
+
+} // namespace
+
+void handlers::ping(const Args &args, KeyContext &, Reply &reply)
+{
+    if (args.size() > 2)
+        return reply.error(wrongArity("ping"));
+    if (args.size() == 2)
+        reply.bulk(args[1]);
+    else
+        reply.status("PONG");
+}
+
+void handlers::echo(const Args &args, KeyContext &, Reply &reply)
+{
+    reply.bulk(args[1]);
+}
+
+void handlers::time(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    reply.array(2);
+    reply.bulk(QByteArray::number(keyContext.wallMs() / 1000));
+    reply.bulk(QByteArray::number(keyContext.wallMs() % 1000 * 1000));
+}
+
+void handlers::hello(Args &args, Session &session)
+{
+    const auto version = args.size() > 1 ? toInteger(args[1]) : session.state.isResp3 ? 3 : 2;
+    if (!version)
+        return session.reject("ERR Protocol version is not an integer or out of range");
+    if (version != 2 && version != 3)
+        return session.reject("NOPROTO unsupported protocol version");
+    std::size_t userAt = 0;
+    std::size_t nameAt = 0;
+    for (std::size_t i = 2; i < args.size(); i += 2) {
+        if (isWord(args[i], "auth") && i + 2 < args.size())
+            userAt = ++i;
+        else if (isWord(args[i], "setname") && i + 1 < args.size())
+            nameAt = i + 1;
+        else
+            return session.reject("ERR Syntax error in HELLO option '" + args[i].left(128) + "'");
+    }
+    if (userAt != 0 && !logIn(args[userAt], args[userAt + 1], session))
+        return;
+    if (session.host.rights() == nullptr)
+        return session.reject("NOAUTH HELLO must be called with the client already authenticated, "
+                              "or with AUTH default TOKEN");
+    if (nameAt != 0 && !setName(args[nameAt], session))
+        return;
+    session.state.isResp3 = version == 3;
+    Reply reply = session.reply();
+    reply.map(7);
+    for (const char *const word : {"server", "redis", "version", +kRedisVersion, "proto"})
+        reply.bulk(word);
+    reply.integer(*version);
+    reply.bulk("id");
+    reply.integer(session.id);
+    for (const char *const word : {"mode", "standalone", "role", "master", "modules"})
+        reply.bulk(word);
+    reply.array(0);
+}
+
+void handlers::auth(Args &args, Session &session)
+{
+    if (args.size() > 3)
+        return session.reject(kSyntaxError);
+    if (args.size() == 2 && !session.host.isProtected())
+        return session.reject("ERR AUTH <password> called without any password configured for the "
+                              "default user. Are you sure your configuration is correct?");
+    if (logIn(args[1], args.back(), session))
+        session.reply().ok();
+}
+
+void handlers::select(Args &args, Session &session)
+{
+    const auto prefix = databasePrefix(args[1]);
+    if (!prefix)
+        return session.reject(prefix.error());
+    session.state.prefix = *prefix;
+    session.reply().ok();
+}
+
+void handlers::client(Args &args, Session &session)
+{
+    const QByteArray what = args[1].left(16).toLower();
+    const std::size_t words = what == "id" || what == "getname" ? 2
+                              : what == "setname"               ? 3
+                              : what == "setinfo"               ? 4
+                                                                : 0;
+    Reply reply = session.reply();
+    if (words == 0)
+        reply.error(unknownSubcommand(args));
+    else if (args.size() != words)
+        reply.error(wrongArity("client|" + what));
+    else if (what == "id")
+        reply.integer(session.id);
+    else if (what == "getname") {
+        if (session.state.name.isEmpty())
+            reply.null();
+        else
+            reply.bulk(session.state.name);
+    } else if (what == "setinfo" || setName(args[2], session))
+        reply.ok();
+}
+
+void handlers::command(Args &args, Session &session)
+{
+    Reply reply = session.reply();
+    const bool isList = args.size() == 2 && isWord(args[1], "list");
+    if (args.size() == 1 || isList || (args.size() == 2 && isWord(args[1], "info"))) {
+        reply.array(std::ssize(commands()));
+        for (const Command &each : commands()) {
+            if (isList)
+                reply.bulk(each.name);
+            else
+                describe(each, reply);
+        }
+    } else if (isWord(args[1], "info")) {
+        reply.array(std::ssize(args) - 2);
+        for (const QByteArray &name : std::span(args).subspan(2)) {
+            const Command *const found = findCommand(name);
+            if (found)
+                describe(*found, reply);
+            else
+                reply.null();
+        }
+    } else if (isWord(args[1], "count")) {
+        reply.integer(std::ssize(commands()));
+    } else if (isWord(args[1], "docs")) {
+        reply.map(0);
+    } else {
+        reply.error(unknownSubcommand(args));
+    }
+}
+
+void handlers::quit(Args &, Session &session)
+{
+    session.reply().ok();
+    session.end();
+}
+
+void handlers::reset(Args &, Session &session)
+{
+    session.state = {};
+    session.host.logOut();
+    session.reply().status("RESET");
+}
+
+} // namespace dynakv::redis

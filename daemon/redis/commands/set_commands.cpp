@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/commands/random_entries.h"
+
+namespace dynakv::redis {
+namespace {
+
+constexpr auto kSet = Collection::Kind::Set;
+
+} // namespace
+
+void handlers::sadd(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto members = keyContext.collection(kSet, reply);
+    if (!members)
+        return;
+    const Names names(*members, std::span(args).subspan(2), 1);
+    CollectionText::Edit edit;
+    for (const Named &each : names.all()) {
+        if (!each.stored)
+            edit.added.push_back({each.name});
+    }
+    const qint64 added = std::ssize(edit.added);
+    if (keyContext.editCollection(*members, std::move(edit), reply))
+        reply.integer(added);
+}
+
+void handlers::srem(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    removeNamed(kSet, args, keyContext, reply);
+}
+
+void handlers::smembers(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    const auto members = keyContext.collection(kSet, reply);
+    if (!members)
+        return;
+    reply.set(members->count(members->all()));
+    members->forEach(members->all(), [&reply](const Item &item) { reply.bulk(item.name()); });
+}
+
+void handlers::sismember(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (const auto members = keyContext.collection(kSet, reply))
+        reply.integer(members->find(args[2]) ? 1 : 0);
+}
+
+void handlers::smismember(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto members = keyContext.collection(kSet, reply);
+    if (!members)
+        return;
+    reply.array(std::ssize(args) - 2);
+    for (const std::optional<Item> &item : members->findAll(std::span(args).subspan(2)))
+        reply.integer(item ? 1 : 0);
+}
+
+void handlers::scard(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    tellSize(kSet, keyContext, reply);
+}
+
+void handlers::spop(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (args.size() > 3)
+        return reply.error(kSyntaxError);
+    const bool hasCount = args.size() == 3;
+    const auto count = hasCount ? readPopCount(args[2], reply) : 1;
+    const auto members = count ? keyContext.collection(kSet, reply) : std::nullopt;
+    if (!members)
+        return;
+    const std::vector<Item> chosen = randomEntries(*members, *count, keyContext);
+    if (hasCount)
+        reply.set(std::ssize(chosen));
+    else if (chosen.empty())
+        reply.null();
+    CollectionText::Edit edit;
+    for (const Item &item : chosen) {
+        reply.bulk(item.name());
+        edit.removed.push_back(item.span());
+    }
+    keyContext.editCollection(*members, std::move(edit), reply);
+}
+
+void handlers::srandmember(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRandomEntries(kSet, args, keyContext, reply);
+}
+
+void handlers::sscan(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    scanEntries(kSet, args, keyContext, reply);
+}
+
+} // namespace dynakv::redis

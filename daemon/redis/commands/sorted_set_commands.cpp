@@ -1,0 +1,395 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/commands/collection_commands.h"
+#include "daemon/redis/protocol/numbers.h"
+#include "daemon/redis/commands/random_entries.h"
+#include "daemon/redis/commands/sorted_set_range.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace dynakv::redis {
+namespace {
+
+constexpr auto kSortedSet = Collection::Kind::SortedSet;
+
+/// The options of ZADD.
+struct AddOptions
+{
+    bool ifMissing = false;
+    bool ifPresent = false;
+    bool ifGreater = false;
+    bool ifLess = false;
+    bool countsChanges = false;
+    bool increments = false;
+
+    /// Takes \a word if it is an option.
+    bool take(const QByteArray &word)
+    {
+        bool *const option = isWord(word, "nx")     ? &ifMissing
+                             : isWord(word, "xx")   ? &ifPresent
+                             : isWord(word, "gt")   ? &ifGreater
+                             : isWord(word, "lt")   ? &ifLess
+                             : isWord(word, "ch")   ? &countsChanges
+                             : isWord(word, "incr") ? &increments
+                                                    : nullptr;
+        return option != nullptr && (*option = true);
+    }
+    /// Returns the error for these options before so many \a words, or null.
+    [[nodiscard]] const char *faultWith(std::size_t words) const
+    {
+        if (words == 0 || words % 2 != 0)
+            return kSyntaxError;
+        if (ifMissing && ifPresent)
+            return "ERR XX and NX options at the same time are not compatible";
+        if (int{ifGreater} + int{ifLess} + int{ifMissing} > 1)
+            return "ERR GT, LT, and/or NX options at the same time are not compatible";
+        return increments && words > 2 ? "ERR INCR option supports a single increment-element pair"
+                                       : nullptr;
+    }
+};
+
+/// What ZADD has done.
+struct Additions
+{
+    qint64 added = 0;
+    qint64 changed = 0;
+    std::optional<double> lastScore = {}; ///< Nothing if the options have ruled the member out.
+
+    /// \a held: the score of the member, or nothing if it is missing.
+    void apply(const AddOptions &options, double wanted, std::optional<double> &held)
+    {
+        if (held ? options.ifMissing : options.ifPresent)
+            return;
+        if (!held) {
+            lastScore = held = wanted;
+            ++added;
+            return;
+        }
+        const double score = options.increments ? *held + wanted : wanted;
+        if ((options.ifLess && score >= *held) || (options.ifGreater && score <= *held))
+            return;
+        lastScore = score;
+        if (score != *held && !std::isnan(score)) {
+            held = score;
+            ++changed;
+        }
+    }
+    /// Returns the edit for the \a pairs of scores and members. \a wanted has those scores.
+    CollectionText::Edit editFor(const AddOptions &options, const CollectionText &members,
+                                 std::span<const QByteArray> pairs,
+                                 const std::vector<double> &wanted)
+    {
+        const Names names(members, pairs.subspan(1), 2);
+        std::vector<std::optional<double>> scores;
+        for (const Named &each : names.all())
+            scores.push_back(each.stored ? std::optional(each.stored->score()) : std::nullopt);
+        std::vector<bool> isChanged(scores.size());
+        for (std::size_t i = 0; i < wanted.size(); ++i) {
+            const std::size_t index = names.indexOf(pairs[2 * i + 1]);
+            const qint64 before = added + changed;
+            apply(options, wanted[i], scores[index]);
+            isChanged[index] = isChanged[index] || added + changed > before;
+        }
+        CollectionText::Edit edit;
+        for (std::size_t i = 0; i < scores.size(); ++i) {
+            const Named &each = names.all()[i];
+            if (isChanged[i])
+                edit.added.push_back({each.name, {}, *scores[i]});
+            if (isChanged[i] && each.stored)
+                edit.removed.push_back(each.stored->span());
+        }
+        return edit;
+    }
+};
+
+void addMembers(AddOptions options, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    auto words = std::span(args).subspan(2);
+    while (!words.empty() && options.take(words.front()))
+        words = words.subspan(1);
+    if (const char *const fault = options.faultWith(words.size()))
+        return reply.error(fault);
+    std::vector<double> wanted;
+    for (std::size_t i = 0; i < words.size(); i += 2) {
+        const auto score = toScore(words[i]);
+        if (!score)
+            return reply.error(kNotAFloat);
+        wanted.push_back(*score);
+    }
+    Additions done;
+    const auto members = keyContext.collection(kSortedSet, reply);
+    if (!members ||
+        !keyContext.editCollection(*members, done.editFor(options, *members, words, wanted), reply))
+        return;
+    if (!options.increments)
+        reply.integer(done.added + (options.countsChanges ? done.changed : 0));
+    else if (!done.lastScore)
+        reply.null();
+    else if (std::isnan(*done.lastScore))
+        reply.error("ERR resulting score is not a number (NaN)");
+    else
+        reply.score(*done.lastScore);
+}
+
+/// How the members of a reply have their scores.
+enum class Scores : quint8 { None, Flat, Pairs };
+
+void tellMembers(const CollectionText &members, Span span, bool isReverse, Scores scores,
+                 Reply &reply)
+{
+    reply.array(members.count(span) * (scores == Scores::Flat ? 2 : 1));
+    visitSpan(members, span, isReverse, [&](const Item &item) {
+        if (scores == Scores::Pairs)
+            reply.array(2);
+        reply.bulk(item.name());
+        if (scores != Scores::None)
+            reply.score(item.score());
+    });
+}
+
+/// The options of ZRANGE. Its older forms have the first two in their names.
+struct RangeOptions
+{
+    std::optional<bool> isReverse = {};
+    std::optional<RangeKind> kind = {};
+    bool hasScores = false;
+    qint64 offset = 0;
+    qint64 limit = -1; ///< Negative: all.
+
+    /// Returns the error for the options in \a args, or null.
+    const char *read(const Args &args)
+    {
+        for (std::size_t i = 4; i < args.size(); ++i) {
+            if (isWord(args[i], "withscores")) {
+                hasScores = true;
+            } else if (isWord(args[i], "limit") && i + 2 < args.size()) {
+                const auto skipped = toInteger(args[++i]);
+                const auto count = toInteger(args[++i]);
+                if (!skipped || !count)
+                    return kNotAnInteger;
+                offset = *skipped;
+                limit = *count;
+            } else if (isWord(args[i], "rev") && !isReverse) {
+                isReverse = true;
+            } else if (isWord(args[i], "byscore") && !kind) {
+                kind = RangeKind::Score;
+            } else if (isWord(args[i], "bylex") && !kind) {
+                kind = RangeKind::Lex;
+            } else {
+                return kSyntaxError;
+            }
+        }
+        kind = kind.value_or(RangeKind::Rank);
+        if (limit != -1 && kind == RangeKind::Rank)
+            return "ERR syntax error, LIMIT is only supported in combination with either BYSCORE "
+                   "or BYLEX";
+        return hasScores && kind == RangeKind::Lex
+                   ? "ERR syntax error, WITHSCORES not supported in combination with BYLEX"
+                   : nullptr;
+    }
+    /// Returns the part of \a span that LIMIT chooses.
+    [[nodiscard]] Span limited(const CollectionText &members, Span span) const
+    {
+        if (offset < 0)
+            return {};
+        if (isReverse == true) {
+            const auto end = members.moved(span.end, -offset, span);
+            return {limit < 0 ? span.begin : members.moved(end, -limit, span), end};
+        }
+        const auto begin = members.moved(span.begin, offset, span);
+        return {begin, limit < 0 ? span.end : members.moved(begin, limit, span)};
+    }
+};
+
+void tellRange(RangeOptions options, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (const char *const fault = options.read(args))
+        return reply.error(fault);
+    const bool isReverse = options.isReverse == true;
+    const bool isByRank = options.kind == RangeKind::Rank;
+    const bool isUpperFirst = isReverse && !isByRank;
+    const auto range = SortedSetRange::read(*options.kind, args[isUpperFirst ? 3 : 2],
+                                            args[isUpperFirst ? 2 : 3], reply);
+    const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt;
+    if (!members)
+        return;
+    const Span whole = range->in(*members, isReverse);
+    const Span span = isByRank ? whole : options.limited(*members, whole);
+    const Scores scores = reply.isResp3() ? Scores::Pairs : Scores::Flat;
+    tellMembers(*members, span, isReverse, options.hasScores ? scores : Scores::None, reply);
+}
+
+void countRange(RangeKind kind, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto range = SortedSetRange::read(kind, args[2], args[3], reply);
+    if (const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt)
+        reply.integer(members->count(range->in(*members)));
+}
+
+void removeRange(RangeKind kind, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto range = SortedSetRange::read(kind, args[2], args[3], reply);
+    const auto members = range ? keyContext.collection(kSortedSet, reply) : std::nullopt;
+    if (!members)
+        return;
+    const Span span = range->in(*members);
+    reply.integer(members->count(span));
+    removeSpan(*members, span, keyContext, reply);
+}
+
+void tellRank(bool isReverse, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto members = keyContext.collection(kSortedSet, reply);
+    if (const auto item = members ? members->find(args[2]) : std::nullopt)
+        reply.integer(members->count(isReverse ? Span{item->next, members->end()}
+                                               : Span{members->begin(), item->at}));
+    else if (members)
+        reply.null();
+}
+
+void tellScores(std::span<const QByteArray> names, const CollectionText &members, Reply &reply)
+{
+    for (const std::optional<Item> &item : members.findAll(names)) {
+        if (item)
+            reply.score(item->score());
+        else
+            reply.null();
+    }
+}
+
+void popMembers(bool isGreatest, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (args.size() > 3)
+        return reply.error(kSyntaxError);
+    const auto wanted = args.size() == 3 ? readPopCount(args[2], reply) : 1;
+    const auto members = wanted ? keyContext.collection(kSortedSet, reply) : std::nullopt;
+    if (!members)
+        return;
+    const Span span = spanAtEnd(*members, isGreatest, *wanted);
+    tellMembers(*members, span, isGreatest,
+                reply.isResp3() && args.size() == 3 ? Scores::Pairs : Scores::Flat, reply);
+    removeSpan(*members, span, keyContext, reply);
+}
+
+} // namespace
+
+void handlers::zadd(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    addMembers({}, args, keyContext, reply);
+}
+
+void handlers::zincrby(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    addMembers({.increments = true}, args, keyContext, reply);
+}
+
+void handlers::zrem(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    removeNamed(kSortedSet, args, keyContext, reply);
+}
+
+void handlers::zscore(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (const auto members = keyContext.collection(kSortedSet, reply))
+        tellScores(std::span(args).subspan(2), *members, reply);
+}
+
+void handlers::zmscore(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (const auto members = keyContext.collection(kSortedSet, reply)) {
+        reply.array(std::ssize(args) - 2);
+        tellScores(std::span(args).subspan(2), *members, reply);
+    }
+}
+
+void handlers::zcard(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    tellSize(kSortedSet, keyContext, reply);
+}
+
+void handlers::zcount(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    countRange(RangeKind::Score, args, keyContext, reply);
+}
+
+void handlers::zlexcount(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    countRange(RangeKind::Lex, args, keyContext, reply);
+}
+
+void handlers::zrank(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRank(false, args, keyContext, reply);
+}
+
+void handlers::zrevrank(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRank(true, args, keyContext, reply);
+}
+
+void handlers::zrange(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({}, args, keyContext, reply);
+}
+
+void handlers::zrevrange(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({.isReverse = true, .kind = RangeKind::Rank}, args, keyContext, reply);
+}
+
+void handlers::zrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({.isReverse = false, .kind = RangeKind::Score}, args, keyContext, reply);
+}
+
+void handlers::zrevrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({.isReverse = true, .kind = RangeKind::Score}, args, keyContext, reply);
+}
+
+void handlers::zrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({.isReverse = false, .kind = RangeKind::Lex}, args, keyContext, reply);
+}
+
+void handlers::zrevrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRange({.isReverse = true, .kind = RangeKind::Lex}, args, keyContext, reply);
+}
+
+void handlers::zremrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    removeRange(RangeKind::Score, args, keyContext, reply);
+}
+
+void handlers::zremrangebyrank(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    removeRange(RangeKind::Rank, args, keyContext, reply);
+}
+
+void handlers::zremrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    removeRange(RangeKind::Lex, args, keyContext, reply);
+}
+
+void handlers::zpopmin(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    popMembers(false, args, keyContext, reply);
+}
+
+void handlers::zpopmax(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    popMembers(true, args, keyContext, reply);
+}
+
+void handlers::zscan(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    scanEntries(kSortedSet, args, keyContext, reply);
+}
+
+void handlers::zrandmember(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    tellRandomEntries(kSortedSet, args, keyContext, reply);
+}
+
+} // namespace dynakv::redis

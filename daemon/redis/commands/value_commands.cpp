@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/protocol/command_reader.h"
+#include "daemon/redis/commands/expiry.h"
+#include "daemon/redis/commands/handlers.h"
+
+#include <algorithm>
+
+namespace dynakv::redis {
+namespace {
+
+/// The options of SET and GETEX.
+struct SetOptions
+{
+    bool ifMissing = false;
+    bool ifPresent = false;
+    bool returnsOld = false;
+    bool hasExpiryWord = false; ///< KEEPTTL for SET, PERSIST for GETEX.
+    std::optional<TimeForm> form = {};
+    QByteArrayView time = {};
+};
+
+std::optional<TimeForm> timeFormOf(QByteArrayView word)
+{
+    if (isWord(word, "ex") || isWord(word, "exat"))
+        return TimeForm{1000, word.size() > 2};
+    if (isWord(word, "px") || isWord(word, "pxat"))
+        return TimeForm{1, word.size() > 2};
+    return std::nullopt;
+}
+
+/// Returns nothing if an option is unknown, or excludes another one.
+std::optional<SetOptions> readSetOptions(const Args &args, bool isSet)
+{
+    SetOptions options;
+    for (std::size_t i = isSet ? 3 : 2; i < args.size(); ++i) {
+        const QByteArray &word = args[i];
+        const auto form = timeFormOf(word);
+        if (isSet && isWord(word, "nx") && !options.ifPresent) {
+            options.ifMissing = true;
+        } else if (isSet && isWord(word, "xx") && !options.ifMissing) {
+            options.ifPresent = true;
+        } else if (isSet && isWord(word, "get")) {
+            options.returnsOld = true;
+        } else if (isWord(word, isSet ? "keepttl" : "persist") && !options.form) {
+            options.hasExpiryWord = true;
+        } else if (form && !options.hasExpiryWord && options.form.value_or(*form) == *form &&
+                   i + 1 < args.size()) {
+            options.form = form;
+            options.time = args[++i];
+        } else {
+            return std::nullopt;
+        }
+    }
+    return options;
+}
+
+void tellValue(const KeyContext &keyContext, Reply &reply)
+{
+    if (keyContext.exists() && !keyContext.kind())
+        reply.bulk(keyContext.value());
+    else
+        reply.null();
+}
+
+/// Does the work of SET. Returns whether the value was stored, or nothing after an error.
+/// The only other reply that it writes is the old value.
+std::optional<bool> store(const Args &args, const QByteArray &value, const SetOptions &options,
+                          KeyContext &keyContext, Reply &reply)
+{
+    std::optional<qint64> atMs;
+    if (options.form &&
+        !(atMs = readExpiry(args, options.time, *options.form, true, keyContext, reply)))
+        return std::nullopt;
+    if (value.size() > keyContext.valueBytesMax()) {
+        reply.error(kValueTooLarge);
+        return std::nullopt;
+    }
+    if (options.returnsOld && !keyContext.expectString(reply))
+        return std::nullopt;
+    if (options.returnsOld)
+        tellValue(keyContext, reply);
+    if (keyContext.exists() ? options.ifMissing : options.ifPresent)
+        return false;
+    keyContext.edit() = value;
+    if (atMs)
+        keyContext.expireAt(*atMs);
+    else if (!options.hasExpiryWord)
+        keyContext.persist();
+    return true;
+}
+
+/// Does the work of MSET and MSETNX. Returns whether the values were stored, or nothing after an
+/// error.
+std::optional<bool> storePairs(const Args &args, bool ifMissing, KeyContext &keyContext,
+                               Reply &reply)
+{
+    if (args.size() % 2 == 0) {
+        reply.error(wrongArity(args[0].toLower()));
+        return std::nullopt;
+    }
+    bool hasAny = false;
+    for (std::size_t i = 1; i < args.size(); i += 2) {
+        if (args[i + 1].size() > keyContext.valueBytesMax()) {
+            reply.error(kValueTooLarge);
+            return std::nullopt;
+        }
+        keyContext.select(args[i]);
+        hasAny |= keyContext.exists();
+    }
+    for (std::size_t i = 1; i < args.size() && !(ifMissing && hasAny); i += 2) {
+        keyContext.select(args[i]);
+        store(args, args[i + 1], {}, keyContext, reply);
+    }
+    return !(ifMissing && hasAny);
+}
+
+} // namespace
+
+void handlers::get(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    if (keyContext.expectString(reply))
+        tellValue(keyContext, reply);
+}
+
+void handlers::set(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto options = readSetOptions(args, true);
+    if (!options)
+        return reply.error(kSyntaxError);
+    const auto isStored = store(args, args[2], *options, keyContext, reply);
+    if (isStored && !options->returnsOld) {
+        if (*isStored)
+            reply.ok();
+        else
+            reply.null();
+    }
+}
+
+void handlers::setex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (store(args, args[3], {.form = TimeForm{1000}, .time = args[2]}, keyContext, reply))
+        reply.ok();
+}
+
+void handlers::psetex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (store(args, args[3], {.form = TimeForm{1}, .time = args[2]}, keyContext, reply))
+        reply.ok();
+}
+
+void handlers::setnx(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (const auto isStored = store(args, args[2], {.ifMissing = true}, keyContext, reply))
+        reply.integer(*isStored ? 1 : 0);
+}
+
+void handlers::getset(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    store(args, args[2], {.returnsOld = true}, keyContext, reply);
+}
+
+void handlers::getdel(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    if (!keyContext.expectString(reply))
+        return;
+    tellValue(keyContext, reply);
+    keyContext.remove();
+}
+
+void handlers::getex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto options = readSetOptions(args, false);
+    if (!options)
+        return reply.error(kSyntaxError);
+    if (!keyContext.exists())
+        return reply.null();
+    if (!keyContext.expectString(reply))
+        return;
+    std::optional<qint64> atMs;
+    if (options->form &&
+        !(atMs = readExpiry(args, options->time, *options->form, true, keyContext, reply)))
+        return;
+    tellValue(keyContext, reply);
+    if (atMs)
+        keyContext.expireAt(*atMs);
+    else if (options->hasExpiryWord)
+        keyContext.persist();
+}
+
+void handlers::mget(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const qsizetype bytesMax = reply.bytes() + (keyContext.isLongRun ? base::limits::kValueBytesMax
+                                                                     : 2 * core::kGroupBytesMax);
+    reply.array(std::ssize(args) - 1);
+    for (const QByteArray &name : std::span(args).subspan(1)) {
+        keyContext.select(name);
+        if (!keyContext.reserve(keyContext.kind() ? 0 : keyContext.value().size()))
+            return;
+        tellValue(keyContext, reply);
+        if (reply.bytes() > bytesMax) // It can name a key many times.
+            return keyContext.reachLimit(kReplyTooLarge);
+    }
+}
+
+void handlers::mset(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (storePairs(args, false, keyContext, reply))
+        reply.ok();
+}
+
+void handlers::msetnx(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (const auto isStored = storePairs(args, true, keyContext, reply))
+        reply.integer(*isStored ? 1 : 0);
+}
+
+void handlers::del(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    qint64 count = 0;
+    for (const QByteArray &name : std::span(args).subspan(1)) {
+        keyContext.select(name);
+        count += keyContext.exists() ? 1 : 0;
+        keyContext.remove();
+    }
+    reply.integer(count);
+}
+
+void handlers::exists(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    reply.integer(std::ranges::count_if(std::span(args).subspan(1), [&](const QByteArray &name) {
+        keyContext.select(name);
+        return keyContext.exists();
+    }));
+}
+
+void handlers::type(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    const auto kind = keyContext.kind();
+    reply.status(kind                  ? text::redisTypeOf(*kind)
+                 : keyContext.exists() ? "string"
+                                       : QByteArrayView("none"));
+}
+
+void handlers::strlen(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    if (keyContext.expectString(reply))
+        reply.integer(keyContext.value().size());
+}
+
+void handlers::append(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (!keyContext.expectString(reply))
+        return;
+    if (keyContext.value().size() + args[2].size() > keyContext.valueBytesMax())
+        return reply.error(kValueTooLarge);
+    reply.integer(keyContext.edit().append(args[2]).size());
+}
+
+void handlers::getrange(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto from = toInteger(args[2]);
+    const auto to = toInteger(args[3]);
+    if (!from || !to)
+        return reply.error(kNotAnInteger);
+    if (!keyContext.expectString(reply))
+        return;
+    const qint64 size = keyContext.value().size();
+    const auto indexOf = [size](qint64 at) { return std::max<qint64>(at < 0 ? size + at : at, 0); };
+    const qint64 first = indexOf(*from);
+    const qint64 last = std::min(indexOf(*to), size - 1);
+    const bool isEmpty = first > last || (*from < 0 && *to < *from);
+    reply.bulk(isEmpty ? QByteArrayView()
+                       : QByteArrayView(keyContext.value()).sliced(first, last - first + 1));
+}
+
+void handlers::setrange(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    const auto offset = toInteger(args[2]);
+    const QByteArray &part = args[3];
+    if (!offset)
+        return reply.error(kNotAnInteger);
+    if (*offset < 0)
+        return reply.error("ERR offset is out of range");
+    if (!keyContext.expectString(reply))
+        return;
+    if (part.isEmpty())
+        return reply.integer(keyContext.value().size());
+    // Redis refuses this too, so it must not count as a difference.
+    if (*offset > CommandReader::kRedisStringBytesMax - part.size())
+        return reply.error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
+    if (*offset > keyContext.valueBytesMax() - part.size())
+        return reply.error(kValueTooLarge);
+    QByteArray &value = keyContext.edit();
+    value.append(std::max<qsizetype>(*offset + part.size() - value.size(), 0), '\0');
+    std::ranges::copy(part, value.begin() + *offset);
+    reply.integer(value.size());
+}
+
+} // namespace dynakv::redis

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/sessions/command_log.h"
+
+#include "daemon/redis/protocol/refusals.h"
+#include "shared/base/monotonic_clock.h"
+
+namespace dynakv::redis {
+namespace {
+
+/// A script can put a value into its error, so only known codes are logged.
+QByteArray loggedResultOf(QByteArrayView reply)
+{
+    if (!reply.startsWith('-'))
+        return "OK";
+    for (const char *const code : {"TRYAGAIN", "OOM", "NOAUTH", "NOPERM", "WRONGPASS", "NOSCRIPT",
+                                   "EXECABORT", "CROSSSLOT", "WRONGTYPE"}) {
+        if (reply.sliced(1).startsWith(code))
+            return code;
+    }
+    return "ERR";
+}
+
+} // namespace
+
+void CommandTrace::beginWaiting()
+{
+    if (waitsSinceUs == 0)
+        waitsSinceUs = base::monotonicUs();
+}
+
+CommandLog::CommandLog(Context &context, http::Activity &activity, http::AccessLog &accessLog,
+                       const http::CallerPtr &caller)
+    : m_context(context)
+    , m_activity(activity)
+    , m_accessLog(accessLog)
+    , m_caller(caller)
+{
+}
+
+void CommandLog::arrived(const Command *command, const Args *keyed, const QByteArray &prefix,
+                         CommandTrace &trace)
+{
+    const auto index = command ? command - commands().data() : std::ssize(m_context.calls) - 1;
+    m_context.calls[static_cast<std::size_t>(index)].fetch_add(1, std::memory_order_relaxed);
+    trace.command = command;
+    trace.isWrite = command != nullptr && command->has(Command::Writes);
+    trace.waitsSinceUs = 0;
+    trace.keys.count = 0;
+    qsizetype count = 0;
+    if (keyed) {
+        command->allKeys(*keyed, [&](const QByteArray &name) {
+            if (m_activity.isSampled())
+                m_activity.addSample(m_caller, prefix + name);
+            if (count++ == 0 && m_accessLog.isDetailed())
+                trace.keys = {prefix + name, 1};
+            else if (trace.keys.count > 0)
+                ++trace.keys.count;
+            return true;
+        });
+    }
+    if (count == 0 && m_activity.isSampled())
+        m_activity.addSample(m_caller, {});
+}
+
+void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply)
+{
+    const qint64 tookUs = trace.waitsSinceUs == 0 ? 0 : base::monotonicUs() - trace.waitsSinceUs;
+    const bool isError = reply.startsWith('-');
+    m_activity.addResponse(http::Port::Second, tookUs, isError);
+    if (isError)
+        countError(reply);
+    countRefusalsIn(reply, trace.command, trace.isWrite);
+    if (!m_accessLog.wants(tookUs))
+        return;
+    // The name of an unknown command can be anything, such as a password.
+    const QByteArray name = trace.command ? trace.command->name.toByteArray().toUpper() : "...";
+    m_accessLog.add(*m_caller, "Redis " + name, trace.keys, loggedResultOf(reply), tookUs,
+                    base::monotonicMs());
+}
+
+void CommandLog::countError(QByteArrayView reply)
+{
+    ++m_context.errors;
+    if (reply.startsWith("-TRYAGAIN") || reply.startsWith("-OOM"))
+        ++m_context.refusals;
+    else if (reply.startsWith("-ERR outcome unknown"))
+        ++m_context.unknownOutcomes;
+}
+
+} // namespace dynakv::redis

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/http/access_log.h"
+#include "daemon/http/activity.h"
+#include "daemon/redis/sessions/context.h"
+
+namespace dynakv::redis {
+
+/// A command that has no reply yet.
+struct CommandTrace
+{
+    const Command *command = nullptr; ///< Null for an unknown command.
+    /// When it began to wait, by base::monotonicUs(). 0: it has not waited. Reading the clock for
+    /// each command would be a tenth of a GET.
+    qint64 waitsSinceUs = 0;
+    http::AccessLog::Keys keys = {};
+    bool isWrite = false; ///< For EXEC: one of its commands is.
+
+    void beginWaiting();
+};
+
+/// Reports the commands of one connection to the metrics and to the access log.
+///
+/// Thread: the connection's.
+class CommandLog
+{
+public:
+    /// The references outlive this object. \a caller changes when the client sends another token.
+    CommandLog(Context &context, http::Activity &activity, http::AccessLog &accessLog,
+               const http::CallerPtr &caller);
+
+    /// Counts a command and its keys. \a keyed are its words if its keys are valid, and otherwise
+    /// null. \a prefix is that of the selected database.
+    void arrived(const Command *command, const Args *keyed, const QByteArray &prefix,
+                 CommandTrace &trace);
+    /// Gets the whole \a reply of each command.
+    void answered(const CommandTrace &trace, QByteArrayView reply);
+
+private:
+    void countError(QByteArrayView reply);
+
+    Context &m_context;
+    http::Activity &m_activity;
+    http::AccessLog &m_accessLog;
+    const http::CallerPtr &m_caller;
+};
+
+} // namespace dynakv::redis

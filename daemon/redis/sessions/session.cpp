@@ -1,0 +1,416 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/sessions/session.h"
+
+#include "daemon/redis/channels/channel_names.h"
+#include "daemon/redis/commands/handlers.h"
+#include "daemon/redis/programs/key_context.h"
+#include "daemon/redis/protocol/refusals.h"
+#include "daemon/redis/sessions/upgrade.h"
+
+namespace dynakv::redis {
+namespace {
+
+constexpr qsizetype kWatchBytes = Task::kBytes + base::limits::kKeyBytesMax;
+constexpr qsizetype kKeptReplyBytes = 4096;
+
+} // namespace
+
+Session::Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output,
+                 CommandLog log)
+    : context(shared)
+    , host(connection)
+    , store(shared, std::move(post))
+    , id(++shared.lastClientId)
+    , m_log(log)
+    , m_pipeline(store, output, connection, m_log)
+    , m_memory(store.commandMemory())
+{
+    // A read can see a write that is under way, and the next one can miss it. Then the client
+    // computes its transaction from a value that EXEC does not check.
+    store.onRead = [this](const QByteArray &key, const core::Record *live) {
+        const auto watched = state.watches.empty() ? state.watches.end() : state.watches.find(key);
+        if (watched != state.watches.end() && watched->second.state != Watch::kUnread &&
+            watched->second.state != KeyContext::stateOf(live))
+            watched->second = {Watch::kChanged, Watch::kChanged};
+    };
+    store.notesReads = [this] { return !state.watches.empty(); };
+    store.rights = [this]() -> auto &
+    {
+        return *host.rights();
+    };
+}
+
+void Session::proceed()
+{
+    if (!m_held.empty() && m_pipeline.isIdle()) {
+        Args args = std::exchange(m_held, {});
+        const Command &command = *findCommand(args[0]);
+        if (reserveFor(command, args))
+            dispatch(command, args);
+        else
+            reject(kNoSpace);
+        sendReply();
+    }
+    if (!m_pipeline.isIdle())
+        m_pipeline.start();
+    writeMessages();
+    releaseMemory();
+}
+
+Subscriber &Session::subscriber()
+{
+    if (!state.subscriber) {
+        state.subscriber = std::make_unique<Subscriber>(
+            context.channels.subscriptions, [this] { store.later([this] { takeMessages(); }); });
+        state.subscriber->follow(*host.rights(), state.isResp3);
+        state.switches = SwitchWatch(store.view());
+    }
+    return *state.subscriber;
+}
+
+void Session::takeMessages()
+{
+    if (!state.subscriber)
+        return;
+    if (!state.subscriber->takeTurn() && !m_hasEnded) {
+        countRefusalsIn("-ERR the subscriber has missed a message", findCommand("subscribe"));
+        end();
+    }
+    writeMessages();
+    host.progressed();
+}
+
+/// A large message leaves in parts, and no reply may come between them.
+bool Session::mayWriteMessages() const
+{
+    return !m_isPaused && m_held.empty() && m_pipeline.isIdle();
+}
+
+/// All subscribers share one copy of a message, so no part of it may wait in a send buffer.
+void Session::writeMessages()
+{
+    constexpr qsizetype kPartBytes = 64 * 1024;
+    if (!hasDueMessages() || !mayWriteMessages() || host.hasUnsentReplies())
+        return;
+    if (const QByteArray part = state.subscriber->nextPart(kPartBytes); !part.isEmpty())
+        state.subscriber->markSent(host.sendMessages(part));
+}
+
+QByteArray Session::channelGrant() const
+{
+    return olderMemberIn(store.view()) ? QByteArray() : channelGrantOf(*host.rights());
+}
+
+bool Session::canTake() const
+{
+    return !m_hasEnded && !m_isPaused && m_held.empty() && !m_pipeline.isFull() &&
+           !hasDueMessages();
+}
+
+qsizetype Session::commandBytes() const
+{
+    return m_pipeline.commandBytes() + bytesOf(m_held) + (m_isPaused ? m_lastBytes : 0) +
+           (state.transaction
+                ? state.transaction->task.program.commands.size() * Task::kTransactionCopies +
+                      (std::ssize(state.transaction->keys) +
+                       std::ssize(state.transaction->furtherKeys)) *
+                          Task::kBytes
+                : 0) +
+           std::ssize(state.watches) * kWatchBytes +
+           (state.subscriber ? state.subscriber->nameBytes() : 0);
+}
+
+/// Reserves the memory that a command can take until it ends.
+bool Session::reserveFor(const Command &command, const Args &args)
+{
+    m_lastBytes = bytesOf(args);
+    const qsizetype tasks = command.keyStep > 0 ? std::ssize(args) / command.keyStep : 1;
+    const qsizetype copies = state.transaction ? Task::kTransactionCopies : 1;
+    const qsizetype eachBytes = command.onSession == handlers::watch ? kWatchBytes : Task::kBytes;
+    // EXEC and DISCARD give memory back, so they must not wait for any.
+    return (command.has(Command::NotQueued) && args.size() == 1) ||
+           m_memory.reserve(commandBytes() + copies * m_lastBytes + tasks * eachBytes);
+}
+
+void Session::sweep(qint64 nowMs, qint64 msMax)
+{
+    if (state.subscriber) {
+        for (const QByteArray &message :
+             state.switches.follow(*context.coordinator.clusterView(), context.sentinel, localHost))
+            state.subscriber->tell("+switch-master", message);
+    }
+    if (!state.transaction)
+        return;
+    Transaction &open = *state.transaction;
+    if (open.task.program.commands.size() < base::Reservation::kStepBytes)
+        return;
+    open.largeSinceMs = open.largeSinceMs.value_or(nowMs);
+    if (nowMs - *open.largeSinceMs < msMax)
+        return;
+    open = {.fault = "EXECABORT Transaction discarded because it has held memory for too long."};
+    releaseMemory();
+}
+
+/// The token changes only while the pipeline is idle.
+void Session::followToken()
+{
+    const security::Rights *const rights = host.rights();
+    if (rights && (rights->id != store.author.token || rights->name != store.author.name)) {
+        store.author = {rights->id, rights->name};
+        m_memory.setToken(rights->id);
+    }
+}
+
+void Session::take(Args args)
+{
+    if (args.empty())
+        return;
+    const Command *const command = findCommand(args[0]);
+    bool isAdmitted = false;
+    if (command == nullptr && (isWord(args[0], "post") || isWord(args[0], "host:"))) {
+        // A web page can make a browser send commands in the body of a request.
+        host.logRefusal("an HTTP request at the Redis port");
+        end();
+    } else if (m_pipeline.isStopping()) {
+        reject(kStopping);
+    } else if (command == nullptr) {
+        reject(unknownCommand(args));
+    } else {
+        isAdmitted = admits(*command, args);
+    }
+    m_log.arrived(command, isAdmitted ? &args : nullptr, state.prefix, m_trace);
+    if (isAdmitted) {
+        followToken();
+        const bool hasSpace = reserveFor(*command, args);
+        if ((command->has(Command::Alone) || !hasSpace) && !m_pipeline.isIdle())
+            m_held = std::move(args);
+        else if (hasSpace)
+            dispatch(*command, args);
+        else
+            reject(kNoSpace);
+    }
+    sendReply();
+}
+
+/// Checks the number of words, the token and the keys. Answers if it returns false.
+bool Session::admits(const Command &command, const Args &args)
+{
+    QByteArray error;
+    if (!command.fits(args) && command.name == "exec") {
+        state.transaction.reset();
+        state.watches.clear();
+        error = "EXECABORT Transaction discarded because of: " + wrongArity("exec").sliced(4);
+    } else if (!command.fits(args)) {
+        error = wrongArity(command.name);
+    } else if (host.rights() == nullptr && !command.has(Command::NeedsNoToken)) {
+        host.logRefusal("NOAUTH");
+        error = "NOAUTH Authentication required. The password is a token of DynaKV.";
+    } else if (state.transaction && !command.onKey && !command.has(Command::NotQueued)) {
+        error = "ERR Command not allowed inside a transaction";
+    } else if (const auto *const older =
+                   command.has(Command::Recent) ? olderMemberIn(store.view()) : nullptr) {
+        error = needsUpgrade(command.name, *older);
+    } else if (command.onKey == handlers::publishLater) {
+        error = publishFault(args, channelGrant(), context.valueBytesMax);
+        if (error.startsWith("NOPERM"))
+            host.logRefusal("NOPERM");
+    }
+    if (!error.isEmpty()) {
+        reject(error);
+        return false;
+    }
+    return command.allKeys(args, [&](const QByteArray &name) {
+        if (host.rights()->isUnlimited &&
+            state.prefix.size() + name.size() <= base::limits::kHistoryKeyBytesMax)
+            return true;
+        error = keyFaultOf(state.prefix + name, command.writes(args, name), *host.rights(),
+                           store.view().history);
+        if (error.startsWith("NOPERM"))
+            host.logRefusal("NOPERM");
+        if (!error.isEmpty())
+            reject(error);
+        return error.isEmpty();
+    });
+}
+
+bool Session::allows(const QByteArray &prefix, bool isWrite)
+{
+    if (isWrite ? host.rights()->mayWrite(prefix) : host.rights()->mayRead(prefix))
+        return true;
+    host.logRefusal("NOPERM");
+    reject(noPermission(prefix, isWrite));
+    return false;
+}
+
+void Session::dispatch(const Command &command, Args &args)
+{
+    if (state.subscriber && state.subscriber->count() > 0 && answerSubscriber(command, args, *this))
+        return;
+    // Lettuce and Redisson try another Sentinel only if their greeting fails.
+    if (command.firstKey == 0 && (command.name == "ping" || command.name == "hello") &&
+        !state.transaction && lacksMajority(store.view()))
+        return end();
+    // A script is looked up before it is queued.
+    const bool isQueued = state.transaction && command.onKey && !command.has(Command::Script);
+    if (command.onSession == nullptr || isQueued)
+        runOnKey(command, args);
+    else
+        command.onSession(args, *this);
+}
+
+Task Session::taskFor(const QByteArray &key, bool isWrite) const
+{
+    Task task{{key, {}, state.isResp3, context.valueBytesMax}, isWrite, state.prefix};
+    task.program.audience = context.channels.audience.get();
+    return task;
+}
+
+Task Session::taskFor(const QByteArray &key, const Command &command, const Args &args) const
+{
+    Task task = taskFor(key, command.has(Command::Writes));
+    task.createsKey = task.isWrite && !command.has(Command::CreatesNothing);
+    task.returnsValue = command.returnsValue(args);
+    task.isDeletion = command.onKey == handlers::del;
+    if (command.has(Command::Heavy))
+        task.program.effort = core::Effort::Short;
+    if (command.has(Command::Script))
+        task.program.channelGrant = channelGrant();
+    if (command.isPlainWrite(args)) {
+        task.plainWrite = args;
+    } else {
+        task.program.commands.reserve(bytesOf(args));
+        appendCommand(task.program.commands, args);
+    }
+    return task;
+}
+
+Task Session::wideTaskFor(const Command &command, const Args &args) const
+{
+    const auto wide = std::make_shared<Task::Wide>();
+    QByteArray first;
+    command.allKeys(args, [&](const QByteArray &name) {
+        const QByteArray &key = (command.creates(args, name) ? wide->keys : wide->likelyKeys)
+                                    .emplace_back(state.prefix + name);
+        first = first.isEmpty() ? key : first;
+        wide->isTransaction |= key != first;
+        return true;
+    });
+    std::ranges::move(command.furtherKeys(args, state.prefix),
+                      std::back_inserter(wide->likelyKeys));
+    if (command.has(Command::Script) && !first.isEmpty()) {
+        wide->script = qHash(args[1]) | 1U;
+        wide->isTransaction = context.wideScripts.contains(wide->script);
+    }
+    Task task = taskFor(first.isEmpty() ? kNoKey : first, command, args);
+    task.wide = wide;
+    return task;
+}
+
+bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key,
+                        QByteArray &replies)
+{
+    bool isDone = false;
+    const auto read = [&](const core::Record *live) {
+        KeyContext keyContext(key, live, store.wallMs(), context.valueBytesMax);
+        Reply writer(replies, state.isResp3);
+        keyContext.run(command, args, writer);
+        isDone = !keyContext.needsMoreEffort;
+    };
+    if (command.firstKey == 0)
+        read(nullptr);
+    else if (mayReadNow())
+        store.readAlone(key, std::cref(read));
+    return isDone;
+}
+
+void Session::runOnKey(const Command &command, const Args &args)
+{
+    if (state.transaction)
+        return queue(command, args);
+    if (command.keyStep > 0)
+        return run(wideTaskFor(command, args));
+    const QByteArray key = command.firstKey > 0 ? state.prefix + args[1] : QByteArray(kNoKey);
+    if (!command.has(Command::Writes) && !command.has(Command::Heavy)) {
+        if (readAlone(command, args, key, m_reply) && hasSpaceFor(m_reply.size()))
+            return;
+        m_reply.clear(); // The command waits in the pipeline.
+    }
+    run(taskFor(key, command, args));
+}
+
+void Session::queue(const Command &command, const Args &args)
+{
+    Transaction &transaction = *state.transaction;
+    Program &program = transaction.task.program;
+    if (transaction.bytes + bytesOf(args) > base::limits::kValueBytesMax)
+        return reject("ERR a transaction has at most 16 MiB of commands");
+    transaction.bytes += bytesOf(args);
+    transaction.task.isWrite |= command.has(Command::Writes);
+    command.allKeys(args, [&](const QByteArray &name) {
+        auto &[key, creates] = *transaction.keys.try_emplace(state.prefix + name).first;
+        creates |= command.creates(args, name);
+        if (program.key.isEmpty())
+            program.key = key;
+        return true;
+    });
+    for (QByteArray &key : command.furtherKeys(args, state.prefix))
+        transaction.furtherKeys.insert(std::move(key));
+    if (transaction.fault == nullptr)
+        appendCommand(program.commands, args);
+    reply().status("QUEUED");
+}
+
+void Session::reject(const QByteArray &error)
+{
+    if (state.transaction && state.transaction->fault == nullptr)
+        state.transaction->fault = "EXECABORT Transaction discarded because of previous errors.";
+    reply().error(error);
+}
+
+void Session::pause()
+{
+    m_isPaused = true;
+    m_trace.beginWaiting();
+}
+
+void Session::resume()
+{
+    m_isPaused = false;
+    sendReply();
+    host.progressed();
+}
+
+void Session::end(const QByteArray &error)
+{
+    const QByteArray last = error.isEmpty() ? QByteArray() : errorReply(error);
+    countRefusalsIn(last, nullptr);
+    if (!hasDueMessages())
+        m_pipeline.answer(last);
+    m_hasEnded = true;
+}
+
+void Session::abandon()
+{
+    end();
+    m_pipeline.abandon();
+    if (!std::exchange(m_held, {}).empty())
+        m_pipeline.answer(errorReply(kNoMajority));
+}
+
+void Session::sendReply()
+{
+    if (!m_reply.isEmpty())
+        m_log.answered(m_trace, m_reply);
+    // Messages that were published before a command come before its reply, as in Redis.
+    const bool isBehind = state.subscriber && !std::exchange(isReplyFirst, false) &&
+                          !m_reply.isEmpty() && !m_hasEnded && m_pipeline.isIdle();
+    if (isBehind)
+        state.subscriber->follow(*host.rights(), state.isResp3);
+    if (!isBehind || !state.subscriber->putBehindMessages(m_reply))
+        m_pipeline.answer(m_reply);
+    if (m_reply.capacity() > kKeptReplyBytes)
+        m_reply.clear();
+    m_reply.resize(0);
+}
+
+} // namespace dynakv::redis

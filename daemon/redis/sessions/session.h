@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/redis/protocol/key_space.h"
+#include "daemon/redis/sessions/pipeline.h"
+#include "daemon/redis/channels/subscriptions.h"
+#include "shared/security/access_token.h"
+
+#include <set>
+
+namespace dynakv::redis {
+
+/// What a session needs from its connection.
+class SessionHost : public PipelineHost
+{
+public:
+    /// Whether clients need a token.
+    [[nodiscard]] virtual bool isProtected() const = 0;
+    /// Returns what the client may do, or null if it has sent no valid token.
+    [[nodiscard]] virtual const security::Rights *rights() const = 0;
+    /// Gives the client the rights of \a token. Returns an error of Redis, or nothing.
+    virtual QByteArray logIn(const QByteArray &token) = 0;
+    virtual void logOut() = 0;
+    /// Sends the start of \a messages, keeps no copy of the rest, and returns how many bytes have
+    /// left. The host calls Session::proceed() when more can leave. No reply may be unsent.
+    [[nodiscard]] virtual qsizetype sendMessages(QByteArrayView messages) = 0;
+    /// Write to the audit log.
+    virtual void logRefusal(const QByteArray &code) = 0;
+    virtual void logOperation(const QByteArray &command, const QByteArray &result) = 0;
+
+protected:
+    ~SessionHost() = default;
+};
+
+/// The state and the commands of one client. It has no socket: commands go in, and replies are
+/// appended to a buffer.
+///
+/// Thread: the connection's.
+class Session
+{
+public:
+    /// The commands since MULTI.
+    struct Transaction
+    {
+        Task task = {};      ///< Its key is empty until a command has named one.
+        qsizetype bytes = 0; ///< The memory of the commands, see bytesOf().
+        std::optional<qint64> largeSinceMs = {}; ///< See sweep().
+        const char *fault = nullptr;             ///< If set, EXEC answers with this error.
+        std::map<QByteArray, bool> keys = {};    ///< Each with whether a command can create it.
+        std::set<QByteArray> furtherKeys = {};   ///< See Command::furtherKeys().
+    };
+    struct Watch
+    {
+        /// No key has these states, so EXEC fails.
+        static constexpr char kUnread[] = "unread";
+        static constexpr char kChanged[] = "changed";
+
+        QByteArray state = kUnread; ///< See KeyContext::stateOf().
+        QByteArray version = {};    ///< The state as members of the first release know it.
+        quint64 tagClock = 0;       ///< A missing key has changed if its record has a later clock.
+
+        static Watch of(const Store::Found &found)
+        {
+            const QByteArray state = KeyContext::stateOf(found.live());
+            return {state, found.record ? found.record->version.toString() : state, found.tagClock};
+        }
+    };
+    /// What RESET sets back.
+    struct State
+    {
+        bool isResp3 = false;
+        QByteArray prefix = prefixOf(0); ///< The prefix of the selected database.
+        QByteArray name = {};
+        /// What the client takes this node for. CONFIG or SENTINEL decides it, whichever is first.
+        std::optional<bool> isSentinel = {};
+        std::unique_ptr<Subscriber> subscriber = {}; ///< Null before the first subscription.
+        SwitchWatch switches = {};
+        std::optional<Transaction> transaction = {};
+        std::map<QByteArray, Watch> watches = {}; ///< By their stored keys.
+    };
+
+    /// The references must outlive the session.
+    Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output,
+            CommandLog log);
+
+    /// Goes on with the commands that wait. Call it before and after a series of take().
+    void proceed();
+    [[nodiscard]] bool canTake() const;
+    /// Runs or begins a command. Needs canTake(), and a Store::refresh() after it has arrived.
+    void take(Args args);
+    /// Refuses each command that has not begun, also later ones, because the node stops.
+    void stop() { m_pipeline.stop(); }
+    /// Ends the session after the replies that are due. Sends \a error after them, unless it is
+    /// empty.
+    void end(const QByteArray &error = {});
+    /// Ends the session now, because the node has lost its majority. See Pipeline::abandon().
+    void abandon();
+    [[nodiscard]] bool hasEnded() const { return m_hasEnded; }
+    /// Whether each command has its reply in the buffer.
+    [[nodiscard]] bool isIdle() const
+    {
+        return !m_isPaused && m_held.empty() && m_pipeline.isIdle() && !hasDueMessages();
+    }
+    /// Discards a transaction that has held memory of the budget for \a msMax, and announces a
+    /// failover. Call it regularly.
+    void sweep(qint64 nowMs, qint64 msMax);
+    /// Gives back the memory of the commands that have ended.
+    void releaseMemory() { m_memory.count(commandBytes()); }
+    /// Whether proceed() has more to do when the buffer has been sent.
+    [[nodiscard]] bool waitsForSpace() const
+    {
+        return m_pipeline.waitsForSpace() || (hasDueMessages() && mayWriteMessages());
+    }
+    [[nodiscard]] qsizetype replyBytes() const { return m_pipeline.replyBytes(); }
+
+    // For handlers.
+    /// Returns a writer for the reply of the current command.
+    [[nodiscard]] Reply reply() { return {m_reply, state.isResp3}; }
+    /// Answers with \a error, which also makes an open transaction fail.
+    void reject(const QByteArray &error);
+    /// Returns whether the token allows all keys of \a prefix. Otherwise it answers with an error.
+    bool allows(const QByteArray &prefix, bool isWrite);
+    /// Returns a task without commands, for the stored \a key.
+    [[nodiscard]] Task taskFor(const QByteArray &key, bool isWrite) const;
+    /// Returns a task with one \a command.
+    [[nodiscard]] Task taskFor(const QByteArray &key, const Command &command,
+                               const Args &args) const;
+    /// Returns a task with one \a command that can have several keys.
+    [[nodiscard]] Task wideTaskFor(const Command &command, const Args &args) const;
+    /// Whether a read need not wait for earlier commands.
+    [[nodiscard]] bool mayReadNow() const { return !m_pipeline.hasTasks(); }
+    /// Runs a \a command that only reads the stored \a key, and appends its reply to \a replies.
+    /// Returns false if it has to wait for earlier commands, other members or another thread. Then
+    /// the caller has to discard \a replies.
+    bool readAlone(const Command &command, const Args &args, const QByteArray &key,
+                   QByteArray &replies);
+    /// Reserves the memory for a reply of \a bytes. Returns false if there is none.
+    [[nodiscard]] bool hasSpaceFor(qsizetype bytes)
+    {
+        return host.reserveReplies(replyBytes() + bytes);
+    }
+    /// Runs a command with Command::onKey. After MULTI it queues the command instead.
+    void runOnKey(const Command &command, const Args &args);
+    void run(Task task) { m_pipeline.add(std::move(task), m_trace); }
+    void publish(const QByteArray &channel, const QByteArray &message)
+    {
+        m_pipeline.publish(channel, message, m_trace);
+    }
+    /// See Program::channelGrant.
+    [[nodiscard]] QByteArray channelGrant() const;
+    /// Returns the subscriber of this session, and creates it if needed.
+    Subscriber &subscriber();
+    /// Takes no further command until resume(). The handler answers between the two.
+    void pause();
+    void resume();
+
+    Context &context;
+    SessionHost &host;
+    Store store;
+    const qint64 id;
+    QByteArray localHost = {}; ///< The IP address that the client has connected to.
+    State state = {};
+    bool isReplyFirst = false; ///< The current reply leaves before the messages that wait.
+
+private:
+    /// Returns the memory of the commands that have not ended.
+    [[nodiscard]] qsizetype commandBytes() const;
+    [[nodiscard]] bool reserveFor(const Command &command, const Args &args);
+    void followToken();
+    void dispatch(const Command &command, Args &args);
+    bool admits(const Command &command, const Args &args);
+    void queue(const Command &command, const Args &args);
+    void sendReply();
+    [[nodiscard]] bool hasDueMessages() const
+    {
+        return state.subscriber && state.subscriber->hasDue() && !m_hasEnded;
+    }
+    [[nodiscard]] bool mayWriteMessages() const;
+    void takeMessages();
+    void writeMessages();
+
+    CommandLog m_log;
+    CommandTrace m_trace = {}; ///< The trace of the last command.
+    Pipeline m_pipeline;
+    base::Reservation &m_memory; ///< The reservation for commandBytes().
+    QByteArray m_reply = {};
+    Args m_held = {}; ///< A command that waits until the pipeline is idle.
+    /// The memory of the last command. Its handler keeps it during a pause.
+    qsizetype m_lastBytes = 0;
+    bool m_isPaused = false;
+    bool m_hasEnded = false;
+};
+
+/// Answers \a command if a subscription changes its reply, as in RESP2. Returns whether it did.
+bool answerSubscriber(const Command &command, const Args &args, Session &session);
+
+} // namespace dynakv::redis
