@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/client.h"
+#include "daemon/server/client.h"
 #include "daemon/http/http_message.h"
 #include "daemon/http/request_reader.h"
 #include "shared/base/mailbox.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/connection.h"
 
-#include "daemon/http/worker.h"
+#include "daemon/server/worker.h"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/server_config.h"
+#include "daemon/server/server_config.h"
 #include "daemon/http/head_parser.h"
 #include "daemon/http/http_message.h"
 #include "shared/text/chunked_decoder.h"

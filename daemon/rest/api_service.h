@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/server.h"
+#include "daemon/server/server.h"
 #include "daemon/redis/sessions/request_run.h"
 #include "daemon/rest/api_context.h"
 #include "daemon/rest/metrics/request_log.h"

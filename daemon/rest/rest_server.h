@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
-#include "daemon/http/server.h"
+#include "daemon/server/server.h"
 #include "daemon/rest/api_context.h"
 #include "daemon/rest/keys/prefix_deletions.h"
 #include "shared/base/endpoint.h"

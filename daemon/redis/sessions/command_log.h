@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/access_log.h"
-#include "daemon/http/activity.h"
+#include "daemon/server/access_log.h"
+#include "daemon/server/activity.h"
 #include "daemon/redis/sessions/context.h"
 
 namespace dynakv::redis {

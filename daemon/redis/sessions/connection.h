@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/client.h"
-#include "daemon/http/server_config.h"
+#include "daemon/server/client.h"
+#include "daemon/server/server_config.h"
 #include "daemon/redis/protocol/command_reader.h"
 #include "daemon/redis/sessions/session.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/sessions/request_run.h"
 
-#include "daemon/http/worker.h"
+#include "daemon/server/worker.h"
 #include "daemon/redis/programs/key_context.h"
 #include "shared/base/api/row_script.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/connection_metrics.h"
+#include "daemon/server/connection_metrics.h"
 #include "shared/base/histogram.h"
 
 #include <array>

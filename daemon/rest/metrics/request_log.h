@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/access_log.h"
+#include "daemon/server/access_log.h"
 #include "daemon/rest/metrics/http_metrics.h"
 #include "daemon/rest/router.h"
 

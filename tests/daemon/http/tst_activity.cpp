@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/activity.h"
+#include "daemon/server/activity.h"
 
 #include <QTest>
 

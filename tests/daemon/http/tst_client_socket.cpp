@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/client_socket.h"
+#include "daemon/server/client_socket.h"
 
 #include "daemon/http/connection.h"
-#include "daemon/http/worker.h"
+#include "daemon/server/worker.h"
 #include "shared/base/mailbox.h"
 
 #include <QDeadlineTimer>

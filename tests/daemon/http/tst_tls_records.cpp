@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/tls_session.h"
+#include "daemon/server/tls_session.h"
 #include "shared/net/native_socket.h"
 #include "tests/daemon/rest/raw_client.h"
 #include "tests/daemon/rest/server_fixture.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/audit_log.h"
+#include "daemon/server/audit_log.h"
 #include "daemon/rest/metrics/request_log.h"
 #include "daemon/rest/router.h"
 #include "shared/base/request_scope.h"

@@ -3,7 +3,7 @@
 
 #include "daemon/http/head_parser.h"
 #include "daemon/http/host_rule.h"
-#include "daemon/http/tls_identity.h"
+#include "daemon/server/tls_identity.h"
 #include "shared/base/memory_budget.h"
 #include "shared/base/return_path.h"
 #include "shared/security/access_token.h"

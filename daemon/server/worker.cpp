@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/worker.h"
+#include "daemon/server/worker.h"
 
 #include "daemon/http/connection.h"
 #include "daemon/http/http_message.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/client_socket.h"
-#include "daemon/http/space_saving.h"
+#include "daemon/server/client_socket.h"
+#include "daemon/server/space_saving.h"
 #include "shared/base/memory_budget.h"
 #include "shared/security/access_token.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/http/connection.h"
-#include "daemon/http/worker.h"
+#include "daemon/server/worker.h"
 #include "daemon/http/service.h"
 #include "shared/base/endpoint.h"
 #include "shared/base/result.h"

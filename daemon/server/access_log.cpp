@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/access_log.h"
+#include "daemon/server/access_log.h"
 
 #include <limits>
 

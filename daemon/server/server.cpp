@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/server.h"
+#include "daemon/server/server.h"
 
 #include "shared/net/native_socket.h"
 

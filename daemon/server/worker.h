@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/server_config.h"
-#include "daemon/http/connection_metrics.h"
-#include "daemon/http/access_log.h"
-#include "daemon/http/audit_log.h"
+#include "daemon/server/server_config.h"
+#include "daemon/server/connection_metrics.h"
+#include "daemon/server/access_log.h"
+#include "daemon/server/audit_log.h"
 #include "daemon/http/service.h"
-#include "daemon/http/socket_poller.h"
+#include "daemon/server/socket_poller.h"
 #include "shared/base/log_throttle.h"
 
 #include <QElapsedTimer>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/tls_identity.h"
+#include "daemon/server/tls_identity.h"
 #include "shared/base/limits.h"
 #include "shared/net/native_socket.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/client_socket.h"
+#include "daemon/server/client_socket.h"
 
 #include <utility>
 

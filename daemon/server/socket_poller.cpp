@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/socket_poller.h"
+#include "daemon/server/socket_poller.h"
 
 #include "shared/base/mailbox.h"
 

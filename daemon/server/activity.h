@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/space_saving.h"
+#include "daemon/server/space_saving.h"
 #include "shared/base/histogram.h"
 
 #include <array>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/socket_poller.h"
-#include "daemon/http/tls_session.h"
+#include "daemon/server/socket_poller.h"
+#include "daemon/server/tls_session.h"
 #include "shared/net/native_socket.h"
 
 #include <QByteArray>

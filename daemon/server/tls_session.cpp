@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/tls_session.h"
+#include "daemon/server/tls_session.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>

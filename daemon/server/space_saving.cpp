@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/space_saving.h"
+#include "daemon/server/space_saving.h"
 
 #include <QHash>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/tls_identity.h"
+#include "daemon/server/tls_identity.h"
 
 #include "shared/base/api/amount_text.h"
 #include "shared/base/start_thread.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/activity.h"
+#include "daemon/server/activity.h"
 #include "shared/base/counter.h"
 
 #include <QByteArrayView>
