@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/daemon_app.h"
-#include "daemon/app/file_commands.h"
+#include "daemon/tools/file_commands.h"
 #include "daemon/app/logging.h"
 #include "daemon/app/service.h"
 #include "daemon/app/usage.h"

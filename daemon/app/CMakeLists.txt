@@ -12,11 +12,11 @@ dynakv_library(dynakv_app
         addresses.h addresses.cpp
         cgroup_limit.cpp
         daemon_app.h daemon_app.cpp
-        doubtful_keys.h doubtful_keys.cpp
-        file_commands.h file_commands.cpp
-        file_erasure.h file_erasure.cpp
-        file_export.cpp
-        key_import.h key_import.cpp
+        ../tools/doubtful_keys.h ../tools/doubtful_keys.cpp
+        ../tools/file_commands.h ../tools/file_commands.cpp
+        ../tools/file_erasure.h ../tools/file_erasure.cpp
+        ../tools/file_export.cpp
+        ../tools/key_import.h ../tools/key_import.cpp
         log_rules.h log_rules.cpp
         log_writer.h log_writer.cpp
         logging.h logging.cpp

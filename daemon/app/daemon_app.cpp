@@ -2,9 +2,9 @@
 #include "daemon/app/daemon_app.h"
 
 #include "daemon/app/addresses.h"
-#include "daemon/app/doubtful_keys.h"
-#include "daemon/app/file_commands.h"
-#include "daemon/app/file_erasure.h"
+#include "daemon/tools/doubtful_keys.h"
+#include "daemon/tools/file_commands.h"
+#include "daemon/tools/file_erasure.h"
 #include "daemon/app/logging.h"
 #include "daemon/app/origin_rule.h"
 #include "daemon/app/service.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/app/key_import.h"
+#include "daemon/tools/key_import.h"
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
 #include "daemon/cluster/driver/node_service.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/app/file_erasure.h"
+#include "daemon/tools/file_erasure.h"
 
-#include "daemon/app/doubtful_keys.h"
-#include "daemon/app/file_commands.h"
+#include "daemon/tools/doubtful_keys.h"
+#include "daemon/tools/file_commands.h"
 #include "daemon/core/data/history.h"
 #include "daemon/core/data/lock.h"
 #include "daemon/storage/recovery/record_removal.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/app/key_import.h"
+#include "daemon/tools/key_import.h"
 
 #include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/core/data/lock.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/app/file_commands.h"
+#include "daemon/tools/file_commands.h"
 
 #include "daemon/app/usage.h"
 #include "daemon/cluster/wire/persisted_state_codec.h"

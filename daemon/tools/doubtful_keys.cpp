@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/app/doubtful_keys.h"
+#include "daemon/tools/doubtful_keys.h"
 
-#include "daemon/app/file_commands.h"
+#include "daemon/tools/file_commands.h"
 
 #include <QDir>
 #include <QFile>
