@@ -26,7 +26,7 @@ from pathlib import Path
 
 sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "redis")]
 import resp
-from partitions import VALUE
+from load_tools import VALUE
 from peer_servers import HOST, pipeline
 from real_nodes import LocalCluster
 

@@ -3,8 +3,11 @@
 
 import csv
 import re
+from pathlib import Path
 
 from peer_servers import HOST, ask, output_of
+
+VALUE = "v" * 100
 
 
 def valkey_benchmark(programs, port, command, keys, requests, *options):
@@ -30,6 +33,15 @@ def timed_redis(programs, port, command, keys, seconds, pipeline=1, connections=
                 return rate
 
     return run
+
+
+def wrk(seconds, url, kind):
+    """Uses 32 connections. `kind` is the argument of http.lua."""
+    text = output_of("wrk", "-t1", "-c32", f"-d{seconds}s", "-s", Path(__file__).with_name("http.lua"), url, "--", kind)
+    rate, failed = text.rpartition("#")[2].split()
+    if failed != "0":
+        raise RuntimeError(f"{failed} requests failed")
+    return float(rate)
 
 
 def h2load(directory, seconds, url, body, *options):

@@ -6,8 +6,7 @@ import json
 import sys
 from pathlib import Path
 
-from load_tools import http
-from partitions import VALUE
+from load_tools import VALUE, http
 from peer_servers import output_of
 from real_nodes import LocalCluster
 from width_rest import BODY, LARGE, LISTED, check, lines

@@ -5,8 +5,7 @@ import argparse
 import math
 import re
 
-from load_tools import timed_redis, valkey_benchmark
-from partitions import VALUE, result_of, wrk
+from load_tools import VALUE, timed_redis, valkey_benchmark, wrk
 from peer_servers import CLIENT_CORE, SERVER_CORE, on_core, pipeline, start_nginx, start_redis, valkey_programs
 from real_nodes import LocalCluster
 from width_rest import BODY, check, lines
@@ -28,7 +27,7 @@ def measure(bench, stack):
     command = ["SET", "key-__rand_int__", VALUE]
 
     def by_wrk(server, path, kind):
-        return lambda: result_of(wrk(server, 32, path, kind, seconds=seconds))[0]
+        return lambda: wrk(seconds, server.url + path, kind)
 
     def our_bytes():
         for first in range(0, keys, 5000):

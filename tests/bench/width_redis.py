@@ -4,8 +4,7 @@
 import hashlib
 from typing import NamedTuple
 
-from load_tools import timed_redis, valkey_benchmark
-from partitions import VALUE
+from load_tools import VALUE, timed_redis, valkey_benchmark
 from peer_servers import CLIENT_CORE, SERVER_CORE, on_core, pipeline, start_redis, valkey_programs
 from real_nodes import LocalCluster
 

@@ -6,8 +6,7 @@ import json
 import statistics
 from typing import NamedTuple
 
-from load_tools import grpc, http, protobuf
-from partitions import VALUE
+from load_tools import VALUE, grpc, http, protobuf
 from peer_servers import start_etcd
 from real_nodes import LocalCluster
 from width_results import TIME

@@ -9,7 +9,7 @@ import os
 import shlex
 import time
 
-from partitions import VALUE
+from load_tools import VALUE
 from peer_servers import output_of, start
 from real_nodes import LocalCluster, wait_briefly
 from width_rest import check, lines

@@ -97,10 +97,6 @@ class LocalCluster:
         self.nodes.append(LocalNode(self))
         self.nodes[-1].start()
 
-    def remove(self, node):
-        self.nodes.remove(node)
-        node.kill()
-
     def places(self):
         """Returns the partitions of each member, or nothing while some are moving or a member is away."""
         for node in self.nodes:
