@@ -31,7 +31,7 @@ Groups:
   qt68            installs Debian 13 in a directory, to build and test with Qt 6.8
   newest          renders the icons for the build with the newest libraries
   container-test  builds and tests the container image
-  windows         compiler, icon tools and NSIS, to build the installer for Windows
+  windows         icon tools and NSIS, to build the installer for Windows
   windows-libraries
                   builds the libraries for it from source packages
   windows-test    Wine and a virtual display, to test it
@@ -60,7 +60,7 @@ packages_of() {
     test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;
     pictures) echo "fonts-inter gifsicle imagemagick" ;;
     display) echo "xvfb openbox" ;;
-    lint) echo "clang-22 libclang-rt-22-dev clang-tidy-22 clang-format lld-22 shellcheck git patch golang-etcd-server-dev" ;;
+    lint) echo "clang-22 libclang-rt-22-dev clang-tidy-22 clang-format-22 lld-22 shellcheck git patch golang-etcd-server-dev" ;;
     package) echo "dpkg-dev file git" ;;
     package-checks) echo "desktop-file-utils appstream lintian man-db shellcheck rpm" ;;
     package-test) echo "mmdebstrap systemd-container" ;;
@@ -70,7 +70,7 @@ packages_of() {
     qt68) echo "mmdebstrap" ;;
     newest) echo "librsvg2-bin" ;;
     container-test) echo "mmdebstrap buildah iproute2 python3 python3-yaml curl" ;;
-    windows) echo "g++-mingw-w64-x86-64-posix libz-mingw-w64-dev librsvg2-bin icoutils nsis dpkg-dev" ;;
+    windows) echo "librsvg2-bin icoutils nsis dpkg-dev" ;;
     windows-libraries) echo "dpkg-dev make perl python3 xz-utils" ;;
     windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
     node) ;;
