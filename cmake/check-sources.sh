@@ -77,12 +77,13 @@ without_final_newline() {
     done
 }
 
-# Prints the includes by which a folder of core uses one above it, or the node itself.
-includes_that_run_upwards() {
-    local folder below=
-    for folder in data state membership replication repair placement control; do
+# Prints the includes by which one of the FOLDERS of ROOT uses a later one, or anything else that begins
+# with ROOT/.
+includes_that_run_upwards() { # ROOT FOLDER...
+    local root=$1 folder below=
+    for folder in "${@:2}"; do
         below+="${below:+|}$folder"
-        search_outside '#include "daemon/' "#include \"daemon/core/($below)/" "daemon/core/$folder/*"
+        search_outside "#include \"$root/" "#include \"$root/($below)/" "$root/$folder/*"
     done
 }
 
@@ -99,7 +100,7 @@ rule "connect() uses member pointers, because the compiler checks them" \
     "$(search '\b(SIGNAL|SLOT)\(' "${sources[@]}")"
 rule "a node uses the disk only through base::FileSystem, which the crash tests control" \
     "$(search_outside '\b(QSaveFile|QLockFile|QFile|QTemporaryFile)\b' \
-        '^(daemon/app/|shared/(base/qt_file_system|console|security|transfer))' \
+        '^(daemon/(app|tools)/|shared/(base/qt_file_system|console|security|transfer))' \
         'daemon/*.h' 'daemon/*.cpp' 'shared/*.h' 'shared/*.cpp' | grep -v '^shared/base/platform')"
 rule "core, table and storage have no QObject, socket, timer or thread class" \
     "$(search '#include <(QObject|QTimer|QThread|QTcpSocket|QTcpServer|QNetwork.*|QCoreApplication)>' \
@@ -111,7 +112,15 @@ rule "core reads no clock and no random source: callers pass them as arguments" 
         'daemon/core/*.h' 'daemon/core/*.cpp')"
 rule "core does not iterate in an order that differs between runs" \
     "$(search '#include <(QHash|QSet|unordered_map|unordered_set)>' 'daemon/core/*.h' 'daemon/core/*.cpp')"
-rule "a folder of core includes only the folders below it" "$(includes_that_run_upwards)"
+rule "core includes nothing else of the daemon" \
+    "$(search_outside '#include "daemon/' '#include "daemon/core/' 'daemon/core/*')"
+rule "a folder includes only the folders below it" "$(
+    includes_that_run_upwards daemon/core data state membership replication repair placement control
+    includes_that_run_upwards daemon/core/replication voting replica writes reads updates lists snapshots \
+        transactions routing
+    includes_that_run_upwards daemon/cluster wire transport driver
+    includes_that_run_upwards daemon/redis protocol channels sentinel programs scripting sessions commands
+)"
 rule "the desktop application and the shared libraries do not include the daemon" \
     "$(search '#include "daemon/' 'admin-gui/*.h' 'admin-gui/*.cpp' 'shared/*.h' 'shared/*.cpp')"
 rule "the daemon and the shared libraries do not include the desktop application" \
@@ -121,8 +130,9 @@ rule "project headers are included from the root" \
         "${sources[@]}")"
 rule "no QtConcurrent and no QFuture: the thread sanitizer cannot see through them" \
     "$(search '#include <Q(tConcurrent|Future|Promise)' "${sources[@]}")"
-rule "the HTTP server does not include the rest of the daemon" \
-    "$(search_outside '#include "daemon/' '"daemon/http/' 'daemon/http/*')"
+rule "the server and HTTP do not include the rest of the daemon" \
+    "$(includes_that_run_upwards daemon server http)"
+rule "the Redis port does not include HTTP" "$(search '#include "daemon/http/' 'daemon/redis/*')"
 rule "only one file of the daemon uses QtHttpServer" \
     "$(search_outside '#include <QHttpServer|VirtualSocket' '^daemon/http/qt_router.cpp' 'daemon/*')"
 rule "the command line does not include the daemon" \

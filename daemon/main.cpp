@@ -25,13 +25,13 @@ int run(const Options &options)
     case Action::NoListen:
         return printUsageError();
     case Action::Verify:
-        return runVerify(options.file);
+        return tools::runVerify(options.file);
     case Action::Recover:
-        return runRecover(options.file);
+        return tools::runRecover(options.file);
     case Action::SetAside:
-        return runSetAside(options.file);
+        return tools::runSetAside(options.file);
     case Action::Export:
-        return runExport(options.file);
+        return tools::runExport(options.file);
     }
     return static_cast<int>(ExitCode::Usage);
 }

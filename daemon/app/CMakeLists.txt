@@ -12,11 +12,6 @@ dynakv_library(dynakv_app
         addresses.h addresses.cpp
         cgroup_limit.cpp
         daemon_app.h daemon_app.cpp
-        ../tools/doubtful_keys.h ../tools/doubtful_keys.cpp
-        ../tools/file_commands.h ../tools/file_commands.cpp
-        ../tools/file_erasure.h ../tools/file_erasure.cpp
-        ../tools/file_export.cpp
-        ../tools/key_import.h ../tools/key_import.cpp
         log_rules.h log_rules.cpp
         log_writer.h log_writer.cpp
         logging.h logging.cpp
@@ -27,6 +22,6 @@ dynakv_library(dynakv_app
         usage.h usage.cpp
         start_failure.h
         ${platform_sources}
-    LINK dynakv_rest dynakv_redis dynakv_cluster dynakv_storage dynakv_table dynakv_core dynakv_console
+    LINK dynakv_tools dynakv_rest dynakv_redis dynakv_cluster dynakv_storage dynakv_table dynakv_core dynakv_console
         dynakv_transfer dynakv_security dynakv_net dynakv_base dynakv_commit
         Qt6::Network)

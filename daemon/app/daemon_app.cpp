@@ -126,7 +126,7 @@ std::optional<StartFailure> DaemonApp::readSecrets()
                             "--tls-cert, --tls-key and --cluster-secret-file are needed together"};
     }
     m_certificate =
-        std::make_shared<http::CertificateFiles>(m_options.tlsCertificate, m_options.tlsKey);
+        std::make_shared<server::CertificateFiles>(m_options.tlsCertificate, m_options.tlsKey);
     if (const auto opened = m_certificate->open(); !opened)
         return StartFailure{ExitCode::BadSecret, opened.error().message};
     return std::nullopt;
@@ -209,7 +209,7 @@ void DaemonApp::logFileProblems() const
 
 std::optional<StartFailure> DaemonApp::startNode()
 {
-    const QStringList setAside = filesSetAside(m_options.dataDir);
+    const QStringList setAside = tools::filesSetAside(m_options.dataDir);
     if (auto refused =
             refusedByOrigin({m_storage->metas(), m_state, m_table->recordCount(),
                              !m_options.join.empty(), !setAside.isEmpty(), !m_secrets.empty()}))
@@ -231,8 +231,8 @@ std::optional<StartFailure> DaemonApp::startNode()
     cluster::NodeServiceConfig config;
     const bool hasFile = m_options.durability != core::Durability::Memory;
     if (hasFile)
-        addRevokedTokens(m_options.dataDir, m_state);
-    m_isImporting = hasFile && hasFilesToImport(m_options.dataDir);
+        tools::addRevokedTokens(m_options.dataDir, m_state);
+    m_isImporting = hasFile && tools::hasFilesToImport(m_options.dataDir);
     config.state = m_state;
     for (const security::ClusterSecret &secret : m_secrets)
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
@@ -251,11 +251,11 @@ std::optional<StartFailure> DaemonApp::startNode()
     };
     config.saveDoubtful = [this](const std::vector<core::Record> &records) {
         const std::scoped_lock lock(m_doubtfulMutex);
-        return saveDoubtfulKeys(base::realFileSystem(), m_options.dataDir, records);
+        return tools::saveDoubtfulKeys(base::realFileSystem(), m_options.dataDir, records);
     };
     config.eraseFromOtherFiles = [this](const core::ErasedKeys &keys) {
-        return eraseFromOtherFiles(base::realFileSystem(), m_options.dataDir, keys,
-                                   m_doubtfulMutex);
+        return tools::eraseFromOtherFiles(base::realFileSystem(), m_options.dataDir, keys,
+                                          m_doubtfulMutex);
     };
     config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;
@@ -288,7 +288,7 @@ std::optional<StartFailure> DaemonApp::startNode()
                       : StartFailure{ExitCode::Unavailable, started.error().message};
     }
     if (hasFile)
-        m_import = std::make_unique<KeyImport>(m_options.dataDir, *m_node, m_isImporting);
+        m_import = std::make_unique<tools::KeyImport>(m_options.dataDir, *m_node, m_isImporting);
     return updateNotes();
 }
 
@@ -505,7 +505,7 @@ void DaemonApp::followJoin()
     stopParts();
     m_options.remarks.clear();
     m_requestsUs = {};
-    const auto path = setAsideForImport(m_options.dataDir);
+    const auto path = tools::setAsideForImport(m_options.dataDir);
     if (const auto failure = path ? start() : storageFailure(path.error())) {
         m_statusTimer.stop();
         QCoreApplication::exit(reportFailure(*failure));
@@ -547,7 +547,7 @@ void DaemonApp::reportStatus()
     measureLoad();
     {
         const QByteArray warning = m_rest->tokenWarning();
-        const QString doubtful = doubtfulKeysPath(m_options.dataDir);
+        const QString doubtful = tools::doubtfulKeysPath(m_options.dataDir);
         const bool hasDoubtful = QFile::exists(doubtful);
         const std::scoped_lock lock(m_tokenMutex);
         m_tokenWarning = warning;

@@ -70,10 +70,10 @@ private:
 
     Options m_options;
     security::ClusterSecrets m_secrets;
-    std::shared_ptr<http::CertificateFiles> m_certificate; ///< See --tls-cert.
+    std::shared_ptr<server::CertificateFiles> m_certificate; ///< See --tls-cert.
     /// The node starts empty, alone and without JOIN, as a first node does that has lost its disk.
     bool m_mayBeLostMember = false;
-    std::atomic<bool> m_isImporting = false;  ///< See KeyImport.
+    std::atomic<bool> m_isImporting = false;  ///< See tools::KeyImport.
     std::atomic<qint64> m_apiFullUntilMs = 0; ///< See core::ApiState::wasFull.
     std::atomic<quint32> m_requestsPerSecond = 0;
     std::atomic<quint32> m_meanLatencyUs = 0;
@@ -96,7 +96,7 @@ private:
     std::unique_ptr<redis::Context> m_redis; ///< Outlives the requests that the node still answers.
     std::unique_ptr<cluster::NodeService> m_node;
     std::unique_ptr<rest::RestServer> m_rest;
-    std::unique_ptr<KeyImport> m_import;
+    std::unique_ptr<tools::KeyImport> m_import;
     QTimer m_joinTimer;
     QTimer m_statusTimer;
     QTimer m_memoryTimer;

@@ -89,7 +89,7 @@ Result<void> completeNode(const Command &node, const Environment &environment,
 
 std::vector<Task> allTasks(Options &options, QByteArray &configFile)
 {
-    FileOptions &file = options.file;
+    tools::FileOptions &file = options.file;
     const auto toggle = [](const char *name, auto &field, auto value) {
         return Option{name, Option::Switch, into(field, always(value))};
     };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/app/log_rules.h"
+#include "daemon/tools/file_options.h"
 #include "daemon/core/coordinator.h"
 #include "shared/base/endpoint.h"
 #include "shared/base/result.h"
@@ -28,23 +29,6 @@ enum class Action : quint8 {
 };
 
 enum class LogFormat : quint8 { Text, Json };
-
-/// The options of the commands that work on files.
-struct FileOptions
-{
-    QString file = {};
-    QString newFile = {};             ///< `recover`: the file to write.
-    bool salvages = false;            ///< `recover`: also keeps intact records after the damage.
-    QString dataDir = {};             ///< `set-aside`.
-    bool isJson = false;              ///< `verify`: prints JSON.
-    bool isMajorityWaived = false;    ///< `verify`: accepts a backup made without a majority.
-    std::vector<QString> inputs = {}; ///< `export`: files, or directories with files.
-    bool allowsPartial = false;       ///< `export`: partitions may be missing.
-    QString output = {};              ///< `export`: empty for standard output.
-    QByteArray prefix = {};           ///< `export`: only keys that begin with it.
-    bool includesDoubtful = false;    ///< `export`: also keys that were probably deleted.
-    bool operator==(const FileOptions &) const = default;
-};
 
 /// `--max-memory`: a number of bytes or, if that is 0, a share of the available memory.
 struct MemoryLimit
@@ -96,7 +80,7 @@ struct Options
     /// from their defaults. It has no paths, addresses or secrets.
     QByteArrayList sharedArguments = {};
 
-    FileOptions file = {}; ///< The options of all actions but Run.
+    tools::FileOptions file = {}; ///< The options of all actions but Run.
 
     std::vector<QByteArray> remarks = {}; ///< Harmless mistakes, for the log.
     bool operator==(const Options &) const = default;

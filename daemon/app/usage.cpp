@@ -4,6 +4,7 @@
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
 #include "shared/base/commit.h"
+#include "shared/console/terminal.h"
 #include "shared/console/help_text.h"
 
 namespace dynakv::app {
@@ -115,27 +116,22 @@ QByteArray manualPage()
 
 } // namespace
 
-void print(std::FILE *stream, const QByteArray &text)
-{
-    std::fwrite(text.constData(), 1, static_cast<std::size_t>(text.size()), stream);
-}
-
 int printHelp()
 {
-    print(stdout, helpText());
+    console::print(stdout, helpText());
     return static_cast<int>(ExitCode::Done);
 }
 
 int printManual()
 {
-    print(stdout, manualPage());
+    console::print(stdout, manualPage());
     return static_cast<int>(ExitCode::Done);
 }
 
 int printUsageError()
 {
     std::fputs("dynakvd: no LISTEN address, for example: dynakvd 127.0.0.1:6660\n\n", stderr);
-    print(stderr, helpText());
+    console::print(stderr, helpText());
     return static_cast<int>(ExitCode::Usage);
 }
 

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include <QByteArray>
-
-#include <cstdio>
-
 namespace dynakv::app {
 
-void print(std::FILE *stream, const QByteArray &text);
 /// These print to standard output, but a usage error to standard error. They return the exit code.
 int printHelp();
 int printManual();

@@ -63,6 +63,7 @@ dynakv_library(dynakv_core
         replication/voting/homes.h replication/voting/homes.cpp
         replication/voting/leases.h replication/voting/leases.cpp
         replication/voting/voters.h replication/voting/voters.cpp
+        replication/voting/write_route.h
         replication/replica/acceptor.h replication/replica/acceptor.cpp
         replication/replica/compaction_inquiry.h replication/replica/compaction_inquiry.cpp
         replication/replica/outbox.h

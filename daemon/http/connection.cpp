@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/connection.h"
 
-#include "daemon/server/worker.h"
+#include "daemon/http/site.h"
 #include "daemon/http/problem_response.h"
 #include "shared/base/request_scope.h"
 
@@ -42,22 +42,23 @@ constexpr Refusal kNotRouted{500, "internal", "The server lost this request."};
 
 } // namespace
 
-Connection::Connection(qintptr descriptor, Worker &worker)
-    : QObject(&worker)
-    , Client(descriptor, worker)
-    , m_reader(worker.config(), [&worker] { return worker.nextRequestId(); })
+Connection::Connection(qintptr descriptor, Site &site)
+    : QObject(&site.worker())
+    , Client(descriptor, site.worker())
+    , m_site(site)
+    , m_reader(site.config(), [&site] { return site.nextRequestId(); })
 {
     if (!m_client.isOpen()) {
         qCWarning(lcConnection) << "the system refused to set a connection up";
         return;
     }
-    connect(&m_client, &ClientSocket::readable, this, &Connection::onReadable);
-    connect(&m_client, &ClientSocket::written, this, &Connection::onWritten);
-    connect(&m_client, &ClientSocket::gone, this, &Connection::close);
+    connect(&m_client, &server::ClientSocket::readable, this, &Connection::onReadable);
+    connect(&m_client, &server::ClientSocket::written, this, &Connection::onWritten);
+    connect(&m_client, &server::ClientSocket::gone, this, &Connection::close);
     expectRequest();
     // Otherwise a client that never begins TLS could stay for the whole idle time-out.
-    if (worker.config().tls)
-        m_deadlineMs = worker.nowMs() + worker.config().headTimeoutMs;
+    if (m_worker.config().tls)
+        m_deadlineMs = m_worker.nowMs() + m_worker.config().headTimeoutMs;
 }
 
 void Connection::onReadable()
@@ -167,7 +168,7 @@ RequestReader::Result Connection::readRequest()
         }
         // Each byte moves the deadline as far as the minimum rate allows. So a client that was fast
         // may pause, but not longer than bodyPauseMsMax.
-        const ServerConfig &config = m_worker.config();
+        const server::ServerConfig &config = m_worker.config();
         const qint64 newBytes = m_reader.bodyWireBytes() - m_timedBody;
         m_timedBody += newBytes;
         m_deadlineMs = std::min(m_deadlineMs + newBytes * 1000 / config.bodyBytesPerSecondMin,
@@ -235,14 +236,14 @@ void Connection::deliver(HttpRequest &request)
             ? m_worker.nowMs() + request.rights->untilSeconds * 1000 - m_worker.config().wallMs()
             : std::numeric_limits<qint64>::max();
     const Method method = m_reader.exchange().isHead ? Method::Head : request.method;
-    const auto [isRouted, rule] = m_worker.router().choose(method, request.path);
+    const auto [isRouted, rule] = m_site.router().choose(method, request.path);
     if (!isRouted) {
         qCWarning(lcConnection) << "Qt's HTTP server did not route a request";
         return refuse(kNotRouted);
     }
     m_isServing = true;
     // The request is moved out of the reader, so that its body is freed while the response waits.
-    m_worker.service().serve(HttpRequest(std::move(request)), rule, *this, arrivedUs);
+    m_site.service().serve(HttpRequest(std::move(request)), rule, *this, arrivedUs);
     m_isServing = false;
     if (m_response)
         sendResponse(*std::exchange(m_response, std::nullopt));
@@ -311,7 +312,7 @@ void Connection::refuse(const Refusal &refusal)
     m_worker.metrics().addRefusal(refusal.code);
     QByteArray id = m_reader.exchange().requestId;
     if (id.isEmpty())
-        id = m_worker.nextRequestId();
+        id = m_site.nextRequestId();
     const base::RequestScope scope(id);
     qCDebug(lcConnection, "refused %s: %d %s", qPrintable(peerAddress().toString()), refusal.status,
             refusal.code);
@@ -324,7 +325,7 @@ void Connection::refuse(const Refusal &refusal)
         identify(nullptr);
     if (m_phase != Phase::Answering) { // Otherwise the service counts the request.
         Activity &activity = m_worker.metrics().activity;
-        activity.addResponse(Port::Http, 0, true);
+        activity.addResponse(server::Port::Http, 0, true);
         if (activity.isSampled())
             activity.addSample(caller(), {});
     }
@@ -344,10 +345,10 @@ void Connection::queueResponse(const HttpResponse &response, QByteArrayView requ
         return queueResponse(reconnectResponse(response), requestId, closes);
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();
-    const auto &date = m_worker.httpDate();
+    const auto &date = m_site.httpDate();
     const ResponseFrame frame{date,   requestId,         exchange.isHead,
                               closes, exchange.isHttp10, m_stream != nullptr};
-    if (m_worker.config().hosts.origins.empty())
+    if (m_site.config().hosts.origins.empty())
         appendResponse(wire, response, frame);
     else
         appendResponse(wire, withCorsHeaders(response, exchange.allowedOrigin), frame);
@@ -444,20 +445,20 @@ void Connection::sweep(qint64 nowMs)
         m_phase == Phase::Lingering || (m_phase == Phase::Reading && !m_reader.hasHead());
     if (nowMs < m_deadlineMs || (isAnswered && m_client.bytesToWrite() > 0))
         return;
-    ConnectionMetrics &metrics = m_worker.metrics();
+    server::ConnectionMetrics &metrics = m_worker.metrics();
     switch (m_phase) {
     case Phase::Reading:
         if (m_reader.isIdle()) {
-            metrics.addCut(Cut::Idle);
+            metrics.addCut(server::Cut::Idle);
             return close();
         }
-        metrics.addCut(m_reader.hasHead() ? Cut::BodyTimeout : Cut::HeadTimeout);
+        metrics.addCut(m_reader.hasHead() ? server::Cut::BodyTimeout : server::Cut::HeadTimeout);
         return refuse(m_reader.hasHead() ? kBodyTimedOut : kHeadTimedOut);
     case Phase::Answering:
-        metrics.addCut(Cut::AnswerTimeout);
+        metrics.addCut(server::Cut::AnswerTimeout);
         return refuse(kAnswerTimedOut);
     case Phase::Lingering:
-        metrics.addCut(Cut::Linger);
+        metrics.addCut(server::Cut::Linger);
         return close();
     case Phase::Streaming:
         return endStream();

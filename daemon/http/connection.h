@@ -11,6 +11,8 @@
 
 namespace dynakv::http {
 
+class Site;
+
 /// Produces a body in parts that it passes to Connection::sendPart(). The
 /// connection owns it, and destroys it when the client leaves or the node stops.
 ///
@@ -31,12 +33,13 @@ public:
 /// responses. It handles one request at a time, so that pipelined requests are answered in order.
 ///
 /// Thread: the worker's. It deletes itself after close().
-class Connection final : public QObject, public Client
+class Connection final : public QObject, public server::Client
 {
 public:
-    /// Owns \a descriptor from now on. If the system refuses it, hasSocket() is false. \a worker is
-    /// the parent of the connection.
-    Connection(qintptr descriptor, Worker &worker);
+    /// Owns \a descriptor from now on. If the system refuses it, hasSocket() is false. The worker
+    /// of
+    /// \a site is the parent of the connection.
+    Connection(qintptr descriptor, Site &site);
 
     /// Refuses the request or closes the connection if a deadline has passed.
     void sweep(qint64 nowMs) override;
@@ -98,6 +101,7 @@ private:
     void onWritten() override;
     void closeOnceSent();
 
+    Site &m_site;
     RequestReader m_reader;
     Phase m_phase = Phase::Reading;
     bool m_isRead = false;        ///< The current request is a GET or HEAD.

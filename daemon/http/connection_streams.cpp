@@ -51,7 +51,7 @@ void Connection::sendPart(const QByteArray &part)
     if (!m_isShortOfSpace || !hasSocket())
         return;
     // A stream has no request that could be refused.
-    m_worker.metrics().addCut(Cut::Unsent);
+    m_worker.metrics().addCut(server::Cut::Unsent);
     m_client.cut();
     sendOutput();
     // Queued, because the caller still uses the connection.

@@ -32,16 +32,16 @@ constexpr Refusal unauthorized(const char *detail)
 constexpr Refusal kNoToken =
     unauthorized("This cluster wants a valid token: Authorization: Bearer TOKEN.");
 
-Refusal refusalFor(TokenFault fault)
+Refusal refusalFor(server::TokenFault fault)
 {
     switch (fault) {
-    case TokenFault::Invalid:
+    case server::TokenFault::Invalid:
         break;
-    case TokenFault::Expired:
+    case server::TokenFault::Expired:
         return unauthorized("The token has expired. Make a new one with `dynakv token`.");
-    case TokenFault::Revoked:
+    case server::TokenFault::Revoked:
         return unauthorized("The token was revoked. Make a new one with `dynakv token`.");
-    case TokenFault::InDoubt:
+    case server::TokenFault::InDoubt:
         return {.status = 503,
                 .code = "not_ready",
                 .detail = "The token has expired by the clock of this node, which no "
@@ -63,8 +63,7 @@ QByteArrayView tokenOf(const RequestHead &head)
 }
 
 /// Returns what the client may do. Null without a valid token.
-std::shared_ptr<const security::Rights> rightsOf(const RequestHead &head,
-                                                 const ServerConfig &config)
+std::shared_ptr<const security::Rights> rightsOf(const RequestHead &head, const HttpConfig &config)
 {
     if (!config.rightsOf)
         return security::unlimitedRights();
@@ -73,18 +72,19 @@ std::shared_ptr<const security::Rights> rightsOf(const RequestHead &head,
 }
 
 /// A token can expire or be revoked while the body of its request arrives.
-std::optional<TokenFault> lateFaultOf(const security::Rights *rights, const ServerConfig &config)
+std::optional<server::TokenFault> lateFaultOf(const security::Rights *rights,
+                                              const HttpConfig &config)
 {
     if (!rights || rights->id == 0)
         return std::nullopt;
     if (config.isRevoked(rights->id))
-        return TokenFault::Revoked;
+        return server::TokenFault::Revoked;
     if (config.wallMs() / 1000 >= rights->untilSeconds)
-        return TokenFault::Expired;
+        return server::TokenFault::Expired;
     return std::nullopt;
 }
 
-bool isOpenToAll(const RequestHead &head, const ServerConfig &config)
+bool isOpenToAll(const RequestHead &head, const HttpConfig &config)
 {
     const QByteArrayView path = head.path;
     // The start page tells people how to get a token.
@@ -94,7 +94,7 @@ bool isOpenToAll(const RequestHead &head, const ServerConfig &config)
            config.openPaths.end();
 }
 
-const BodyLimit &bodyLimitOf(QByteArrayView path, const ServerConfig &config)
+const BodyLimit &bodyLimitOf(QByteArrayView path, const HttpConfig &config)
 {
     for (const auto &[each, limit] : config.bodyOf) {
         if (path == each)
@@ -167,7 +167,7 @@ HttpRequest requestFrom(const RequestHead &head, const QByteArray &requestId)
     return request;
 }
 
-RequestReader::RequestReader(const ServerConfig &config, std::function<QByteArray()> newRequestId)
+RequestReader::RequestReader(const HttpConfig &config, std::function<QByteArray()> newRequestId)
     : m_config(config)
     , m_newRequestId(std::move(newRequestId))
 {

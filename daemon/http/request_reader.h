@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/server/server_config.h"
+#include "daemon/http/http_config.h"
 #include "daemon/http/head_parser.h"
 #include "daemon/http/http_message.h"
 #include "shared/text/chunked_decoder.h"
@@ -20,7 +20,7 @@ struct Response
     bool keepsAlive = true;
     bool expectsContinue = false; ///< The client waits for `100 Continue` before it sends the body.
     QByteArray allowedOrigin = {}; ///< Empty unless a page of an allowed origin sent the request.
-    bool isEventSource = false; ///< It asks for nothing but the events of ServerConfig::eventsPath.
+    bool isEventSource = false; ///< It asks for nothing but the events of HttpConfig::eventsPath.
 };
 
 /// Returns the request without its body: method, target and the fields that handlers use. A list
@@ -37,7 +37,7 @@ public:
     using Result = std::variant<NeedMore, Refusal, HttpRequest *>;
 
     /// \a config outlives the reader. \a newRequestId is called if the client sent no usable id.
-    RequestReader(const ServerConfig &config, std::function<QByteArray()> newRequestId);
+    RequestReader(const HttpConfig &config, std::function<QByteArray()> newRequestId);
 
     void append(QByteArrayView bytes) { m_input.append(bytes); }
     /// Parses the bytes that were appended. After a refusal, call startNext() first.
@@ -64,7 +64,7 @@ private:
     [[nodiscard]] std::optional<Refusal> begin(const RequestHead &head);
     Result readBody();
 
-    const ServerConfig &m_config;
+    const HttpConfig &m_config;
     std::function<QByteArray()> m_newRequestId;
     QByteArray m_input = {};
     qsizetype m_parsedBytes = 0; ///< The start of m_input that holds no complete head.

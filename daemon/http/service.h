@@ -18,7 +18,7 @@ public:
     [[nodiscard]] virtual std::vector<RoutingRule> rules() = 0;
     /// Handles \a request, and calls Connection::answer() of \a client once, now or later. \a rule
     /// is the index in rules() of the first one that matches. \a arrivedUs is when the request was
-    /// complete, by Worker::nowUs().
+    /// complete, by server::Worker::nowUs().
     virtual void serve(const HttpRequest &request, std::optional<std::size_t> rule,
                        Connection &client, qint64 arrivedUs) = 0;
     /// Called when the server stops, before it ends the streams.

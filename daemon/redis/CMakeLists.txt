@@ -79,6 +79,6 @@ dynakv_library(dynakv_redis
         commands/subscribe_commands.cpp
         commands/transaction_commands.cpp
         commands/value_commands.cpp
-    LINK dynakv_http dynakv_table dynakv_text)
+    LINK dynakv_server dynakv_table dynakv_text)
 target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA51_INCLUDE_DIR}")
 target_link_libraries(dynakv_redis PRIVATE "${LUA51_LIBRARY}")

@@ -33,7 +33,7 @@ namespace dynakv::rest {
 
 class PrefixDeletions;
 
-/// Settings of the REST API. Those of the HTTP server are in http::ServerConfig.
+/// Settings of the REST API. Those of the HTTP server are in http::HttpConfig.
 struct ApiSettings
 {
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;

@@ -31,7 +31,7 @@ void runOnThread(base::TaskThread &thread, const FileWork &work,
 
 } // namespace
 
-ApiService::ApiService(ApiContext context, http::Worker &worker,
+ApiService::ApiService(ApiContext context, server::Worker &worker,
                        std::shared_ptr<base::ReturnPath> returnPath)
     : m_context(std::move(context))
     , m_worker(worker)
@@ -45,7 +45,7 @@ ApiService::ApiService(ApiContext context, http::Worker &worker,
 ApiService::~ApiService()
 {
     for (const QByteArray &line : m_openOperations)
-        http::AuditLog::interrupted(line);
+        server::AuditLog::interrupted(line);
 }
 
 std::vector<http::RoutingRule> ApiService::rules()
@@ -68,8 +68,7 @@ void ApiService::serve(const HttpRequest &request, std::optional<std::size_t> ru
     trace.token = request.rights ? request.rights->id : 0;
     m_log.arrived(request, result.batchKeys, trace);
     if (route && (isAudited(*route, result) || result.writesHistory))
-        trace.audit =
-            http::AuditLog::lineFor(route->loggedPath(request.path), request, client.peerAddress());
+        trace.audit = auditLineFor(route->loggedPath(request.path), request, client.peerAddress());
     if (result.writesHistory)
         trace.audit += " (writes history entries)";
     if (result.hasForbiddenLines)
@@ -176,7 +175,7 @@ void ApiService::answer(http::Connection *client, const RequestTrace &trace, Htt
     const int status = response.status;
     const int sent = client ? client->answer(std::move(response)) : status;
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
-        http::AuditLog::operated(trace.audit, status);
+        server::AuditLog::operated(trace.audit, status);
     m_log.answered(trace, sent, m_worker.nowUs());
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/server/server.h"
+#include "daemon/http/connection.h"
+#include "daemon/http/site.h"
 #include "daemon/redis/sessions/request_run.h"
 #include "daemon/rest/api_context.h"
 #include "daemon/rest/metrics/request_log.h"
@@ -21,7 +22,7 @@ namespace dynakv::rest {
 class ApiService final : public http::Service, public std::enable_shared_from_this<ApiService>
 {
 public:
-    ApiService(ApiContext context, http::Worker &worker,
+    ApiService(ApiContext context, server::Worker &worker,
                std::shared_ptr<base::ReturnPath> returnPath);
     ~ApiService() override;
 
@@ -39,7 +40,7 @@ private:
     void answer(http::Connection *client, const RequestTrace &trace, HttpResponse response);
 
     const ApiContext m_context;
-    http::Worker &m_worker;
+    server::Worker &m_worker;
     RequestLog m_log;
     QByteArrayList m_openOperations; ///< Audit lines that wait for their result.
     std::shared_ptr<base::ReturnPath> m_returnPath;

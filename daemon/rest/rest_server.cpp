@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/rest_server.h"
 
+#include "daemon/http/site.h"
 #include "daemon/rest/api_service.h"
 #include "daemon/rest/request_options.h"
 #include "daemon/table/table.h"
@@ -30,15 +31,15 @@ bool mayHaveWrongClock(const core::ClusterView &view)
            view.ownProblem(core::ProblemKind::ClockWrong) != nullptr;
 }
 
-http::ServerConfig serverConfigOf(const RestServerConfig &config,
-                                  const core::Coordinator &coordinator, TokenUse &tokens)
+http::HttpConfig serverConfigOf(const RestServerConfig &config,
+                                const core::Coordinator &coordinator, TokenUse &tokens)
 {
-    http::ServerConfig server = config.server;
+    http::HttpConfig server = config.server;
     server.hosts.names.push_back(QSysInfo::machineHostName().toUtf8());
     server.openPaths = {"/livez", "/readyz"}; // For load balancers.
     server.eventsPath = "/v1/watch";
     if (!config.secrets.empty()) {
-        server.tls = std::make_shared<http::TlsIdentity>(
+        server.tls = std::make_shared<server::TlsIdentity>(
             config.secrets.front(), config.certificateNames, [] { return currentWallMs() / 1000; },
             config.certificate);
         (void)server.tls->context(); // Makes the certificate now, so that no client waits for it.
@@ -60,12 +61,12 @@ http::ServerConfig serverConfigOf(const RestServerConfig &config,
                           whenUsed = server.whenUsed](QByteArrayView token) mutable {
             const auto rights = verifier.rightsOf(token, 0);
             if (!rights)
-                return http::TokenFault::Invalid;
+                return server::TokenFault::Invalid;
             if (isRevoked(rights->id))
-                return http::TokenFault::Revoked;
+                return server::TokenFault::Revoked;
             whenUsed(*rights); // The warning about this token must not end when it expires.
-            return mayHaveWrongClock(*coordinator.clusterView()) ? http::TokenFault::InDoubt
-                                                                 : http::TokenFault::Expired;
+            return mayHaveWrongClock(*coordinator.clusterView()) ? server::TokenFault::InDoubt
+                                                                 : server::TokenFault::Expired;
         };
         // The token protects better than the host check: another web site can make a browser send
         // requests, but not with the token.
@@ -106,7 +107,8 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
     : m_coordinator(coordinator)
     , m_listen(config.listen)
     , m_deletions(table, coordinator, clockOf(coordinator))
-    , m_server(serverConfigOf(config, coordinator, *m_tokens))
+    , m_config(serverConfigOf(config, coordinator, *m_tokens))
+    , m_server(m_config)
 {
     for (int i = 0; i < std::max(config.threads, 1); ++i)
         m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
@@ -121,8 +123,10 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
                                  m_metrics,
                                  config.server.memory,
                                  m_tokens};
-        m_server.addThread(metrics->connections, [context](http::Worker &worker, auto path) {
-            return std::make_shared<ApiService>(context, worker, std::move(path));
+        m_server.addThread(metrics->connections, [this, context](server::Worker &worker,
+                                                                 auto path) {
+            return http::Site::make(worker, m_config,
+                                    std::make_shared<ApiService>(context, worker, std::move(path)));
         });
     }
 }

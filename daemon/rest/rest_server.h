@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
+#include "daemon/http/http_config.h"
 #include "daemon/server/server.h"
 #include "daemon/rest/api_context.h"
 #include "daemon/rest/keys/prefix_deletions.h"
@@ -23,21 +24,22 @@ struct RestServerConfig
     int threads = 1;
     ApiSettings api = {};
     /// RestServer adds the limits of bodies, and with `secrets` also TLS and the check of tokens.
-    http::ServerConfig server = {};
+    http::HttpConfig server = {};
     /// Secrets of the cluster. With them the API uses HTTPS and requires a token. Without them, any
     /// client may do everything.
     security::ClusterSecrets secrets = {};
     /// Returns the host names and IP addresses of this node.
     std::function<std::vector<QByteArray>()> certificateNames = {};
-    std::shared_ptr<http::CertificateFiles> certificate =
-        {}; ///< See http::TlsIdentity. Needs `secrets`.
+    std::shared_ptr<server::CertificateFiles> certificate =
+        {}; ///< See server::TlsIdentity. Needs `secrets`.
 };
 
 /// Returns the clock that decides what has expired. Members must agree on that, also if the clock
 /// of this node is wrong.
 std::function<qint64()> clockOf(const core::Coordinator &coordinator);
 
-/// The REST API on an http::Server. Reads go straight to the table, writes through the coordinator.
+/// The REST API on a server::Server. Reads go straight to the table, writes through the
+/// coordinator.
 ///
 /// Thread: one at a time.
 class RestServer
@@ -67,7 +69,8 @@ private:
     PrefixDeletions m_deletions;
     AllMetrics m_metrics;
     std::shared_ptr<TokenUse> m_tokens = std::make_shared<TokenUse>();
-    http::Server m_server;
+    const http::HttpConfig m_config;
+    server::Server m_server;
 };
 
 } // namespace dynakv::rest

@@ -3,7 +3,7 @@
 
 #include <limits>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 Q_LOGGING_CATEGORY(lcAccess, "dynakv.http.access", QtInfoMsg)
@@ -46,4 +46,4 @@ void AccessLog::add(const base::api::Caller &caller, const QByteArray &request, 
     }
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

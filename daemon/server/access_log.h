@@ -7,7 +7,7 @@
 
 #include <QLoggingCategory>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// Logs slow requests of both protocols, at most one line a second. With the log level
 /// `http.access=debug` it logs all requests, and only then their keys: the key of a session is a
@@ -43,4 +43,4 @@ private:
     base::LogThrottle m_slowLines{1000};
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 constexpr qint64 kSliceMs = 900; ///< Less than a second, because timers can come early.
@@ -94,4 +94,4 @@ Activity::Report Activity::report() const
     return report;
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

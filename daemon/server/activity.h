@@ -9,7 +9,7 @@
 #include <mutex>
 #include <random>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// The port at which a client has arrived.
 enum class Port : quint8 { Http, Second };
@@ -85,4 +85,4 @@ private:
     std::deque<Slice> m_complete = {};
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

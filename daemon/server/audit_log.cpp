@@ -5,14 +5,13 @@
 
 #include <utility>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 Q_LOGGING_CATEGORY(lcAudit, "dynakv.http.audit", QtInfoMsg)
 
 constexpr qint64 kMinuteMs = 60'000;
 constexpr qsizetype kAddressesMax = 20;
-constexpr qsizetype kQueryBytesMax = 256;
 
 } // namespace
 
@@ -28,24 +27,6 @@ base::api::Caller callerOf(const QHostAddress &client, const security::Rights *t
 AuditLog::~AuditLog()
 {
     tick(m_minuteEndMs);
-}
-
-QByteArray AuditLog::lineFor(const QByteArray &path, const HttpRequest &request,
-                             const QHostAddress &client)
-{
-    const QByteArray line = callerOf(client, request.rights.get()).text() + ": " +
-                            toText(request.method).toByteArray() + ' ' + path;
-    QByteArray query;
-    for (const QByteArray &part : request.query.split('&')) { // Without empty parts.
-        const QByteArray name = part.left(part.indexOf('=') + 1);
-        const bool isKey = name == "k64=" || name == "key=" || name == "after=";
-        if (!part.isEmpty())
-            query += (query.isEmpty() ? "?" : "&") + (isKey ? name + "{key}" : part);
-    }
-    // A client may have sent the token itself instead of its id.
-    const bool isSafe =
-        query.size() <= kQueryBytesMax && !query.contains("dkt1") && !query.contains("dks1");
-    return line + (isSafe ? query : "?...");
 }
 
 QByteArray AuditLog::lineFor(const QByteArray &command, const security::Rights *token,
@@ -104,4 +85,4 @@ void AuditLog::tick(qint64 nowMs)
         qCInfo(lcAudit, "more addresses were refused, %d times within a minute", others);
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/http_message.h"
 #include "shared/base/api/load_report.h"
+#include "shared/security/access_token.h"
 
 #include <QHash>
 #include <QHostAddress>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// \a token is null if the client has sent no valid one.
 base::api::Caller callerOf(const QHostAddress &client, const security::Rights *token);
@@ -23,10 +23,7 @@ public:
     ~AuditLog();
     Q_DISABLE_COPY_MOVE(AuditLog)
 
-    /// Returns the line for an operation, without its result. \a path: as it may be logged.
-    static QByteArray lineFor(const QByteArray &path, const HttpRequest &request,
-                              const QHostAddress &client);
-    /// The same for a \a command of another protocol.
+    /// Returns the line for an operation, without its result. \a command: as it may be logged.
     static QByteArray lineFor(const QByteArray &command, const security::Rights *token,
                               const QHostAddress &client);
     static void operated(const QByteArray &line, const QByteArray &result);
@@ -49,4 +46,4 @@ private:
     qint64 m_minuteEndMs = 0;
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 /// Turns that a new client needs until its token has arrived: for the handshake and the request.
@@ -163,4 +163,4 @@ void Client::cutUnauthenticated()
     close();
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

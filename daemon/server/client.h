@@ -6,7 +6,7 @@
 #include "shared/base/memory_budget.h"
 #include "shared/security/access_token.h"
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 class Worker;
 
@@ -103,4 +103,4 @@ private:
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the metrics have counted.
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 /// Sent bytes are removed from the buffer in steps of at least this size.
@@ -165,4 +165,4 @@ qintptr ClientSocket::release()
     return std::exchange(m_descriptor, -1);
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

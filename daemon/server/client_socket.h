@@ -10,7 +10,7 @@
 
 #include <optional>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// The system socket of one client. QTcpSocket would make an extra system call for each read and
 /// copy all data through its own buffer, which is a tenth of the cost of a small GET.
@@ -98,4 +98,4 @@ private:
     bool m_letsOthersFirst = false;
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

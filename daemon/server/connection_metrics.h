@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <array>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// Time-outs and limits for which the HTTP server ends a connection.
 enum class Cut : quint8 {
@@ -59,4 +59,4 @@ struct ConnectionMetrics
     }
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -7,7 +7,7 @@
 
 #include <future>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 base::Error listenError(const QTcpServer &server, const QHostAddress &address, quint16 port)
@@ -39,7 +39,7 @@ struct Server::Thread
     struct Parts
     {
         base::LoopWakes wakes; ///< Destroyed last.
-        std::shared_ptr<Service> service;
+        std::unique_ptr<Protocol> protocol;
         std::unique_ptr<Worker> worker;
     };
 
@@ -51,7 +51,7 @@ struct Server::Thread
     void close();
 
     ConnectionMetrics *metrics = nullptr;
-    MakeService makeService;
+    MakeProtocol makeProtocol;
     QThread thread;
     base::Mailbox mailbox;
     std::shared_ptr<base::ReturnPath> path = std::make_shared<base::ReturnPath>(mailbox);
@@ -87,10 +87,11 @@ base::Result<quint16> Server::Thread::open(Server &server, const QHostAddress &a
         if (const QTcpServer &listener = worker->openSecond(); !listener.isListening())
             return listenError(listener, address, second);
     }
-    parts->service = makeService(*worker, path);
+    auto protocol = makeProtocol(*worker, path);
+    if (!protocol)
+        return protocol.error();
+    parts->protocol = *std::move(protocol);
     parts->worker = std::move(worker);
-    if (!parts->worker->setService(*parts->service))
-        return {base::ErrorCode::Io, "cannot open a socket; raise the limit on open files"};
     return parts->worker->serverPort();
 }
 
@@ -111,7 +112,7 @@ void Server::Thread::beginStop()
             const auto closeSoon = [this] { path->post([this] { close(); }); };
             Worker *const worker = parts->worker.get();
             QObject::connect(worker, &Worker::drained, worker, closeSoon);
-            parts->service->stopping();
+            parts->protocol->stopping();
             worker->drain();
             const int graceMs = worker->connectionCount() == 0 ? 0 : worker->config().stopGraceMs;
             QTimer::singleShot(graceMs, worker, closeSoon);
@@ -139,7 +140,7 @@ Server::Server(ServerConfig config)
             if (!next.parts)
                 net::close(descriptor);
             else if (port == Port::Http)
-                next.parts->worker->adopt(descriptor);
+                next.parts->protocol->adopt(descriptor);
             else
                 m_config.secondPort.serve(descriptor, *next.parts->worker, next.path);
         });
@@ -158,11 +159,11 @@ Server::~Server()
     stop();
 }
 
-void Server::addThread(ConnectionMetrics &metrics, MakeService makeService)
+void Server::addThread(ConnectionMetrics &metrics, MakeProtocol makeProtocol)
 {
     Thread &added = *m_threads.emplace_back(std::make_unique<Thread>());
     added.metrics = &metrics;
-    added.makeService = std::move(makeService);
+    added.makeProtocol = std::move(makeProtocol);
     const QString number = m_threads.size() == 1 ? QString() : QString::number(m_threads.size());
     added.thread.setObjectName(QStringLiteral("http") + number);
 }
@@ -195,4 +196,4 @@ void Server::stop()
     }
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

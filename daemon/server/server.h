@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/connection.h"
+#include "daemon/server/protocol.h"
 #include "daemon/server/worker.h"
-#include "daemon/http/service.h"
 #include "shared/base/endpoint.h"
 #include "shared/base/result.h"
 #include "shared/base/return_path.h"
@@ -12,17 +11,17 @@
 #include <memory>
 #include <vector>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
-/// An HTTP/1.1 server with optional TLS. Each of its threads ("http", "http2", ...) has a
-/// Worker, a Router and a Service. The first thread accepts clients for all.
+/// A TCP server with optional TLS. Each of its threads ("http", "http2", ...) has a Worker and a
+/// Protocol. The first thread accepts clients for all.
 ///
 /// Thread: one at a time.
 class Server
 {
 public:
     /// Called on a new thread. \a path posts tasks to that thread.
-    using MakeService = std::function<std::shared_ptr<Service>(
+    using MakeProtocol = std::function<base::Result<std::unique_ptr<Protocol>>(
         Worker &worker, std::shared_ptr<base::ReturnPath> path)>;
 
     explicit Server(ServerConfig config);
@@ -30,7 +29,7 @@ public:
     Q_DISABLE_COPY_MOVE(Server)
 
     /// Adds a thread. Call it at least once, before start(). \a metrics must outlive the server.
-    void addThread(ConnectionMetrics &metrics, MakeService makeService);
+    void addThread(ConnectionMetrics &metrics, MakeProtocol makeProtocol);
     /// Listens on an IP address, and returns the port. Port 0 means any free port. Fails with Busy
     /// if the port is in use, and with Denied if it may not be bound.
     base::Result<quint16> start(const base::Endpoint &listen);
@@ -46,4 +45,4 @@ private:
     std::vector<std::unique_ptr<Thread>> m_threads;
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

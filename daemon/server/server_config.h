@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/head_parser.h"
-#include "daemon/http/host_rule.h"
 #include "daemon/server/tls_identity.h"
 #include "shared/base/memory_budget.h"
 #include "shared/base/return_path.h"
@@ -13,17 +11,8 @@
 
 #include <functional>
 #include <memory>
-#include <utility>
-#include <vector>
 
-namespace dynakv::http {
-
-/// The largest body of a request.
-struct BodyLimit
-{
-    qsizetype bytesMax = qsizetype{2} << 20;
-    QByteArray excess = "The body is too large."; ///< What a client with a larger one is told.
-};
+namespace dynakv::server {
 
 /// Why a token is refused.
 enum class TokenFault : quint8 {
@@ -45,13 +34,10 @@ struct SecondPort
         serve = {};
 };
 
-/// The limits of the HTTP server. Everything that a client can make this node store or wait for has
-/// one.
+/// The limits of the server. Everything that a client can make this node store or wait for has one.
 struct ServerConfig
 {
     SecondPort secondPort = {};
-    HeadLimits head = {};
-    HostRule hosts = {};
     std::shared_ptr<TlsIdentity> tls = {}; ///< Encrypts all connections; null for plain HTTP.
     /// Returns the rights of a token, or null for an invalid one. If this function is empty, any
     /// client may do everything.
@@ -69,10 +55,6 @@ struct ServerConfig
     /// Called by any HTTP thread: at each sweep while no new client can be accepted, and when a
     /// token exceeds its share of the connections.
     std::function<void()> whenFull = [] {};
-    std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
-    QByteArray eventsPath = {};             ///< The path that sends server-sent events.
-    BodyLimit body = {};
-    std::vector<std::pair<QByteArray, BodyLimit>> bodyOf = {}; ///< Paths with another limit.
     /// The budget for the bodies and the unsent responses of all connections.
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     /// Unsent responses of one connection. Above it, no further request is read. A client without a
@@ -110,4 +92,4 @@ struct ServerConfig
     int slowRequestMs = 1000; ///< Slower requests and commands are logged. 0: none is.
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -16,7 +16,7 @@
 #include <span>
 #endif
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 /// Deletes a notifier only after its signal has returned.
@@ -189,4 +189,4 @@ std::unique_ptr<SocketPoller> makeSocketPoller()
     return makeNotifierPoller();
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -5,7 +5,7 @@
 
 #include <memory>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// Events that a socket waits for, or that have happened.
 struct SocketEvents
@@ -47,4 +47,4 @@ std::unique_ptr<SocketPoller> makeSocketPoller();
 /// Returns a poller that uses one QSocketNotifier for each socket and direction.
 std::unique_ptr<SocketPoller> makeNotifierPoller();
 
-} // namespace dynakv::http
+} // namespace dynakv::server

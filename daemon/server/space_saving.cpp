@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 void SpaceSaving::add(const QByteArray &name, const CallerPtr &caller, qint64 weight)
 {
@@ -39,4 +39,4 @@ std::size_t SpaceSaving::entryFor(const QByteArray &name)
     return index;
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 using CallerPtr = std::shared_ptr<const base::api::Caller>;
 
@@ -42,4 +42,4 @@ private:
     bool m_isExact = true;
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -23,7 +23,7 @@
 #include <cstring>
 #include <utility>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 constexpr qint64 kNamesSeconds = 10; ///< How often the node looks for new addresses.
@@ -335,4 +335,4 @@ TlsContext CertificateFiles::context() const
     return m_shared->context;
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

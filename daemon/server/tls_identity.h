@@ -14,7 +14,7 @@
 
 struct ssl_ctx_st; // OpenSSL's SSL_CTX.
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// A certificate with its key, and the rules for encrypted connections: TLS 1.2 and 1.3.
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
@@ -83,4 +83,4 @@ private:
     qint64 m_namesReadSeconds = 0;
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 using net::Outcome;
@@ -246,4 +246,4 @@ void TlsSession::closeWriting()
     SSL_shutdown(m_tls.get());
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::server

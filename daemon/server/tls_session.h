@@ -9,7 +9,7 @@
 
 struct ssl_st; // OpenSSL's SSL.
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 /// Finds the lengths of the plain handshake messages of a client (RFC 8446, sections 4 and 5.1).
 /// OpenSSL allocates the announced length immediately: 128 KiB for an unauthenticated client that
@@ -75,4 +75,4 @@ private:
     bool m_isRefused = false; ///< The client does not use TLS, and has been told.
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::server

@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/server/worker.h"
 
-#include "daemon/http/connection.h"
-#include "daemon/http/http_message.h"
+#include "daemon/server/client.h"
 #include "shared/base/accept_errors.h"
 #include "shared/net/native_socket.h"
 
 #include <QLoggingCategory>
-#include <QRandomGenerator>
 
 #include <algorithm>
 #include <climits>
-#include <ctime>
 #include <functional>
 #include <memory>
 #include <utility>
 
-namespace dynakv::http {
+namespace dynakv::server {
 namespace {
 
 Q_LOGGING_CATEGORY(lcListener, "dynakv.http.listener", QtInfoMsg)
@@ -70,7 +67,6 @@ Worker::Worker(ServerConfig config, ConnectionMetrics &metrics, SharedLimits &sh
     , m_accessLog(metrics.slowRequests, m_config.slowRequestMs)
 {
     m_clock.start();
-    m_requestIdSeed = static_cast<std::size_t>(QRandomGenerator::system()->generate64()) | 1;
     setMaxPendingConnections(kPendingMax);
     setListenBacklogSize(1024);
     connect(&m_sweepTimer, &QTimer::timeout, this, &Worker::sweep);
@@ -117,20 +113,6 @@ bool Worker::admit(Client &client)
     m_metrics.open.add();
     m_connections.insert(&client);
     return !m_isDraining;
-}
-
-void Worker::adopt(qintptr descriptor)
-{
-    auto *const connection = new Connection(descriptor, *this);
-    if (!admit(*connection))
-        connection->close();
-}
-
-bool Worker::setService(Service &service)
-{
-    m_service = &service;
-    m_router = Router::make(service.rules());
-    return m_router != nullptr;
 }
 
 void Worker::forget(Client *client)
@@ -290,22 +272,4 @@ void Worker::abortAll()
         connection->close();
 }
 
-QByteArrayView Worker::httpDate()
-{
-    const auto seconds = static_cast<qint64>(std::time(nullptr));
-    if (seconds != m_dateSeconds) {
-        m_dateSeconds = seconds;
-        m_date = toHttpDate(seconds);
-    }
-    return m_date;
-}
-
-/// A plain counter would tell unauthenticated clients how many requests this node gets.
-QByteArray Worker::nextRequestId()
-{
-    ++m_requestCount;
-    const quint64 hash = qHashBits(&m_requestCount, sizeof(m_requestCount), m_requestIdSeed);
-    return QByteArray::number(hash, 16).rightJustified(16, '0');
-}
-
-} // namespace dynakv::http
+} // namespace dynakv::server

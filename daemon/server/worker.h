@@ -5,7 +5,6 @@
 #include "daemon/server/connection_metrics.h"
 #include "daemon/server/access_log.h"
 #include "daemon/server/audit_log.h"
-#include "daemon/http/service.h"
 #include "daemon/server/socket_poller.h"
 #include "shared/base/log_throttle.h"
 
@@ -22,7 +21,7 @@
 #include <set>
 #include <vector>
 
-namespace dynakv::http {
+namespace dynakv::server {
 
 class Client;
 
@@ -38,7 +37,7 @@ struct SharedLimits
 
     std::atomic<int> connections = 0;   ///< Accepted and not closed yet.
     std::atomic<int> authenticated = 0; ///< Those whose client has sent a valid token, if needed.
-    /// Passes a client to the adopt() of the next worker.
+    /// Passes a client to the next worker.
     std::function<void(qintptr descriptor, Port port)> handOver = {};
     /// Makes the listening worker accept again.
     std::function<void()> resume = {};
@@ -48,9 +47,9 @@ private:
     QHash<quint64, int> m_byToken = {};
 };
 
-/// Owns the connections of one HTTP thread, and passes their requests to its Service. The worker of
-/// the first thread listens for all. At the connection limit it stops accepting, and further
-/// clients wait in the system's queue.
+/// Owns the connections of one HTTP thread, whatever their protocol. The worker of the first thread
+/// listens for all. At the connection limit it stops accepting, and further clients wait in the
+/// system's queue.
 ///
 /// Thread: the one it lives in.
 class Worker final : public QTcpServer
@@ -76,16 +75,11 @@ public:
     /// Call it with 1 when a connection becomes authenticated, and with -1 when that ends.
     void countAuthenticated(int change) { m_shared.authenticated += change; }
 
-    /// Call it before the first client is adopted. \a service outlives the worker. Returns false if
-    /// the system has no socket left.
-    [[nodiscard]] bool setService(Service &service);
     /// Makes this the listening worker. If that fails, serverError() says why.
     [[nodiscard]] bool open(const QHostAddress &address, quint16 port);
     /// Makes the listening worker accept clients at ServerConfig::secondPort too. If that fails,
     /// the server that it returns does not listen, and says why.
     [[nodiscard]] const QTcpServer &openSecond();
-    /// Serves an HTTP client that the listening worker has accepted.
-    void adopt(qintptr descriptor);
     /// Counts a new \a client. Returns false if the client cannot be served.
     [[nodiscard]] bool admit(Client &client);
     /// Accepts again after the connection limit was reached. Only for the listening worker.
@@ -100,16 +94,12 @@ public:
 
     // For the connections of this worker.
     [[nodiscard]] qint64 nowMs() const { return m_clock.elapsed(); }
-    [[nodiscard]] Service &service() { return *m_service; }
-    [[nodiscard]] Router &router() { return *m_router; }
     [[nodiscard]] qint64 nowUs() const { return m_clock.nsecsElapsed() / 1000; }
     [[nodiscard]] SocketPoller &poller() { return *m_poller; }
     [[nodiscard]] AuditLog &audit() { return m_audit; }
     [[nodiscard]] AccessLog &accessLog() { return m_accessLog; }
     /// A read buffer that all connections share.
     [[nodiscard]] std::vector<char> &readBuffer() { return m_readBuffer; }
-    [[nodiscard]] QByteArrayView httpDate();
-    QByteArray nextRequestId();
     /// See SharedLimits::changeToken().
     int changeToken(quint64 from, quint64 to) { return m_shared.changeToken(from, to); }
     void forget(Client *client);
@@ -152,17 +142,14 @@ private:
     std::vector<QTcpServer *> m_listeners = {}; ///< This worker, and the child for the second port.
     std::set<Client *> m_connections = {};
     std::vector<char> m_readBuffer = std::vector<char>(64 * 1024);
-    Service *m_service = nullptr;
-    std::unique_ptr<Router> m_router = {};
     QElapsedTimer m_clock = {};
     QTimer m_sweepTimer;
     QTimer m_acceptTimer;
     bool m_isDraining = false;
     bool m_hasManyUnauthenticated = false; ///< The result of the last sweep.
-    qint64 m_dateSeconds = -1;
-    QByteArray m_date = {};
+};
     std::size_t m_requestIdSeed = 0;
     quint64 m_requestCount = 0;
-};
+    };
 
-} // namespace dynakv::http
+    } // namespace dynakv::server

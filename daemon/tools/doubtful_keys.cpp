@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace dynakv::app {
+namespace dynakv::tools {
 namespace {
 
 /// Returns the size of the complete lines of \a file.
@@ -106,4 +106,4 @@ base::Result<void> removeDoubtfulKeys(base::FileSystem &files, const QString &di
     return removed ? files.syncDirectory(QDir(directory).absolutePath()) : removed;
 }
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

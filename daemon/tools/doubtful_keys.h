@@ -10,7 +10,7 @@
 
 /// The file in which a retired member saves its doubtful records, see core::Doubts. `dynakv import`
 /// reads it. The operator removes it, or an erasure of its last key.
-namespace dynakv::app {
+namespace dynakv::tools {
 
 /// Returns the absolute path of that file in the data directory \a directory.
 QString doubtfulKeysPath(const QString &directory);
@@ -27,4 +27,4 @@ using DoubtfulFilter = std::function<bool(const transfer::ExportRecord &)>;
 base::Result<void> removeDoubtfulKeys(base::FileSystem &files, const QString &directory,
                                       const DoubtfulFilter &isRemoved);
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

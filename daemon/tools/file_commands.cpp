@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/tools/file_commands.h"
 
-#include "daemon/app/usage.h"
 #include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/core/state/placement.h"
 #include "daemon/storage/recovery/rescue.h"
@@ -21,7 +20,7 @@
 #include <cerrno>
 #include <cstdio>
 
-namespace dynakv::app {
+namespace dynakv::tools {
 namespace {
 
 using base::api::countText;
@@ -51,7 +50,7 @@ QString absolute(const QString &path)
 
 int fail(const base::Error &error)
 {
-    print(stderr, "dynakvd: " + error.message + '\n');
+    console::print(stderr, "dynakvd: " + error.message + '\n');
     return static_cast<int>(exitCodeOf(error.code));
 }
 
@@ -65,7 +64,7 @@ int failToCopy(const QString &source, base::Error error)
 
 int finish(const QByteArray &text)
 {
-    print(stdout, text);
+    console::print(stdout, text);
     return static_cast<int>(ExitCode::Done);
 }
 
@@ -313,7 +312,7 @@ int verifyBackup(const FileOptions &options)
         for (const transfer::SettingText &setting : describeSettings(plan->header))
             text += line(setting.name, setting.text);
     }
-    print(stdout, options.isJson ? inLines(json.endObject()) : text);
+    console::print(stdout, options.isJson ? inLines(json.endObject()) : text);
     return static_cast<int>(damage || isRefused ? ExitCode::BadData : ExitCode::Done);
 }
 
@@ -339,8 +338,8 @@ int runVerify(const FileOptions &options)
         return fail(report.error());
     warnIfRecovered(options.file, metas);
     const Owner owner = ownerIn(metas);
-    print(stdout,
-          options.isJson ? toJson(*report, owner) : toText(*report) + line("node", toText(owner)));
+    console::print(stdout, options.isJson ? toJson(*report, owner)
+                                          : toText(*report) + line("node", toText(owner)));
     if (!report->isIntact())
         return static_cast<int>(ExitCode::BadData);
     return static_cast<int>(report->tornBytes > 0 ? ExitCode::TornEnd : ExitCode::Done);
@@ -362,8 +361,8 @@ void warnIfRecovered(const QString &path, const storage::Metas &metas)
 {
     const auto loss = metas.find(storage::kLossMetaName.toByteArray());
     if (loss != metas.end() && !loss->second.isEmpty())
-        print(stderr, "dynakvd: warning: " + path.toUtf8() +
-                          " is the rest of a damaged file, so keys may be missing\n");
+        console::print(stderr, "dynakvd: warning: " + path.toUtf8() +
+                                   " is the rest of a damaged file, so keys may be missing\n");
 }
 
 core::PartitionSet partitionsIn(const core::PersistedState &state)
@@ -392,10 +391,10 @@ int runSetAside(const FileOptions &options)
         return finish("already set aside: " +
                       nextSteps(directory + QLatin1Char('/') + before.last()));
     }
-    print(stderr, "dynakvd: " + path.error().message + '\n');
+    console::print(stderr, "dynakvd: " + path.error().message + '\n');
     // The file may belong to a member, so a person has to decide.
     const bool isRefused = path.error().code == base::ErrorCode::Conflict;
     return static_cast<int>(isRefused ? ExitCode::Unsafe : exitCodeOf(path.error().code));
 }
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/app/options.h"
+#include "daemon/tools/file_options.h"
 #include "daemon/core/data/member.h"
 #include "daemon/storage/commit.h"
 #include "shared/base/result.h"
@@ -13,7 +13,7 @@
 #include <vector>
 
 /// The commands that work on the files of a stopped node. Each function returns the exit code.
-namespace dynakv::app {
+namespace dynakv::tools {
 
 /// Runs `dynakvd verify FILE`: checks the whole file and prints what it holds. Returns 0 (intact),
 /// 1 (the end is torn, which a start repairs) or 65 (damaged, or not a data file). Changes nothing.
@@ -47,4 +47,4 @@ core::PartitionSet partitionsIn(const core::PersistedState &state);
 /// Returns the sorted names of the files that were set aside in a data directory.
 QStringList filesSetAside(const QString &directory);
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

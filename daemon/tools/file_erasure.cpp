@@ -9,7 +9,7 @@
 
 #include <QDir>
 
-namespace dynakv::app {
+namespace dynakv::tools {
 namespace {
 
 bool isErased(const core::ErasedKeys &keys, QByteArrayView key, QByteArrayView value)
@@ -42,4 +42,4 @@ base::Result<void> eraseFromOtherFiles(base::FileSystem &files, const QString &d
     return removed ? removed : erasureFailure(doubtfulKeysPath(directory), removed.error());
 }
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

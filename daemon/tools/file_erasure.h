@@ -6,7 +6,7 @@
 
 #include <mutex>
 
-namespace dynakv::app {
+namespace dynakv::tools {
 
 /// Removes all values and history entries of \a keys from the file of doubtful keys and from the
 /// files that were set aside in \a directory. The error names the file and says what to do.
@@ -15,4 +15,4 @@ namespace dynakv::app {
 base::Result<void> eraseFromOtherFiles(base::FileSystem &files, const QString &directory,
                                        const core::ErasedKeys &keys, std::mutex &doubtfulMutex);
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/tools/file_commands.h"
 
-#include "daemon/app/usage.h"
 #include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/storage/recovery/merged_files.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"
+#include "shared/console/terminal.h"
 #include "shared/transfer/export_file.h"
 
 #include <QDateTime>
@@ -18,7 +18,7 @@
 #include <array>
 #include <cstdio>
 
-namespace dynakv::app {
+namespace dynakv::tools {
 namespace {
 
 using States = std::vector<core::PersistedState>; ///< One for each file. Empty after a restore.
@@ -95,13 +95,15 @@ struct Purges
 void reportDoubtful(qint64 leftOut, qint64 kept)
 {
     if (leftOut > 0)
-        print(stderr, "dynakvd: doubtful keys left out: " + QByteArray::number(leftOut) +
-                          ". Only the file of a retired member or an outdated file has them, so "
-                          "they were probably deleted. --include-doubtful exports them\n");
+        console::print(stderr,
+                       "dynakvd: doubtful keys left out: " + QByteArray::number(leftOut) +
+                           ". Only the file of a retired member or an outdated file has them, so "
+                           "they were probably deleted. --include-doubtful exports them\n");
     if (kept > 0)
-        print(stderr, "dynakvd: warning: the export has " + base::api::countText(kept, "key") +
-                          " from the file of a retired member or an outdated file, which may have "
-                          "been deleted since\n");
+        console::print(stderr,
+                       "dynakvd: warning: the export has " + base::api::countText(kept, "key") +
+                           " from the file of a retired member or an outdated file, which may have "
+                           "been deleted since\n");
 }
 
 base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const States &states,
@@ -140,9 +142,9 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
             return file.flush();
         });
     if (expired > 0)
-        print(stderr, "dynakvd: expired values left out: " + QByteArray::number(expired) +
-                          "; the clock of this machine says " + base::api::toTimestamp(wallMs) +
-                          '\n');
+        console::print(stderr, "dynakvd: expired values left out: " + QByteArray::number(expired) +
+                                   "; the clock of this machine says " +
+                                   base::api::toTimestamp(wallMs) + '\n');
     reportDoubtful(doubtfulLeftOut, doubtfulKept);
     // A restore must not take such a file for the whole cluster.
     core::PartitionSet unread = ~core::PartitionSet();
@@ -188,9 +190,9 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
                 whole.error().message +
                     "; name the files of more members, or add --partial to export what there is"};
     if (!whole)
-        print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
+        console::print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
     for (const QByteArray &warning : warnings ? *warnings : QByteArrayList())
-        print(stderr, "dynakvd: warning: " + warning + '\n');
+        console::print(stderr, "dynakvd: warning: " + warning + '\n');
     return write(merged, states, purges, options);
 }
 
@@ -255,4 +257,4 @@ int runExport(const FileOptions &options)
                                     : console::fileExitCode(trailer.error().code));
 }
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

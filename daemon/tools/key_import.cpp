@@ -17,7 +17,7 @@
 #include <future>
 #include <utility>
 
-namespace dynakv::app {
+namespace dynakv::tools {
 namespace {
 
 Q_LOGGING_CATEGORY(lcImport, "dynakv.app")
@@ -197,4 +197,4 @@ base::Result<void> KeyImport::write(std::vector<core::WriteRequest> writes, Coun
     return {};
 }
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

@@ -15,7 +15,7 @@
 /// How a node that has run alone brings its keys into the cluster that it joins. Only an empty node
 /// joins, so it sets its data file aside, and writes the keys as a client would. See
 /// docs/decisions/0037-identity.md.
-namespace dynakv::app {
+namespace dynakv::tools {
 
 /// Renames the data file in \a directory, which no process may use, to `import-NODE.db`.
 base::Result<QString> setAsideForImport(const QString &directory);
@@ -62,4 +62,4 @@ private:
     base::TaskThread m_thread; ///< The last member, so that its task ends first.
 };
 
-} // namespace dynakv::app
+} // namespace dynakv::tools

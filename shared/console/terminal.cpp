@@ -113,6 +113,11 @@ qint64 readInput(char *bytes, unsigned bytesMax)
 #endif
 }
 
+void print(std::FILE *stream, const QByteArray &text)
+{
+    std::fwrite(text.constData(), 1, static_cast<std::size_t>(text.size()), stream);
+}
+
 int finishOutput(int code)
 {
     const bool isWritten = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;

@@ -30,6 +30,8 @@ void prepareStreams();
 /// Returns their number, 0 at the end, or -1 and sets errno.
 qint64 readInput(char *bytes, unsigned bytesMax);
 
+void print(std::FILE *stream, const QByteArray &text);
+
 /// Returns the exit code of a program that ends with \a code: if that means success, but some of
 /// the output could not be written, it becomes Io.
 int finishOutput(int code);

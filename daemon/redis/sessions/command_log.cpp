@@ -28,8 +28,8 @@ void CommandTrace::beginWaiting()
         waitsSinceUs = base::monotonicUs();
 }
 
-CommandLog::CommandLog(Context &context, http::Activity &activity, http::AccessLog &accessLog,
-                       const http::CallerPtr &caller)
+CommandLog::CommandLog(Context &context, server::Activity &activity, server::AccessLog &accessLog,
+                       const server::CallerPtr &caller)
     : m_context(context)
     , m_activity(activity)
     , m_accessLog(accessLog)
@@ -66,7 +66,7 @@ void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply)
 {
     const qint64 tookUs = trace.waitsSinceUs == 0 ? 0 : base::monotonicUs() - trace.waitsSinceUs;
     const bool isError = reply.startsWith('-');
-    m_activity.addResponse(http::Port::Second, tookUs, isError);
+    m_activity.addResponse(server::Port::Second, tookUs, isError);
     if (isError)
         countError(reply);
     countRefusalsIn(reply, trace.command, trace.isWrite);

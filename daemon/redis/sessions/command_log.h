@@ -14,7 +14,7 @@ struct CommandTrace
     /// When it began to wait, by base::monotonicUs(). 0: it has not waited. Reading the clock for
     /// each command would be a tenth of a GET.
     qint64 waitsSinceUs = 0;
-    http::AccessLog::Keys keys = {};
+    server::AccessLog::Keys keys = {};
     bool isWrite = false; ///< For EXEC: one of its commands is.
 
     void beginWaiting();
@@ -27,8 +27,8 @@ class CommandLog
 {
 public:
     /// The references outlive this object. \a caller changes when the client sends another token.
-    CommandLog(Context &context, http::Activity &activity, http::AccessLog &accessLog,
-               const http::CallerPtr &caller);
+    CommandLog(Context &context, server::Activity &activity, server::AccessLog &accessLog,
+               const server::CallerPtr &caller);
 
     /// Counts a command and its keys. \a keyed are its words if its keys are valid, and otherwise
     /// null. \a prefix is that of the selected database.
@@ -41,9 +41,9 @@ private:
     void countError(QByteArrayView reply);
 
     Context &m_context;
-    http::Activity &m_activity;
-    http::AccessLog &m_accessLog;
-    const http::CallerPtr &m_caller;
+    server::Activity &m_activity;
+    server::AccessLog &m_accessLog;
+    const server::CallerPtr &m_caller;
 };
 
 } // namespace dynakv::redis

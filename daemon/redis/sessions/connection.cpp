@@ -27,9 +27,9 @@ bool isRequestLine(const Args &args)
 
 } // namespace
 
-http::SecondPort makePort(quint16 port, quint16 restPort, Context &context)
+server::SecondPort makePort(quint16 port, quint16 restPort, Context &context)
 {
-    return {port, [&context, restPort](qintptr descriptor, http::Worker &worker, auto path) {
+    return {port, [&context, restPort](qintptr descriptor, server::Worker &worker, auto path) {
                 auto *const connection = new Connection(
                     descriptor, worker, context, [path](auto task) { path->post(std::move(task)); },
                     restPort);
@@ -38,8 +38,8 @@ http::SecondPort makePort(quint16 port, quint16 restPort, Context &context)
             }};
 }
 
-Connection::Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post,
-                       quint16 restPort)
+Connection::Connection(qintptr descriptor, server::Worker &worker, Context &context,
+                       Store::Post post, quint16 restPort)
     : QObject(&worker)
     , Client(descriptor, worker, kNeedsTls)
     , m_context(context)
@@ -59,12 +59,12 @@ Connection::Connection(qintptr descriptor, http::Worker &worker, Context &contex
     (void)hasLostMajority();
     if (!isProtected())
         identify(security::unlimitedRights());
-    connect(&m_client, &http::ClientSocket::readable, this, [this] {
+    connect(&m_client, &server::ClientSocket::readable, this, [this] {
         m_hasInput = true;
         pump();
     });
-    connect(&m_client, &http::ClientSocket::written, this, &Connection::onWritten);
-    connect(&m_client, &http::ClientSocket::gone, this, &Connection::close);
+    connect(&m_client, &server::ClientSocket::written, this, &Connection::onWritten);
+    connect(&m_client, &server::ClientSocket::gone, this, &Connection::close);
 }
 
 void Connection::pump()
@@ -320,7 +320,7 @@ void Connection::sweep(qint64 nowMs)
     if (sweepWrites(nowMs))
         return;
     if (hasStalledMessages(nowMs)) {
-        m_worker.metrics().addCut(http::Cut::WriteTimeout);
+        m_worker.metrics().addCut(server::Cut::WriteTimeout);
         m_client.cut();
         return close();
     }
@@ -334,18 +334,18 @@ void Connection::sweep(qint64 nowMs)
     if (m_awaitsNode || !m_hasInputSpace ||
         (!m_isLingering && hasBegunToLeave(*m_context.coordinator.clusterView())))
         return pump();
-    const http::ServerConfig &config = m_worker.config();
+    const server::ServerConfig &config = m_worker.config();
     const qint64 silentMs = m_client.bytesToWrite() == 0 ? nowMs - m_activeMs : 0;
-    std::optional<http::Cut> cut;
+    std::optional<server::Cut> cut;
     // A client with a pool does not close its idle connections, and must not delay a stop.
     const bool isQuick = m_worker.isDraining() && m_client.isDelivered();
     if (m_isLingering && silentMs >= (isQuick ? config.lastRequestMs : config.lingerMs))
-        cut = http::Cut::Linger;
+        cut = server::Cut::Linger;
     else if (!m_rights && silentMs >= config.idleTimeoutMs)
-        cut = http::Cut::Idle;
+        cut = server::Cut::Idle;
     else if (m_needsInput && m_reader.heldBytes() > 0 && m_session->isIdle() &&
              silentMs >= config.bodyPauseMsMax)
-        cut = http::Cut::BodyTimeout;
+        cut = server::Cut::BodyTimeout;
     if (cut) {
         m_worker.metrics().addCut(*cut);
         close();
@@ -386,15 +386,15 @@ QByteArray Connection::logIn(const QByteArray &token)
 {
     const auto granted = m_worker.config().rightsOf(token);
     if (!granted) {
-        const http::TokenFault fault = m_worker.config().faultOf(token);
-        if (fault == http::TokenFault::InDoubt)
+        const server::TokenFault fault = m_worker.config().faultOf(token);
+        if (fault == server::TokenFault::InDoubt)
             return "TRYAGAIN this node cannot check the token now";
         logRefusal("WRONGPASS");
         // Some clients compare the first sentence.
         return QByteArray("WRONGPASS invalid username-password pair or user is disabled. ") +
-               (fault == http::TokenFault::Expired   ? "The token has expired."
-                : fault == http::TokenFault::Revoked ? "The token was revoked."
-                                                     : "The password is a token of DynaKV.");
+               (fault == server::TokenFault::Expired   ? "The token has expired."
+                : fault == server::TokenFault::Revoked ? "The token was revoked."
+                                                       : "The password is a token of DynaKV.");
     }
     if (!countFor(granted->id) || m_isSurplus || !authenticate()) {
         logOut();
@@ -425,8 +425,8 @@ void Connection::logRefusal(const QByteArray &code)
 
 void Connection::logOperation(const QByteArray &command, const QByteArray &result)
 {
-    http::AuditLog::operated(http::AuditLog::lineFor(command, m_rights.get(), peerAddress()),
-                             result);
+    server::AuditLog::operated(server::AuditLog::lineFor(command, m_rights.get(), peerAddress()),
+                               result);
 }
 
 } // namespace dynakv::redis

@@ -8,19 +8,19 @@
 
 namespace dynakv::redis {
 
-/// Returns the Redis port, for http::ServerConfig. \a context must outlive the server. An HTTP
+/// Returns the Redis port, for server::ServerConfig. \a context must outlive the server. An HTTP
 /// client is told to use \a restPort.
-http::SecondPort makePort(quint16 port, quint16 restPort, Context &context);
+server::SecondPort makePort(quint16 port, quint16 restPort, Context &context);
 
 /// The connection of one Redis client. It passes commands from the socket to a Session, in turns,
 /// and sends the replies. It stays open while it is idle. It ends with the client's token, and when
 /// the node leaves or has lost its majority.
 ///
 /// Thread: the worker's. It deletes itself after close().
-class Connection final : public QObject, public http::Client, private SessionHost
+class Connection final : public QObject, public server::Client, private SessionHost
 {
 public:
-    Connection(qintptr descriptor, http::Worker &worker, Context &context, Store::Post post,
+    Connection(qintptr descriptor, server::Worker &worker, Context &context, Store::Post post,
                quint16 restPort);
 
     void sweep(qint64 nowMs) override;
@@ -71,7 +71,7 @@ private:
     bool m_needsInput = true;      ///< The reader has no complete command.
     bool m_mayBeAbandoned = false; ///< The next write may have waited unread, see isAbandoned().
     bool m_awaitsNode = false;     ///< See takeCommands().
-    bool m_hasInputSpace = true;   ///< See http::Client::holdInput().
+    bool m_hasInputSpace = true;   ///< See server::Client::holdInput().
     bool m_hasSentPart = false;    ///< The system has taken all of the last sendMessages().
     bool m_isPumpPosted = false;
     /// All replies are written. Input is dropped until the client closes.

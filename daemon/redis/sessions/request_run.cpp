@@ -24,7 +24,7 @@ bool isAboutRequest(const QByteArray &error)
 
 } // namespace
 
-RequestRun::RequestRun(Request request, Client client, Context &context, http::Worker &worker,
+RequestRun::RequestRun(Request request, Client client, Context &context, server::Worker &worker,
                        Store::Post post)
     : m_request(std::move(request))
     , m_client(std::move(client))
@@ -48,7 +48,8 @@ void RequestRun::progressed()
 
 void RequestRun::logOperation(const QByteArray &command, const QByteArray &result)
 {
-    http::AuditLog::operated(http::AuditLog::lineFor(command, rights(), m_client.address), result);
+    server::AuditLog::operated(server::AuditLog::lineFor(command, rights(), m_client.address),
+                               result);
 }
 
 /// Returns the error for a command that only a connection may send, or nothing.

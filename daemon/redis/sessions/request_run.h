@@ -21,14 +21,14 @@ class RequestRun final : private SessionHost
 public:
     struct Client
     {
-        http::CallerPtr caller = {};
+        server::CallerPtr caller = {};
         QHostAddress address = {};
         std::function<bool()> hasLeft = {}; ///< Then no further command begins.
     };
     using Done = std::function<void(RequestOutcome)>;
 
     /// The references must outlive this object.
-    RequestRun(Request request, Client client, Context &context, http::Worker &worker,
+    RequestRun(Request request, Client client, Context &context, server::Worker &worker,
                Store::Post post);
     /// Calls \a done once, in a later task. It must destroy this object.
     void start(Done done);

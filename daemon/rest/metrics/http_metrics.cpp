@@ -47,7 +47,7 @@ qint64 AllMetrics::of(base::Counter HttpMetrics::*counter) const
     return sum([counter](const HttpMetrics &each) { return (each.*counter).value(); });
 }
 
-qint64 AllMetrics::of(base::Counter http::ConnectionMetrics::*counter) const
+qint64 AllMetrics::of(base::Counter server::ConnectionMetrics::*counter) const
 {
     return sum([counter](const HttpMetrics &each) { return (each.connections.*counter).value(); });
 }
@@ -69,7 +69,7 @@ base::HistogramCounts AllMetrics::redisUs() const
 {
     base::HistogramCounts total;
     for (const auto &thread : threads)
-        total += thread->connections.activity.responses(http::Port::Second).tookUs;
+        total += thread->connections.activity.responses(server::Port::Second).tookUs;
     return total;
 }
 

@@ -33,7 +33,7 @@ struct HttpMetrics
 {
     HttpMetrics();
 
-    http::ConnectionMetrics connections;
+    server::ConnectionMetrics connections;
     std::vector<EndpointMetrics> endpoints; ///< See endpointIndexOf().
     base::Counter waitingRequests;          ///< Requests that wait for the node thread now.
     base::Counter watchers;                 ///< Open event streams.
@@ -48,7 +48,7 @@ struct AllMetrics
 
     [[nodiscard]] qint64 sum(const std::function<qint64(const HttpMetrics &)> &value) const;
     [[nodiscard]] qint64 of(base::Counter HttpMetrics::*counter) const;
-    [[nodiscard]] qint64 of(base::Counter http::ConnectionMetrics::*counter) const;
+    [[nodiscard]] qint64 of(base::Counter server::ConnectionMetrics::*counter) const;
     [[nodiscard]] qint64 answers(std::size_t endpoint, int status) const;
     [[nodiscard]] base::HistogramCounts tookUs(std::size_t endpoint) const;
     /// Returns the times of all Redis commands so far.

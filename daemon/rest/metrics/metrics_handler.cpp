@@ -72,7 +72,7 @@ void addRequests(MetricsText &text, const AllMetrics &metrics)
     }
     text.counter("http_slow_requests_total",
                  "Requests and Redis commands that took longer than slow-request-ms.",
-                 metrics.of(&http::ConnectionMetrics::slowRequests));
+                 metrics.of(&server::ConnectionMetrics::slowRequests));
     text.gauge("http_waiting_requests", "Requests that wait for the node's outcome now.",
                metrics.of(&HttpMetrics::waitingRequests));
 }
@@ -96,42 +96,42 @@ void addHttpFamilies(MetricsText &text, const AllMetrics &metrics)
                  base::WritesBeyondLimit::ofProcess().total());
     text.family("http_rejected_total", Type::Counter,
                 "Requests that the HTTP server refused before any handler, by the answer's code.");
-    for (std::size_t i = 0; i < http::ConnectionMetrics::kRefusals.size(); ++i)
+    for (std::size_t i = 0; i < server::ConnectionMetrics::kRefusals.size(); ++i)
         text.sample(
-            {{"reason", http::ConnectionMetrics::kRefusals[i]}},
+            {{"reason", server::ConnectionMetrics::kRefusals[i]}},
             metrics.sum([i](const auto &each) { return each.connections.refusals[i].value(); }));
     text.family("http_timeouts_total", Type::Counter, "Connections ended by a time-out, by phase.");
-    for (std::size_t i = 0; i < http::kCutNames.size(); ++i)
-        text.sample({{"phase", http::kCutNames[i]}}, metrics.sum([i](const auto &each) {
+    for (std::size_t i = 0; i < server::kCutNames.size(); ++i)
+        text.sample({{"phase", server::kCutNames[i]}}, metrics.sum([i](const auto &each) {
             return each.connections.cuts[i].value();
         }));
     text.counter("http_connections_accepted_total", "Connections of clients.",
-                 metrics.of(&http::ConnectionMetrics::accepted));
+                 metrics.of(&server::ConnectionMetrics::accepted));
     text.gauge("http_connections", "Connections of clients that are open now.",
-               metrics.of(&http::ConnectionMetrics::open));
+               metrics.of(&server::ConnectionMetrics::open));
     text.counter("http_connection_limit_reached_total",
                  "How often the connection limit was reached.",
-                 metrics.of(&http::ConnectionMetrics::atConnectionLimit));
+                 metrics.of(&server::ConnectionMetrics::atConnectionLimit));
     text.counter("http_descriptor_limit_reached_total",
                  "How often no further connection was accepted because too few descriptors were "
                  "left.",
-                 metrics.of(&http::ConnectionMetrics::descriptorPauses));
+                 metrics.of(&server::ConnectionMetrics::descriptorPauses));
     text.counter("http_accept_failures_total",
                  "Connections that the system refused, for example for lack of descriptors.",
-                 metrics.of(&http::ConnectionMetrics::acceptFailures));
+                 metrics.of(&server::ConnectionMetrics::acceptFailures));
     text.counter("http_heads_total", "Whole and well-formed request heads.",
-                 metrics.of(&http::ConnectionMetrics::heads));
+                 metrics.of(&server::ConnectionMetrics::heads));
     text.counter("http_backlog_pauses_total",
                  "How often nothing was read from a client because it did not read its answers.",
-                 metrics.of(&http::ConnectionMetrics::backlogPauses));
+                 metrics.of(&server::ConnectionMetrics::backlogPauses));
     text.gauge("http_body_bytes", "Bytes of request bodies held now.",
-               metrics.of(&http::ConnectionMetrics::bodyBytes));
+               metrics.of(&server::ConnectionMetrics::bodyBytes));
     text.gauge("http_unsent_bytes", "Bytes of answers that clients have not taken yet.",
-               metrics.of(&http::ConnectionMetrics::unsentBytes));
+               metrics.of(&server::ConnectionMetrics::unsentBytes));
     text.counter("http_received_bytes_total", "Bytes received from clients.",
-                 metrics.of(&http::ConnectionMetrics::bytesReceived));
+                 metrics.of(&server::ConnectionMetrics::bytesReceived));
     text.counter("http_sent_bytes_total", "Bytes of answers to clients.",
-                 metrics.of(&http::ConnectionMetrics::bytesSent));
+                 metrics.of(&server::ConnectionMetrics::bytesSent));
 }
 
 void addRedis(MetricsText &text, const RedisStats &stats, const AllMetrics &metrics)

@@ -26,7 +26,7 @@ bool isErrorStatus(int status)
 
 } // namespace
 
-RequestLog::RequestLog(HttpMetrics &metrics, http::AccessLog &accessLog)
+RequestLog::RequestLog(HttpMetrics &metrics, server::AccessLog &accessLog)
     : m_metrics(metrics)
     , m_accessLog(accessLog)
 {
@@ -35,7 +35,7 @@ RequestLog::RequestLog(HttpMetrics &metrics, http::AccessLog &accessLog)
 void RequestLog::arrived(const HttpRequest &request, std::span<const QByteArray> batchKeys,
                          RequestTrace &trace)
 {
-    http::Activity &activity = m_metrics.connections.activity;
+    server::Activity &activity = m_metrics.connections.activity;
     for (const QByteArray &key : batchKeys) {
         if (activity.isSampled())
             activity.addSample(trace.caller, key);
@@ -54,7 +54,7 @@ void RequestLog::answered(const RequestTrace &trace, int status, qint64 nowUs)
 {
     const qint64 tookUs = nowUs - trace.startUs;
     m_metrics.endpoints[endpointIndexOf(trace.route)].add(status, tookUs);
-    m_metrics.connections.activity.addResponse(http::Port::Http, tookUs, isErrorStatus(status));
+    m_metrics.connections.activity.addResponse(server::Port::Http, tookUs, isErrorStatus(status));
     if (status == 413 && trace.route && trace.route->permission == Permission::WriteKey)
         base::WritesBeyondLimit::ofProcess().add(
             "a REST request, because the value would exceed --max-value-bytes");
@@ -66,6 +66,25 @@ void RequestLog::answered(const RequestTrace &trace, int status, qint64 nowUs)
         toText(trace.method).toByteArray() + ' ' + (trace.route ? trace.route->path : "...");
     m_accessLog.add(*trace.caller, request, trace.keys, QByteArray::number(status), tookUs,
                     nowUs / 1000);
+}
+
+QByteArray auditLineFor(const QByteArray &path, const http::HttpRequest &request,
+                        const QHostAddress &client)
+{
+    constexpr qsizetype kLoggedQueryBytesMax = 256;
+    QByteArray query;
+    for (const QByteArray &part : request.query.split('&')) { // Without empty parts.
+        const QByteArray name = part.left(part.indexOf('=') + 1);
+        const bool isKey = name == "k64=" || name == "key=" || name == "after=";
+        if (!part.isEmpty())
+            query += (query.isEmpty() ? "?" : "&") + (isKey ? name + "{key}" : part);
+    }
+    // A client may have sent the token itself instead of its id.
+    const bool isSafe =
+        query.size() <= kLoggedQueryBytesMax && !query.contains("dkt1") && !query.contains("dks1");
+    const QByteArray command =
+        toText(request.method).toByteArray() + ' ' + path + (isSafe ? query : "?...");
+    return server::AuditLog::lineFor(command, request.rights.get(), client);
 }
 
 } // namespace dynakv::rest

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/server/access_log.h"
+#include "daemon/server/audit_log.h"
 #include "daemon/rest/metrics/http_metrics.h"
 #include "daemon/rest/router.h"
 
@@ -14,11 +15,11 @@ struct RequestTrace
 {
     const Route *route = nullptr; ///< Null if no route fits.
     Method method = Method::Get;
-    http::CallerPtr caller = {};
+    server::CallerPtr caller = {};
     QByteArray requestId = {};
     qint64 startUs = 0;
-    http::AccessLog::Keys keys = {};
-    QByteArray audit = {}; ///< The line for http::AuditLog::operated(). Empty: not an operation.
+    server::AccessLog::Keys keys = {};
+    QByteArray audit = {}; ///< The line for server::AuditLog::operated(). Empty: not an operation.
     quint64 token = 0;     ///< The id of the token that pays for the memory of the request.
 };
 
@@ -29,7 +30,7 @@ class RequestLog
 {
 public:
     /// The references outlive this object.
-    RequestLog(HttpMetrics &metrics, http::AccessLog &accessLog);
+    RequestLog(HttpMetrics &metrics, server::AccessLog &accessLog);
 
     /// Counts the keys of \a request, and adds them to \a trace if the access log wants them.
     /// \a batchKeys: see HandlerResult.
@@ -39,7 +40,11 @@ public:
 
 private:
     HttpMetrics &m_metrics;
-    http::AccessLog &m_accessLog;
+    server::AccessLog &m_accessLog;
 };
+
+/// Returns the line of the audit log for \a request. \a path: as it may be logged.
+QByteArray auditLineFor(const QByteArray &path, const http::HttpRequest &request,
+                        const QHostAddress &client);
 
 } // namespace dynakv::rest

@@ -8,15 +8,15 @@ namespace dynakv::rest {
 namespace {
 
 using base::api::LoadReport;
-using Reports = std::vector<http::Activity::Report>;
+using Reports = std::vector<server::Activity::Report>;
 
 /// Adds up the responses of all HTTP threads.
-base::api::ProtocolLoad loadOf(const char *protocol, http::Port port, const Reports &reports)
+base::api::ProtocolLoad loadOf(const char *protocol, server::Port port, const Reports &reports)
 {
     base::api::ProtocolLoad load{protocol};
     base::HistogramCounts tookUs;
-    for (const http::Activity::Report &report : reports) {
-        const http::Activity::Responses &part = report.responses[static_cast<std::size_t>(port)];
+    for (const server::Activity::Report &report : reports) {
+        const server::Activity::Responses &part = report.responses[static_cast<std::size_t>(port)];
         const double seconds = static_cast<double>(std::max<qint64>(report.ms, 1)) / 1000;
         load.requestsPerSecond += static_cast<double>(part.tookUs.count) / seconds;
         load.errorsPerSecond += static_cast<double>(part.errors) / seconds;
@@ -41,9 +41,9 @@ HandlerResult getTop(const HttpRequest &request, const Query &, const ApiContext
     }
     load.keys = base::api::busiestOf(load.keys, LoadReport::kRowsMax);
     load.clients = base::api::busiestOf(load.clients, LoadReport::kRowsMax);
-    load.protocols.push_back(loadOf("rest", http::Port::Http, reports));
+    load.protocols.push_back(loadOf("rest", server::Port::Http, reports));
     if (context.settings.process.redisStats().port != 0)
-        load.protocols.push_back(loadOf("redis", http::Port::Second, reports));
+        load.protocols.push_back(loadOf("redis", server::Port::Second, reports));
     return jsonResponse([&load](JsonWriter &json) {
         writeProtocols(json, load.protocols);
         writeBusiest(json, load);

@@ -76,8 +76,8 @@ void writeConnections(JsonWriter &json, const AllMetrics &metrics)
         for (const base::Counter &each : thread->connections.refusals)
             refused += each.value();
     }
-    json.beginObject("connections").integer("open", metrics.of(&http::ConnectionMetrics::open));
-    json.integer("accepted", metrics.of(&http::ConnectionMetrics::accepted));
+    json.beginObject("connections").integer("open", metrics.of(&server::ConnectionMetrics::open));
+    json.integer("accepted", metrics.of(&server::ConnectionMetrics::accepted));
     json.integer("requests_refused", refused).endObject();
 }
 

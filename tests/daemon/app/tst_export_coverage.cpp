@@ -23,7 +23,7 @@ private:
     static QByteArray verdictOf(const std::vector<core::PersistedState> &states,
                                 const std::vector<qint64> &timesMs = {0})
     {
-        const auto warnings = app::checkCoverage(states, timesMs);
+        const auto warnings = tools::checkCoverage(states, timesMs);
         return warnings ? warnings->join('\n') : QByteArray("refused");
     }
 

@@ -12,14 +12,15 @@ class TestActivity : public QObject
     Q_OBJECT
 
 private:
-    static http::CallerPtr callerWith(const QByteArray &address, const QByteArray &token = {})
+    static server::CallerPtr callerWith(const QByteArray &address, const QByteArray &token = {})
     {
         return std::make_shared<base::api::Caller>(base::api::Caller{address, token});
     }
     /// Returns whether the request was sampled.
-    static bool send(http::Activity &activity, const http::CallerPtr &caller, const QByteArray &key)
+    static bool send(server::Activity &activity, const server::CallerPtr &caller,
+                     const QByteArray &key)
     {
-        activity.addResponse(http::Port::Second, 100, false);
+        activity.addResponse(server::Port::Second, 100, false);
         const bool isSampled = activity.isSampled();
         if (isSampled)
             activity.addSample(caller, key);
@@ -29,13 +30,13 @@ private:
 private Q_SLOTS:
     void fewRequestsAreCountedExactly()
     {
-        http::Activity activity;
+        server::Activity activity;
         const auto caller = callerWith("10.0.0.1");
         for (const char *const key : {"a", "b", "a", ""})
             send(activity, caller, key);
         QCOMPARE(activity.report().ms, 0);
         QVERIFY(activity.tick(2000));
-        const http::Activity::Report report = activity.report();
+        const server::Activity::Report report = activity.report();
         QCOMPARE(report.keys, (std::vector<BusyRow>{{"a", *caller, 1}, {"b", *caller, 0.5}}));
         QCOMPARE(report.clients, (std::vector<BusyRow>{{{}, *caller, 2}}));
         QCOMPARE(report.responses[1].tookUs.count, 4);
@@ -43,8 +44,8 @@ private Q_SLOTS:
 
     void reportCoversTheLastThreeSlices()
     {
-        http::Activity activity;
-        activity.addResponse(http::Port::Http, 5, true);
+        server::Activity activity;
+        activity.addResponse(server::Port::Http, 5, true);
         send(activity, callerWith("10.0.0.1"), "a");
         for (qint64 nowMs = 500; nowMs <= 3500; nowMs += 500)
             activity.tick(nowMs);
@@ -55,12 +56,12 @@ private Q_SLOTS:
         QCOMPARE(activity.report().responses[0].errors, 0);
         QCOMPARE(activity.report().responses[0].tookUs, base::HistogramCounts());
         QVERIFY(activity.report().keys.empty());
-        QCOMPARE(activity.responses(http::Port::Http).errors, 1);
+        QCOMPARE(activity.responses(server::Port::Http).errors, 1);
     }
 
     void oneTokenAtManyAddressesIsOneClient()
     {
-        http::Activity activity;
+        server::Activity activity;
         for (const char *const address : {"10.0.0.1", "10.0.0.2", "10.0.0.3"})
             send(activity, callerWith(address, "ab"), {});
         activity.tick(1000);
@@ -70,7 +71,7 @@ private Q_SLOTS:
     /// The hot key comes in a fixed rhythm, which a fixed gap between samples would miss.
     void hotKeyIsFoundInEvenTrafficWithFewSamples()
     {
-        http::Activity activity;
+        server::Activity activity;
         const auto caller = callerWith("10.0.0.1");
         int samples = 0;
         for (int i = 1; i <= 600'000; ++i) {
@@ -90,14 +91,14 @@ private Q_SLOTS:
 
     void sketchKeepsItsSizeAndNeverCountsTooMuch()
     {
-        http::SpaceSaving sketch;
+        server::SpaceSaving sketch;
         for (int i = 0; i < 10'000; ++i)
             sketch.add(i % 100 == 99 ? "hot" : QByteArray::number(i), nullptr, 1);
-        QCOMPARE(sketch.entries().size(), http::SpaceSaving::kEntries);
+        QCOMPARE(sketch.entries().size(), server::SpaceSaving::kEntries);
         QVERIFY(!sketch.isExact());
-        for (const http::SpaceSaving::Entry &entry : sketch.entries())
+        for (const server::SpaceSaving::Entry &entry : sketch.entries())
             QCOMPARE(entry.weight, entry.name == "hot" ? 100 : 1);
-        QCOMPARE(std::ranges::count(sketch.entries(), "hot", &http::SpaceSaving::Entry::name), 1);
+        QCOMPARE(std::ranges::count(sketch.entries(), "hot", &server::SpaceSaving::Entry::name), 1);
     }
 };
 

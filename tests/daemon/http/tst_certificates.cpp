@@ -115,10 +115,10 @@ private Q_SLOTS:
     void logWarnsBeforeCertificateExpires();
 
 private:
-    [[nodiscard]] std::shared_ptr<http::CertificateFiles> files() const
+    [[nodiscard]] std::shared_ptr<server::CertificateFiles> files() const
     {
-        return std::make_shared<http::CertificateFiles>(pathIn(m_directory, "cert.pem"),
-                                                        pathIn(m_directory, "key.pem"), 10);
+        return std::make_shared<server::CertificateFiles>(pathIn(m_directory, "cert.pem"),
+                                                          pathIn(m_directory, "key.pem"), 10);
     }
 
     QTemporaryDir m_directory;
@@ -130,9 +130,9 @@ void TestCertificates::newAddressNeedsNewCertificate()
 {
     std::vector<QByteArray> names{"10.0.0.1"};
     qint64 now = 1'700'000'000;
-    http::TlsIdentity identity(
+    server::TlsIdentity identity(
         security::ClusterSecret::generate(), [&names] { return names; }, [&now] { return now; });
-    const http::TlsContext first = identity.context();
+    const server::TlsContext first = identity.context();
     now += 60;
     QVERIFY(identity.context() == first);
     names = {"10.0.0.2"};

@@ -2,7 +2,7 @@
 #include "daemon/server/client_socket.h"
 
 #include "daemon/http/connection.h"
-#include "daemon/server/worker.h"
+#include "daemon/http/site.h"
 #include "shared/base/mailbox.h"
 
 #include <QDeadlineTimer>
@@ -17,6 +17,7 @@
 
 using namespace dynakv;
 using namespace dynakv::http;
+using namespace dynakv::server;
 
 namespace {
 
@@ -367,7 +368,8 @@ void TestClientSocket::newClientMayWaitForThisNode()
     Listener listener;
     QTcpSocket client;
     client.connectToHost(QHostAddress::LocalHost, listener.serverPort());
-    const Connection connection(listener.take(), worker);
+    Site site(worker, {}, nullptr, nullptr);
+    const Connection connection(listener.take(), site);
     QVERIFY(connection.unauthenticatedMs(worker.nowMs() + laterMs) >= laterMs);
     client.write("GET /key/a HTTP/1.1\r\n");
     QVERIFY(client.waitForBytesWritten(5000));

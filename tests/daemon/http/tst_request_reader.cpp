@@ -41,7 +41,7 @@ void TestRequestReader::readsRequestsCutAnywhere()
     const QByteArray wire = "PUT /key/a?w=1" + kFields + "Content-Length: 5\r\n\r\nhello" +
                             "POST /v1/batch" + kFields + "Transfer-Encoding: chunked\r\n\r\n" +
                             "3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n" + "GET /key/%00" + kFields + "\r\n";
-    const ServerConfig config;
+    const HttpConfig config;
     for (qsizetype pieceBytes = 1; pieceBytes <= wire.size(); ++pieceBytes) {
         RequestReader reader(config, newId);
         QList<QByteArray> got;
@@ -82,7 +82,7 @@ void TestRequestReader::refusesInvalidRequests()
     QFETCH(QByteArray, wire);
     QFETCH(int, status);
     QFETCH(bool, hasHead);
-    ServerConfig config;
+    HttpConfig config;
     config.body = {10, "at most 10"};
     config.bodyOf = {{"/small", {5, "at most 5"}}};
     RequestReader reader(config, newId);
@@ -98,7 +98,7 @@ void TestRequestReader::refusesInvalidRequests()
 
 void TestRequestReader::remembersExchangeUntilNextRequest()
 {
-    const ServerConfig config;
+    const HttpConfig config;
     RequestReader reader(config, newId);
     reader.append("HEAD / HTTP/1.0\r\n\r\nGET /" + kFields + "\r\n");
     const HttpRequest *const request = requestIn(reader.read());
@@ -114,7 +114,7 @@ void TestRequestReader::remembersExchangeUntilNextRequest()
 
 void TestRequestReader::acceptsOnlyPlainRequestIds()
 {
-    const ServerConfig config;
+    const HttpConfig config;
     for (const auto &[sent, taken] : std::initializer_list<std::pair<QByteArray, QByteArray>>{
              {"a-1.b_2", "a-1.b_2"}, {"a\"b", "new"}, {QByteArray(65, 'a'), "new"}, {"", "new"}}) {
         RequestReader reader(config, newId);
@@ -135,7 +135,7 @@ void TestRequestReader::continuesOnlyForMissingBody()
 {
     const QByteArray head =
         "PUT /a" + kFields + "Expect: 100-continue\r\nContent-Length: 2\r\n\r\n";
-    const ServerConfig config;
+    const HttpConfig config;
     for (const QByteArray body : {"", "h"}) {
         RequestReader reader(config, newId);
         reader.append(head + body);
@@ -146,7 +146,7 @@ void TestRequestReader::continuesOnlyForMissingBody()
 
 void TestRequestReader::countsPartialBody()
 {
-    const ServerConfig config;
+    const HttpConfig config;
     RequestReader reader(config, newId);
     reader.append("PUT /a" + kFields + "Transfer-Encoding: chunked\r\n\r\n3\r\nabc");
     QVERIFY(std::holds_alternative<NeedMore>(reader.read()));

@@ -314,7 +314,7 @@ void TestTlsRecords::oldHelloIsAnsweredOnlyIfClientWaits()
         QVERIFY(server.waitForNewConnection(30'000));
         const qintptr descriptor = server.nextPendingConnection()->socketDescriptor();
         QTest::qSleep(1000); // Without an event loop, Qt does not read the hello.
-        http::TlsSession session(encrypted({}).server.tls->context(), descriptor);
+        server::TlsSession session(encrypted({}).server.tls->context(), descriptor);
         char byte = 0;
         QCOMPARE(session.receive(&byte, 1).outcome == net::Outcome::Failed, hasLeft);
         const bool isHelloUnread = net::receive(descriptor, &byte, 1).bytes == 1;

@@ -100,10 +100,10 @@ public:
     std::mutex tasksMutex = {}; ///< The thread of redis::Channels adds tasks too.
     std::deque<std::function<void()>> tasks = {};
     redis::CommandReader reader = redis::CommandReader();
-    http::Activity activity;
+    server::Activity activity;
     base::Counter slowCommands;
-    http::AccessLog accessLog{slowCommands, 0};
-    http::CallerPtr caller = std::make_shared<base::api::Caller>(base::api::Caller{"10.0.0.9"});
+    server::AccessLog accessLog{slowCommands, 0};
+    server::CallerPtr caller = std::make_shared<base::api::Caller>(base::api::Caller{"10.0.0.9"});
     redis::Session session;
 };
 

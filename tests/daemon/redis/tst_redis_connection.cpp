@@ -70,7 +70,7 @@ struct RedisClient
 /// Accepts the token "x" while \a isValid is set.
 rest::RestServerConfig withToken(const std::atomic<bool> &isValid)
 {
-    return test::withServer([&isValid](http::ServerConfig &server) {
+    return test::withServer([&isValid](http::HttpConfig &server) {
         server.isRevoked = [](quint64) { return false; };
         server.rightsOf = [&isValid](QByteArrayView token) {
             return token == "x" && isValid ? security::unlimitedRights() : nullptr;
@@ -81,7 +81,7 @@ rest::RestServerConfig withToken(const std::atomic<bool> &isValid)
 /// With these settings a stop waits until the clients have closed their connections.
 rest::RestServerConfig withPatientStop()
 {
-    return test::withServer([](http::ServerConfig &config) {
+    return test::withServer([](http::HttpConfig &config) {
         config.stopGraceMs = config.lastRequestMs = config.lingerMs = 3'600'000;
     });
 }
@@ -211,7 +211,7 @@ void TestRedisConnection::idleClientsStayButLeaveSpaceForRest()
 void TestRedisConnection::pipelineGoesOnWhenItsRepliesHaveLeft()
 {
     // The budget has space for one reply at a time.
-    PortFixture fixture(test::withServer([](http::ServerConfig &server) {
+    PortFixture fixture(test::withServer([](http::HttpConfig &server) {
         server.memory = std::make_shared<base::MemoryBudget>(2 * base::Reservation::kStepBytes);
     }));
     RedisClient client(fixture);
@@ -257,7 +257,7 @@ void TestRedisConnection::clientWithoutTokenCanOnlyLogIn()
 
 void TestRedisConnection::oneTokenGetsHalfOfTheConnections()
 {
-    PortFixture fixture(test::withServer([](http::ServerConfig &config) {
+    PortFixture fixture(test::withServer([](http::HttpConfig &config) {
         config.connectionsMax = 8;
         config.rightsOf = [](QByteArrayView token) {
             return std::make_shared<const security::Rights>(

@@ -481,7 +481,7 @@ void TestRedisSession::eachCommandIsCountedOnceWithItsKeys()
     client.send("set a x\nincr a\nget a\nmget a b\ndbsize\nnonsense\nmulti\nget b\nexec\n"
                 "eval \"return 1\" 1 a\n");
     client.activity.tick(1000);
-    const http::Activity::Report report = client.activity.report();
+    const server::Activity::Report report = client.activity.report();
     QCOMPARE(report.responses[1].tookUs.count, 10);
     QCOMPARE(report.responses[1].errors, 2);
     QCOMPARE(report.keys, (std::vector<base::api::BusyRow>{{"redis/0/a", *client.caller, 5},

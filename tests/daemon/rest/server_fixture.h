@@ -13,7 +13,7 @@
 
 namespace dynakv::test {
 
-inline rest::RestServerConfig withServer(const std::function<void(http::ServerConfig &)> &change)
+inline rest::RestServerConfig withServer(const std::function<void(http::HttpConfig &)> &change)
 {
     rest::RestServerConfig config;
     change(config.server);
@@ -22,9 +22,9 @@ inline rest::RestServerConfig withServer(const std::function<void(http::ServerCo
 
 /// Returns the same with TLS, but without tokens, so that the same requests get the same responses.
 inline rest::RestServerConfig encrypted(rest::RestServerConfig config,
-                                        std::shared_ptr<http::CertificateFiles> files = {})
+                                        std::shared_ptr<server::CertificateFiles> files = {})
 {
-    config.server.tls = std::make_shared<http::TlsIdentity>(
+    config.server.tls = std::make_shared<server::TlsIdentity>(
         security::ClusterSecret::generate(), [] { return std::vector<QByteArray>{"localhost"}; },
         [] { return QDateTime::currentSecsSinceEpoch(); }, std::move(files));
     return config;

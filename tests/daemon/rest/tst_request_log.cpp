@@ -12,6 +12,7 @@
 
 using namespace dynakv;
 using namespace dynakv::http;
+using namespace dynakv::server;
 using namespace dynakv::rest;
 
 namespace {
@@ -62,8 +63,8 @@ QByteArray auditLine(const QByteArray &path, const QByteArray &query, quint64 to
     request.rights = std::make_shared<const security::Rights>(
         security::Rights{.id = token, .isUnlimited = true});
     const Log kept;
-    AuditLog::operated(AuditLog::lineFor(route->loggedPath(path), request,
-                                         QHostAddress(QStringLiteral("10.0.0.9"))),
+    AuditLog::operated(rest::auditLineFor(route->loggedPath(path), request,
+                                          QHostAddress(QStringLiteral("10.0.0.9"))),
                        200);
     return lines().size() == 1 ? lines().first().text : QByteArray();
 }

@@ -30,7 +30,7 @@ std::shared_ptr<const security::Rights> rightsOfOneToken(QByteArrayView token)
         .id = 7, .isUnlimited = true, .untilSeconds = QDateTime::currentSecsSinceEpoch() + 1000});
 }
 
-void acceptOneToken(http::ServerConfig &server)
+void acceptOneToken(http::HttpConfig &server)
 {
     server.rightsOf = rightsOfOneToken;
     server.isRevoked = [](quint64) { return false; };

@@ -32,7 +32,7 @@ private:
 private Q_SLOTS:
     void tokenSeesOnlyKeysThatItMayRead()
     {
-        http::Activity &activity = m_api->context.metrics->connections.activity;
+        server::Activity &activity = m_api->context.metrics->connections.activity;
         const auto caller = std::make_shared<base::api::Caller>(base::api::Caller{"10.0.0.9"});
         for (const char *const key : {"session/secret", "session/secret", "config/\xff"})
             activity.addSample(caller, key);

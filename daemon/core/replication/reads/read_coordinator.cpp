@@ -2,7 +2,6 @@
 #include "daemon/core/replication/reads/read_coordinator.h"
 
 #include "daemon/core/data/lock.h"
-#include "daemon/core/replication/routing/router.h"
 
 #include <algorithm>
 

@@ -3,12 +3,11 @@
 
 #include "daemon/core/replication/reads/quorum_reader.h"
 #include "daemon/core/replication/voting/voters.h"
+#include "daemon/core/replication/voting/write_route.h"
 
 #include <memory>
 
 namespace dynakv::core {
-
-class Router;
 
 /// Coordinates the reads that this node's own table must not answer, see Leases.
 ///
@@ -19,7 +18,7 @@ class ReadCoordinator : Part
 {
 public:
     ReadCoordinator(const NodeContext &node, const Voters &voters, QuorumReader &reader,
-                    Router &router)
+                    WriteRoute &router)
         : Part(node)
         , m_voters(voters)
         , m_reader(reader)
@@ -43,7 +42,7 @@ private:
 
     const Voters &m_voters;
     QuorumReader &m_reader;
-    Router &m_router;
+    WriteRoute &m_router;
 };
 
 } // namespace dynakv::core

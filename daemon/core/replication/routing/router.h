@@ -16,7 +16,7 @@ namespace dynakv::core {
 /// does not have the key, forwards all its writes.
 ///
 /// A write never goes in circles, and is repeated only after a refusal, which has changed nothing.
-class Router : Part
+class Router final : Part, public WriteRoute
 {
 public:
     Router(const NodeContext &node, HybridClock &clock, Homes &homes, Forwarder &forwarder,
@@ -35,8 +35,7 @@ public:
 
     void handle(std::span<Requested<WriteRequest>> writes, const Turn &turn);
     void handle(Requested<WriteGroup> &group, const Turn &turn);
-    /// Chooses between this node and another one for each write of \a group.
-    void route(Job<WriteGroup> group, Origin origin, const Turn &turn);
+    void route(Job<WriteGroup> group, Origin origin, const Turn &turn) override;
     /// Sends the refused and the waiting writes on if their route has changed.
     void routeAgain(const Turn &turn);
     /// Whether this node joins or catches up, and other members take the writes of its clients.

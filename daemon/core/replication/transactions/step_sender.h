@@ -2,8 +2,8 @@
 #pragma once
 
 #include "daemon/core/replication/reads/read_coordinator.h"
-#include "daemon/core/replication/routing/router.h"
 #include "daemon/core/replication/updates/step.h"
+#include "daemon/core/replication/voting/write_route.h"
 
 namespace dynakv::core {
 
@@ -37,7 +37,7 @@ public:
         return static_cast<qint64>(keys) + bytes / 2000;
     }
 
-    StepSender(Router &router, ReadCoordinator &reads)
+    StepSender(WriteRoute &router, ReadCoordinator &reads)
         : m_router(router)
         , m_reads(reads)
     {
@@ -71,7 +71,7 @@ private:
     void writeNext(const std::shared_ptr<Sending<WriteRequest>> &sending, const Turn &turn);
     void readNext(const std::shared_ptr<Sending<ReadRequest>> &sending, const Turn &turn);
 
-    Router &m_router;
+    WriteRoute &m_router;
     ReadCoordinator &m_reads;
     std::vector<Task> m_tasks;
     std::vector<Task> m_paused;

@@ -2,7 +2,6 @@
 #include "daemon/core/replication/updates/plain_write_order.h"
 
 #include "daemon/core/data/transaction.h"
-#include "daemon/core/replication/routing/router.h"
 
 #include <algorithm>
 #include <utility>

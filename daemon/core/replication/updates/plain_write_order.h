@@ -2,13 +2,9 @@
 #pragma once
 
 #include "daemon/core/replication/writes/write_coordinator.h"
+#include "daemon/core/replication/voting/write_route.h"
 
 namespace dynakv::core {
-
-class Router;
-
-/// Who has given a write to Router.
-enum class Origin : quint8 { Client, Batch, Peer };
 
 /// Keeps updates from undoing plain writes: rules 8 and 9 of docs/decisions/0034-updates.md.
 ///
@@ -18,7 +14,7 @@ class PlainWriteOrder : Part
 public:
     PlainWriteOrder(const NodeContext &node, const Voters &voters, const Leases &leases,
                     const Promises &promises, Replicator &replicator, WriteCoordinator &writes,
-                    Router &router)
+                    WriteRoute &router)
         : Part(node)
         , m_voters(voters)
         , m_leases(leases)
@@ -44,7 +40,7 @@ private:
     const Promises &m_promises;
     Replicator &m_replicator;
     WriteCoordinator &m_writes;
-    Router &m_router;
+    WriteRoute &m_router;
 };
 
 } // namespace dynakv::core
