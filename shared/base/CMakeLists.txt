@@ -25,7 +25,6 @@ dynakv_library(dynakv_base
         request_scope.h
         api/amount_text.h api/amount_text.cpp
         api/hidden_keys.h api/redis_databases.h api/redis_refusal.h api/row_script.h
-        api/json_reader.h api/json_reader.cpp
         api/json_writer.h api/json_writer.cpp
         api/key_text.h api/key_text.cpp
         api/timestamp.h api/timestamp.cpp

@@ -2,10 +2,11 @@
 #include "shared/client/api.h"
 
 #include "shared/base/api/cluster_status.h"
-#include "shared/base/api/json_reader.h"
 #include "shared/base/api/json_writer.h"
 #include "shared/base/limits.h"
 #include "shared/client/result_reader.h"
+#include "shared/text/member_reader.h"
+#include "shared/text/report_readers.h"
 
 #include <QJsonDocument>
 
@@ -14,7 +15,7 @@
 namespace dynakv::client {
 namespace {
 
-using base::api::JsonReader;
+using text::MemberReader;
 
 constexpr qsizetype kListResponseMax = qsizetype{8} << 20;
 /// The largest value in base64, plus the other fields.
@@ -25,7 +26,7 @@ Request operation(const QByteArray &name)
     return {.method = Method::Post, .target = "/v1/admin/" + name};
 }
 
-base::Result<Replica> replicaFrom(JsonReader &fields)
+Replica replicaFrom(MemberReader &fields)
 {
     Replica replica{fields.text("id"), fields.text("address")};
     if (!fields.optionalFlag("answered")) {
@@ -38,12 +39,11 @@ base::Result<Replica> replicaFrom(JsonReader &fields)
                         : kind == "expired" ? Replica::State::Expired
                                             : Replica::State::Value;
         replica.version = fields.text("version");
-        replica.size = fields.integer("size");
+        replica.size = fields.number("size");
         // The age is negative if the clock of the writer was ahead.
-        replica.ageMs =
-            qRound64(std::clamp(fields.optionalNumber("age_ms").value_or(0), 0.0, 1e18));
+        replica.ageMs = qRound64(std::clamp(fields.optionalReal("age_ms").value_or(0), 0.0, 1e18));
     }
-    return fields.result(replica);
+    return replica;
 }
 
 } // namespace
@@ -127,7 +127,7 @@ Request openSnapshotRequest(const QByteArray &prefix)
 
 base::Result<OpenedSnapshot> readOpenedSnapshot(const Response &response)
 {
-    JsonReader fields(objectOf(response), "snapshot");
+    MemberReader fields(response.body, "snapshot");
     const QByteArray id = fields.optionalText("snapshot");
     return fields.result(id.isEmpty() ? OpenedSnapshot{.reason = fields.text("reason")}
                                       : OpenedSnapshot{id, fields.timestamp("at")});
@@ -182,8 +182,8 @@ Request deletePrefixRequest(const QByteArray &prefix, bool isMajorityWaived)
 
 base::Result<qint64> readDeletedCount(const Response &response)
 {
-    JsonReader fields(objectOf(response), "deletion");
-    return fields.result(fields.integer("deleted"));
+    MemberReader fields(response.body, "deletion");
+    return fields.result(fields.number("deleted"));
 }
 
 Request countRequest(const QByteArray &prefix)
@@ -196,8 +196,8 @@ Request countRequest(const QByteArray &prefix)
 
 base::Result<KeyCount> readKeyCount(const Response &response)
 {
-    JsonReader fields(objectOf(response), "count of keys");
-    return fields.result(KeyCount{fields.integer("count"), fields.optionalFlag("estimated")});
+    MemberReader fields(response.body, "count of keys");
+    return fields.result(KeyCount{fields.number("count"), fields.optionalFlag("estimated")});
 }
 
 Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, const QByteArray &after)
@@ -211,7 +211,7 @@ Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, cons
 
 base::Result<base::api::KeyUsage> readUsage(const Response &response)
 {
-    return base::api::keyUsageFromJson(objectOf(response));
+    return text::keyUsageFromJson(response.body);
 }
 
 Request restoredRequest(const QByteArray &prefix)
@@ -242,16 +242,11 @@ Request replicasRequest(const QByteArray &key, int timeoutMs)
 
 base::Result<Replicas> readReplicas(const Response &response)
 {
-    JsonReader fields(objectOf(response), "replicas of a key");
-    Replicas result{int(std::min<qint64>(fields.integer("partition"), base::api::kPartitions - 1)),
+    MemberReader fields(response.body, "replicas of a key");
+    Replicas result{int(std::min<qint64>(fields.number("partition"), base::api::kPartitions - 1)),
                     fields.optionalFlag("equal")};
-    for (const QJsonValue each : fields.array("replicas")) {
-        JsonReader member(each.toObject(), "replica");
-        auto replica = replicaFrom(member);
-        if (!replica)
-            return replica.error();
-        result.replicas.push_back(*std::move(replica));
-    }
+    for (MemberReader &member : fields.objects("replicas"))
+        result.replicas.push_back(replicaFrom(member));
     return fields.result(result);
 }
 
@@ -292,8 +287,8 @@ Request repairRequest()
 
 base::Result<qint64> readRepairPeers(const Response &response)
 {
-    JsonReader fields(objectOf(response), "repair");
-    return fields.result(fields.integer("comparing_with"));
+    MemberReader fields(response.body, "repair");
+    return fields.result(fields.number("comparing_with"));
 }
 
 Request leaveRequest(const QByteArray &member)
@@ -313,7 +308,7 @@ Request forgetRequest(const QByteArray &member, bool isForced)
 
 QByteArray readDetail(const Response &response)
 {
-    return JsonReader(objectOf(response), "operation").optionalText("detail");
+    return MemberReader(response.body, "operation").optionalText("detail");
 }
 
 Request logLevelRequest(const QByteArray &rules)
@@ -325,7 +320,7 @@ Request logLevelRequest(const QByteArray &rules)
 
 base::Result<LogRules> readLogRules(const Response &response)
 {
-    JsonReader fields(objectOf(response), "log level");
+    MemberReader fields(response.body, "log level");
     return fields.result(LogRules{fields.text("level"), fields.text("before")});
 }
 
@@ -340,8 +335,8 @@ Request revokeRequest(const QByteArray &id, std::optional<qint64> untilSeconds)
 
 base::Result<Revocation> readRevocation(const Response &response)
 {
-    JsonReader fields(objectOf(response), "revocation");
-    return fields.result(Revocation{fields.integer("members"), fields.optionalTexts("not_reached"),
+    MemberReader fields(response.body, "revocation");
+    return fields.result(Revocation{fields.number("members"), fields.optionalTexts("not_reached"),
                                     fields.optionalFlag("on_disk"), fields.optionalText("detail")});
 }
 
@@ -352,9 +347,8 @@ Request redisCommandsRequest()
 
 base::Result<RedisCommands> readRedisCommands(const Response &response)
 {
-    JsonReader fields(objectOf(response), "version");
-    (void)fields.array("redis_commands"); // It must be there.
-    return fields.result(RedisCommands{fields.optionalTexts("redis_commands"),
+    MemberReader fields(response.body, "version");
+    return fields.result(RedisCommands{fields.texts("redis_commands"),
                                        fields.optionalTexts("missing_redis_subcommands")});
 }
 
@@ -365,14 +359,10 @@ Request revokedTokensRequest()
 
 base::Result<std::map<QByteArray, qint64>> readRevokedTokens(const Response &response)
 {
-    JsonReader fields(objectOf(response), "revoked tokens");
+    MemberReader fields(response.body, "revoked tokens");
     std::map<QByteArray, qint64> tokens;
-    for (const QJsonValue each : fields.array("tokens")) {
-        JsonReader token(each.toObject(), "revoked token");
+    for (MemberReader &token : fields.objects("tokens"))
         tokens[token.text("id")] = token.timestamp("expires_at") / 1000;
-        if (!token.ok())
-            return token.error();
-    }
     return fields.result(tokens);
 }
 

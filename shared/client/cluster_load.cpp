@@ -2,6 +2,7 @@
 #include "shared/client/cluster_load.h"
 
 #include "shared/client/result_reader.h"
+#include "shared/text/report_readers.h"
 
 #include <QTimer>
 
@@ -64,7 +65,7 @@ void LoadRound::finish()
 
 base::Result<LoadReport> readLoadReport(const Response &response)
 {
-    return base::api::loadReportFromJson(objectOf(response));
+    return text::loadReportFromJson(response.body);
 }
 
 } // namespace

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/node_job.h"
 
-#include "shared/base/api/json_reader.h"
 #include "shared/client/result_reader.h"
+#include "shared/text/member_reader.h"
 
 #include <QPointer>
 #include <QTimer>
@@ -19,14 +19,14 @@ using Progress = std::function<void(const Job &)>;
 
 base::Result<Job> readJob(const Response &response)
 {
-    base::api::JsonReader fields(objectOf(response), "job");
+    text::MemberReader fields(response.body, "job");
     const QByteArray state = fields.text("state");
     return fields.result(Job{state == "running" ? Job::State::Running
                              : state == "done"  ? Job::State::Done
                                                 : Job::State::Failed,
-                             fields.optionalInteger("records").value_or(0),
-                             fields.optionalInteger("records_expected").value_or(0),
-                             fields.optionalInteger("bytes").value_or(0),
+                             fields.optionalNumber("records").value_or(0),
+                             fields.optionalNumber("records_expected").value_or(0),
+                             fields.optionalNumber("bytes").value_or(0),
                              fields.optionalText("detail")});
 }
 

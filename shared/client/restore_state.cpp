@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/restore_state.h"
 
-#include "shared/base/api/json_reader.h"
 #include "shared/client/result_reader.h"
+#include "shared/text/member_reader.h"
 
 namespace dynakv::client {
 
@@ -15,7 +15,7 @@ Request restoreStateRequest(const QByteArray &prefix)
 
 base::Result<bool> readIsRestored(const Response &response)
 {
-    base::api::JsonReader fields(objectOf(response), "state of the restore");
+    text::MemberReader fields(response.body, "state of the restore");
     return fields.result(fields.optionalFlag("restored"));
 }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/result_reader.h"
 
-#include "shared/base/api/json_reader.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
 #include "shared/text/member_reader.h"
+#include "shared/text/report_readers.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
@@ -144,7 +144,7 @@ QJsonObject objectOf(const Response &response)
 
 base::Result<ClusterStatus> readCluster(const Response &response)
 {
-    return base::api::clusterStatusFromJson(objectOf(response));
+    return text::clusterStatusFromJson(response.body);
 }
 
 base::Result<KeyPage> readPage(const Response &response)
@@ -283,9 +283,9 @@ base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Response &resp
 
 base::Result<ErasedPage> readErasedPage(const Response &response)
 {
-    base::api::JsonReader fields(objectOf(response), "erased history");
-    return fields.result(ErasedPage{fields.integer("erased"), fields.optionalText("next"),
-                                    fields.optionalInteger("expired").value_or(0)});
+    text::MemberReader fields(response.body, "erased history");
+    return fields.result(ErasedPage{fields.number("erased"), fields.optionalText("next"),
+                                    fields.optionalNumber("expired").value_or(0)});
 }
 
 base::Result<Receipt> readReceipt(const Response &response)

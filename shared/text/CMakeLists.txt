@@ -14,6 +14,7 @@ dynakv_library(dynakv_text
         merge_patch.h merge_patch.cpp
         name_scopes.h
         redis_words.h redis_words.cpp
+        report_readers.h report_readers.cpp
         score_text.h
         strict_json.h strict_json.cpp json_string.cpp
         typed_value.h typed_value.cpp

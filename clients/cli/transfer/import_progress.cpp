@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/transfer/import_progress.h"
 
-#include "shared/base/api/json_reader.h"
+#include "shared/text/member_reader.h"
 
 #include <QFileInfo>
 #include <QJsonDocument>
+#include <QJsonObject>
 
 #include <array>
 
@@ -50,16 +51,15 @@ QByteArray toText(const ImportProgress &progress)
 
 Result<ImportProgress> parseImportProgress(const QByteArray &text)
 {
-    const QJsonObject object = QJsonDocument::fromJson(text).object();
-    base::api::JsonReader reader(object, "import progress");
+    text::MemberReader reader(text, "import progress");
     ImportProgress progress;
-    const qint64 form = reader.integer("dynakv_import");
+    const qint64 form = reader.number("dynakv_import");
     progress.clusterId = reader.text("cluster_id");
     const QByteArray mode = reader.text("mode");
     progress.sha256 = reader.text("sha256");
-    progress.records = reader.integer("records");
+    progress.records = reader.number("records");
     for (const auto &[name, count] : kCounts)
-        progress.counts.*count = reader.integer(name);
+        progress.counts.*count = reader.number(name);
     if (!reader.ok())
         return reader.error();
     if (form != kForm)

@@ -1,25 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/cluster_status.h"
 
-#include "shared/base/api/json_reader.h"
 #include "shared/base/api/json_writer.h"
-#include "shared/base/api/key_text.h"
-#include "shared/base/limits.h"
-
-#include <QJsonArray>
 
 #include <algorithm>
 
 namespace dynakv::base::api {
 namespace {
-
-QByteArrayList textsOf(const QJsonValue &array)
-{
-    QByteArrayList texts;
-    for (const auto &value : array.toArray())
-        texts.append(value.toString().toUtf8());
-    return texts;
-}
 
 void writeGroups(JsonWriter &json, const QList<GroupStatus> &groups)
 {
@@ -33,15 +20,6 @@ void writeGroups(JsonWriter &json, const QList<GroupStatus> &groups)
         json.endObject();
     }
     json.endArray();
-}
-
-QList<GroupStatus> groupsFromJson(const QJsonArray &array)
-{
-    QList<GroupStatus> groups;
-    for (const QJsonValue group : array)
-        groups.append({textsOf(group[u"voters"]), group[u"incoming"].toString().toUtf8(),
-                       group[u"outgoing"].toString().toUtf8()});
-    return groups;
 }
 
 void writeMember(JsonWriter &json, const MemberStatus &member)
@@ -122,63 +100,6 @@ void writeMember(JsonWriter &json, const MemberStatus &member)
     json.endObject();
 }
 
-Result<MemberStatus> memberFromJson(const QJsonObject &object)
-{
-    JsonReader reader(object, "cluster member");
-    MemberStatus member;
-    member.id = reader.text("id");
-    member.address = reader.text("address");
-    member.clusterAddress = reader.text("cluster_address");
-    member.state = reader.text("state");
-    member.sinceMs = reader.timestamp("since");
-    member.isSelf = reader.optionalFlag("self");
-    member.version = reader.optionalText("version");
-    member.knownLevel = reader.optionalInteger("known_level").value_or(1);
-    member.keys = reader.optionalInteger("keys");
-    member.bytes = reader.optionalInteger("bytes");
-    member.rttMs = reader.optionalNumber("rtt_ms");
-    member.memoryUsedPermille = reader.optionalInteger("memory_used_permille");
-    member.diskUsedPermille = reader.optionalInteger("disk_used_permille");
-    member.mayLack = reader.optionalFlag("may_lack");
-    member.clockOffsetMs = reader.optionalNumber("clock_offset_ms");
-    member.replicationLagMs = reader.optionalInteger("replication_lag_ms");
-    member.hintsPending = reader.optionalInteger("hints_pending");
-    member.areHintsDropped = reader.optionalFlag("hints_dropped");
-    member.partitionsEqual = reader.optionalInteger("partitions_equal");
-    member.comparedMs = reader.optionalTimestamp("compared_at");
-    member.holdsPurgeBack = reader.optionalFlag("holds_purge_back");
-    member.partitions = reader.integer("partitions");
-    member.zone = reader.optionalText("zone");
-    member.isGivingAway = reader.optionalFlag("giving_away");
-    member.holdsMovesBack = reader.optionalFlag("holds_moves_back");
-    member.requestsPerSecond = reader.optionalInteger("requests_per_second");
-    member.meanLatencyUs = reader.optionalInteger("mean_latency_us").value_or(0);
-    member.redisPort = reader.optionalInteger("redis_port").value_or(0);
-    if (const auto valueBytes = reader.optionalInteger("memory_value_bytes")) {
-        member.memory = {*valueBytes, reader.optionalInteger("memory_history_bytes").value_or(0),
-                         reader.optionalInteger("memory_deleted_bytes").value_or(0)};
-    }
-    member.unreached = textsOf(object.value(QLatin1String("unreached")));
-    member.slow = textsOf(object.value(QLatin1String("slow")));
-    for (const auto &value : object.value(QLatin1String("redis_refusals")).toArray()) {
-        const QJsonObject each = value.toObject();
-        JsonReader refusal(each, "refusal of a member");
-        member.redisRefusals.push_back({refusal.text("kind"), refusal.integer("count")});
-        if (!refusal.ok())
-            return refusal.error();
-    }
-    for (const auto &value : object.value(QLatin1String("problems")).toArray()) {
-        const QJsonObject each = value.toObject();
-        JsonReader problem(each, "problem of a member");
-        member.problems.push_back({problem.text("code"), problem.text("detail")});
-        if (!problem.ok())
-            return problem.error();
-    }
-    if (!reader.ok())
-        return reader.error();
-    return member;
-}
-
 void writePlacement(JsonWriter &json, const PlacementStatus &placement)
 {
     json.beginObject("placement");
@@ -192,26 +113,6 @@ void writePlacement(JsonWriter &json, const PlacementStatus &placement)
         json.flag("survives_loss", capacity->survivesLoss);
     }
     json.endObject();
-}
-
-Result<PlacementStatus> placementFromJson(const QJsonObject &object)
-{
-    JsonReader reader(object, "placement");
-    PlacementStatus placement;
-    placement.copies = reader.integer("copies");
-    placement.step = reader.integer("step");
-    placement.moving = reader.integer("moving");
-    placement.full = reader.integer("full");
-    placement.copiesUp = reader.integer("copies_up");
-    placement.keys = reader.integer("keys");
-    placement.bytes = reader.integer("bytes");
-    if (const auto maxBytes = reader.optionalInteger("capacity_max_bytes")) {
-        placement.capacity = PlacementStatus::Capacity{
-            reader.integer("capacity_used_bytes"), *maxBytes, reader.optionalFlag("survives_loss")};
-    }
-    if (!reader.ok())
-        return reader.error();
-    return placement;
 }
 
 } // namespace
@@ -293,50 +194,6 @@ QByteArray toJson(const ClusterStatus &status)
     if (status.purgedUpToMs)
         json.timestamp("purged_up_to", *status.purgedUpToMs);
     return json.endObject().take();
-}
-
-Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
-{
-    JsonReader reader(object, "cluster status");
-    ClusterStatus status;
-    status.clusterId = reader.text("cluster_id");
-    status.nodeId = reader.text("node_id");
-    status.timeMs = reader.timestamp("time");
-    status.state = reader.text("state");
-    status.detail = reader.optionalText("detail");
-    status.takesWrites = reader.optionalFlag("takes_writes");
-    status.featureLevel = reader.optionalInteger("feature_level").value_or(1);
-    status.valueBytesMax = reader.optionalInteger("max_value_bytes");
-    status.purgedUpToMs = reader.optionalTimestamp("purged_up_to");
-    const QJsonArray members = reader.array("members");
-    if (!reader.ok())
-        return reader.error();
-    const auto placement = placementFromJson(object.value(QLatin1String("placement")).toObject());
-    if (!placement)
-        return placement.error();
-    status.placement = *placement;
-    if (const QJsonValue groups = object.value(QLatin1String("groups")); groups.isArray())
-        status.groups = groupsFromJson(groups.toArray());
-    if (status.groups && !status.groups->isEmpty() && status.groups->size() != kPartitions)
-        return {ErrorCode::Invalid, "cluster status: there must be 256 groups"};
-    const QJsonArray caches = object.value(QLatin1String("caches")).toArray();
-    for (const auto &cache : caches) {
-        const auto prefix = takeBytes(cache.toObject(), QLatin1String("prefix"));
-        if (!prefix)
-            return prefix.error();
-        status.caches +=
-            Cache{*prefix, cache.toObject().value(QLatin1String("only_expiring")).toBool()};
-    }
-    if (members.size() > limits::kMembersMax)
-        return {ErrorCode::Invalid, "cluster status: too many members"};
-    status.members.reserve(static_cast<std::size_t>(members.size()));
-    for (const auto &value : members) {
-        auto member = memberFromJson(value.toObject());
-        if (!member)
-            return member.error();
-        status.members.push_back(*std::move(member));
-    }
-    return status;
 }
 
 } // namespace dynakv::base::api

@@ -7,7 +7,7 @@
 #include "shared/base/result.h"
 
 #include <QByteArrayList>
-#include <QJsonObject>
+#include <QList>
 
 #include <optional>
 #include <vector>
@@ -146,8 +146,5 @@ std::vector<MemberProblem> problemsOf(const ClusterStatus &status);
 QByteArray levelText(const ClusterStatus &status);
 
 QByteArray toJson(const ClusterStatus &status);
-/// Fails with Invalid if a required field is missing or a field has the wrong type. Ignores unknown
-/// fields, so that an older client can read the response of a newer node.
-Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object);
 
 } // namespace dynakv::base::api

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/key_usage.h"
 
-#include "shared/base/api/json_reader.h"
 #include "shared/base/api/json_writer.h"
-#include "shared/base/api/key_text.h"
 
 #include <algorithm>
 
@@ -61,35 +59,6 @@ void writeMembers(JsonWriter &json, const KeyUsage &usage)
     json.endArray().integer("total_estimate", usage.totalEstimate);
     if (!usage.next.isEmpty())
         json.text("next", usage.next);
-}
-
-Result<KeyUsage> keyUsageFromJson(const QJsonObject &object)
-{
-    JsonReader fields(object, "usage");
-    KeyUsage usage;
-    usage.keys = fields.integer("keys");
-    usage.bytes = fields.integer("bytes");
-    usage.totalEstimate = fields.integer("total_estimate");
-    usage.next = fields.optionalText("next");
-    for (const auto &value : fields.array("folders")) {
-        JsonReader folder(value.toObject(), "folder");
-        const auto prefix = takeBytes(value.toObject(), QLatin1String("prefix"));
-        if (!prefix)
-            return prefix.error();
-        usage.folders.push_back({*prefix, folder.integer("keys"), folder.integer("bytes")});
-        if (!folder.ok())
-            return folder.error();
-    }
-    for (const auto &value : fields.array("largest")) {
-        JsonReader large(value.toObject(), "large key");
-        const auto key = takeKey(value.toObject());
-        if (!key)
-            return key.error();
-        usage.largest.push_back({*key, large.integer("bytes")});
-        if (!large.ok())
-            return large.error();
-    }
-    return fields.result(std::move(usage));
 }
 
 } // namespace dynakv::base::api

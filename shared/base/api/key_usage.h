@@ -4,7 +4,6 @@
 #include "shared/base/result.h"
 
 #include <QByteArray>
-#include <QJsonObject>
 
 #include <vector>
 
@@ -52,7 +51,5 @@ private:
 
 /// Adds the members of \a usage to the open object of \a json.
 void writeMembers(JsonWriter &json, const KeyUsage &usage);
-/// Fails with Invalid if a field is missing or has the wrong type.
-Result<KeyUsage> keyUsageFromJson(const QJsonObject &object);
 
 } // namespace dynakv::base::api

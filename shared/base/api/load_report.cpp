@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/load_report.h"
 
-#include "shared/base/api/json_reader.h"
 #include "shared/base/api/json_writer.h"
-#include "shared/base/api/key_text.h"
 
 #include <algorithm>
 #include <cmath>
@@ -15,11 +13,6 @@ namespace {
 void writeRate(JsonWriter &json, QByteArrayView name, double perSecond)
 {
     json.number(name, std::round(perSecond * 10) / 10);
-}
-
-double readRate(JsonReader &fields, const char *name)
-{
-    return std::clamp(fields.optionalNumber(name).value_or(0), 0.0, 1e12);
 }
 
 void writeBusyRows(JsonWriter &json, QByteArrayView name, const std::vector<BusyRow> &rows)
@@ -38,25 +31,6 @@ void writeBusyRows(JsonWriter &json, QByteArrayView name, const std::vector<Busy
         json.endObject();
     }
     json.endArray();
-}
-
-Result<std::vector<BusyRow>> readBusyRows(const QJsonArray &array, bool hasKeys)
-{
-    std::vector<BusyRow> rows;
-    for (const auto &value : array) {
-        JsonReader fields(value.toObject(), "row of a load report");
-        const auto key = hasKeys ? takeKey(value.toObject()) : QByteArray();
-        if (!key)
-            return key.error();
-        rows.push_back({*key,
-                        {fields.text("address"), fields.optionalText("token"),
-                         fields.optionalText("token_name")},
-                        readRate(fields, "requests_per_second"),
-                        fields.optionalFlag("estimated")});
-        if (!fields.ok())
-            return fields.error();
-    }
-    return rows;
 }
 
 } // namespace
@@ -106,27 +80,6 @@ void writeBusiest(JsonWriter &json, const LoadReport &report)
     writeBusyRows(json, "keys", report.keys);
     json.flag("may_hide_keys", report.mayHideKeys);
     writeBusyRows(json, "clients", report.clients);
-}
-
-Result<LoadReport> loadReportFromJson(const QJsonObject &object)
-{
-    JsonReader fields(object, "load report");
-    LoadReport report{.mayHideKeys = fields.optionalFlag("may_hide_keys")};
-    for (const auto &value : fields.array("protocols")) {
-        JsonReader load(value.toObject(), "protocol of a load report");
-        report.protocols.push_back({load.text("protocol"), readRate(load, "requests_per_second"),
-                                    readRate(load, "errors_per_second"), load.integer("p50_us"),
-                                    load.integer("p99_us")});
-        if (!load.ok())
-            return load.error();
-    }
-    auto keys = readBusyRows(fields.array("keys"), true);
-    auto clients = readBusyRows(fields.array("clients"), false);
-    if (!keys || !clients)
-        return keys ? clients.error() : keys.error();
-    report.keys = *std::move(keys);
-    report.clients = *std::move(clients);
-    return fields.result(std::move(report));
 }
 
 } // namespace dynakv::base::api

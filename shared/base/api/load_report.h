@@ -4,7 +4,6 @@
 #include "shared/base/result.h"
 
 #include <QByteArray>
-#include <QJsonObject>
 
 #include <vector>
 
@@ -66,7 +65,5 @@ struct LoadReport
 void writeProtocols(JsonWriter &json, const std::vector<ProtocolLoad> &protocols);
 /// Adds the other members of \a report.
 void writeBusiest(JsonWriter &json, const LoadReport &report);
-/// Fails with Invalid if a field is missing or has the wrong type.
-Result<LoadReport> loadReportFromJson(const QJsonObject &object);
 
 } // namespace dynakv::base::api

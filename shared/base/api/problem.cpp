@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/problem.h"
 
-#include "shared/base/api/json_reader.h"
-
 #include <QJsonDocument>
 
 namespace dynakv::base::api {
@@ -22,16 +20,18 @@ Result<Problem> problemFromJson(const QByteArray &body)
     const QJsonDocument document = QJsonDocument::fromJson(body);
     if (!document.isObject())
         return {ErrorCode::Invalid, "problem document: not a JSON object"};
-    QJsonObject object = document.object();
-    JsonReader reader(object, "problem document");
+    const QJsonObject object = document.object();
     Problem problem;
-    const qint64 status = reader.integer(kStatus);
-    problem.code = reader.optionalText(kCode);
-    problem.title = reader.optionalText(kTitle);
-    problem.detail = reader.optionalText(kDetail);
-    problem.requestId = reader.optionalText(kRequestId);
-    if (!reader.ok())
-        return reader.error();
+    const qint64 status = object[QLatin1String(kStatus)].toInteger();
+    for (const auto &[name, text] :
+         {std::pair(kCode, &problem.code), std::pair(kTitle, &problem.title),
+          std::pair(kDetail, &problem.detail), std::pair(kRequestId, &problem.requestId)}) {
+        const QJsonValue value = object.value(QLatin1String(name));
+        if (!value.isString() && !value.isUndefined() && !value.isNull())
+            return {ErrorCode::Invalid,
+                    "problem document: '" + QByteArray(name) + "' is not a string"};
+        *text = value.toString().toUtf8();
+    }
     if (status < 100 || status > 599)
         return {ErrorCode::Invalid, "problem document: 'status' is not a valid status"};
     problem.status = static_cast<int>(status);
