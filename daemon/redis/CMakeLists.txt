@@ -1,4 +1,4 @@
-# The Redis port. Begin with the table in commands.cpp, then session.h.
+# The Redis port. Begin with protocol/commands.h, then sessions/session.h. A folder uses those above it here.
 
 # Where the system has no Lua 5.1, installer/build-lua.sh builds it.
 find_path(LUA51_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 lua-5.1 REQUIRED)
@@ -7,6 +7,7 @@ dynakv_library(dynakv_redis
     SOURCES
         protocol/command_reader.h protocol/command_reader.cpp
         protocol/commands.h protocol/commands.cpp
+        protocol/error.h protocol/error.cpp
         protocol/glob.h protocol/glob.cpp
         protocol/key_space.h
         protocol/numbers.h protocol/numbers.cpp
@@ -56,6 +57,7 @@ dynakv_library(dynakv_redis
         sessions/wide_scripts.h
         commands/collection_commands.h commands/collection_commands.cpp
         commands/combining_commands.cpp
+        commands/command_table.cpp
         commands/config_command.cpp
         commands/connection_commands.cpp
         commands/counter_commands.cpp

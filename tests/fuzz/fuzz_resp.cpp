@@ -18,7 +18,7 @@ static std::vector<Args> commandsIn(const QByteArray &input, qsizetype piece)
         while (auto args = reader.next())
             found.push_back(*std::move(args));
     }
-    found.push_back({reader.fault()});
+    found.push_back({reader.fault().value_or("").text});
     return found;
 }
 

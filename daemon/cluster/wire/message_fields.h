@@ -309,6 +309,9 @@ void describe(Of<core::WriteOutcome> auto &outcome, auto &&visit)
     visit(10, outcome.tag);
     visit(11, Bytes{outcome.reply, base::limits::kValueBytesMax});
     visit(12, outcome.records);
+    const auto added = asAdded(visit);
+    added(13, Bytes{outcome.notes, base::limits::kValueBytesMax});
+    added(14, outcome.isBehindLongLock);
 }
 
 void describe(Of<core::GroupOutcome> auto &group, auto &&visit)

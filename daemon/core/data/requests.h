@@ -223,6 +223,8 @@ struct WriteOutcome
     std::optional<Version> tag = {};  ///< If set, clients get it instead of `version`, see tagOf().
     QByteArray reply = {};            ///< The reply of the UpdateFunction. Core does not read it.
     std::vector<Record> records = {}; ///< The record that a HomeRead has found.
+    QByteArray notes = {};         ///< More from the UpdateFunction, which a node may do without.
+    bool isBehindLongLock = false; ///< See kLongTransaction.
     bool operator==(const WriteOutcome &) const = default;
 };
 /// Returns the name in snake_case.
@@ -306,6 +308,7 @@ struct ReadOutcome
     bool isSettled = false;
     bool isStale = false;      ///< Neither a majority nor a member with a lease has answered.
     bool isAsExpected = false; ///< See ReadRequest::expected.
+    bool isBehindLongLock = false; ///< See kLongTransaction.
     bool operator==(const ReadOutcome &) const = default;
 };
 

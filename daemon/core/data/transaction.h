@@ -94,7 +94,7 @@ inline TransactionOutcome refusalOf(const TransactionRequest &, const QByteArray
 }
 
 /// Refuses a request that has waited for the lock of a large or slow transaction. That has up to a
-/// minute, so it is worth asking again.
+/// minute, so it is worth asking again. The outcome has `isBehindLongLock`.
 inline constexpr char kLongTransaction[] =
     "a large or slow transaction still has this key; nothing was changed, try again";
 

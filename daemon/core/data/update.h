@@ -42,6 +42,7 @@ struct Change
     qint64 expiresAtMs = 0;      ///< Unix ms, 0: never.
     QByteArray reply = {};       ///< See WriteOutcome. At most limits::kValueBytesMax.
     QByteArray detail = {};      ///< Why the update is rejected, for people.
+    QByteArray notes = {};       ///< See WriteOutcome.
 };
 
 /// Returns the change of a put or a delete.

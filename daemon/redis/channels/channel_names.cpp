@@ -60,22 +60,24 @@ QByteArray channelGrantOf(const security::Rights &rights)
     return grant;
 }
 
-QByteArray publishFault(const Args &args, const QByteArray &grant, qsizetype messageBytesMax)
+Fault publishFault(const Args &args, const QByteArray &grant, qsizetype messageBytesMax)
 {
     const QByteArray &channel = args[1];
     if (grant.isEmpty())
-        return "ERR PUBLISH works when all members are upgraded";
+        return Error(Error::Kind::OlderMember, "ERR PUBLISH works when all members are upgraded");
     if (channel.size() > kChannelBytesMax)
-        return "ERR a channel has at most 1000 bytes";
+        return Error(Error::Kind::RequestSize, "ERR a channel has at most 1000 bytes");
     if (args[2].size() > messageBytesMax)
-        return "ERR the message exceeds the maximum allowed size (--max-value-bytes)";
+        return Error(Error::Kind::ValueSize,
+                     "ERR the message exceeds the maximum allowed size (--max-value-bytes)");
     if (isChannelOfNodes(channel))
-        return "ERR only the nodes of DynaKV publish on the channels of Sentinel and of "
-               "notifications";
+        return Error(Error::Kind::Other, "ERR only the nodes of DynaKV publish on the channels of "
+                                         "Sentinel and of notifications");
     if (const QByteArray key = keyOfChannel(channel); !isGranted(grant, key))
-        return "NOPERM this user has no permissions to access one of the channels used as "
-               "arguments: the token must allow changing the prefix " +
-               key.left(128);
+        return Error(Error::Kind::MayNotWrite,
+                     "NOPERM this user has no permissions to access one of the channels used as "
+                     "arguments: the token must allow changing the prefix " +
+                         key.left(128));
     return {};
 }
 

@@ -22,6 +22,6 @@ bool mayHearNotifications(QByteArray name, bool isPattern);
 /// Returns what \a rights allow to publish, in a form that can travel with a script. Never empty.
 QByteArray channelGrantOf(const security::Rights &rights);
 /// Returns why the command PUBLISH with \a args is refused, or nothing.
-QByteArray publishFault(const Args &args, const QByteArray &grant, qsizetype messageBytesMax);
+Fault publishFault(const Args &args, const QByteArray &grant, qsizetype messageBytesMax);
 
 } // namespace dynakv::redis

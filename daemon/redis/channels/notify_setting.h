@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/redis/protocol/error.h"
 #include <QByteArray>
 
 #include <expected>
@@ -16,7 +17,7 @@ namespace dynakv::redis {
 inline constexpr char kNotifyKey[] = "redis/config/notify-keyspace-events";
 
 /// Returns the \a flags of a client as Redis shows them, or why they are refused.
-std::expected<QByteArray, const char *> checkedNotifyFlags(const QByteArray &flags);
+std::expected<QByteArray, Error> checkedNotifyFlags(const QByteArray &flags);
 /// Returns the setting that the \a live value of kNotifyKey stands for. It may be null.
 QByteArray notifyFlagsOf(const core::Record *live);
 /// Returns \a flags with the classes that `A` stands for.

@@ -107,7 +107,8 @@ void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext
     });
     keyContext.addWork(std::min(steps, kMatchStepsMax) / 16);
     if (steps > kMatchStepsMax)
-        return reply.error("ERR the pattern is too long for a collection of this size");
+        return reply.error(Error(Error::Kind::RequestSize,
+                                 "ERR the pattern is too long for a collection of this size"));
     reply.array(2);
     reply.bulk("0");
     reply.array(count * (kind == Collection::Kind::Set ? 1 : 2));

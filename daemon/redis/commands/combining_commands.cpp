@@ -72,8 +72,8 @@ bool Combining::readOperands(std::span<const QByteArray> names, KeyContext &keyC
         // A command can name a large key thousands of times.
         keyContext.addWork(keyContext.value().size());
         if (keyContext.hasWorkedTooLong()) {
-            keyContext.reachLimit(
-                "ERR the transaction handles more than 64 MiB; nothing was changed");
+            keyContext.reachLimit(Error::unchanged(Error::Kind::TransactionLimit,
+                                                   "ERR the transaction handles more than 64 MiB"));
             return false;
         }
         const auto [size, isNew] = sizes.try_emplace(name);
@@ -245,34 +245,59 @@ void combine(Combination combination, Collection::Kind kind, const Args &args,
 
 } // namespace
 
-void handlers::sunion(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void sunion(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     combine(Combination::Union, Collection::Kind::Set, args, keyContext, reply);
 }
 
-void handlers::sinter(const Args &args, KeyContext &keyContext, Reply &reply)
+void sinter(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     combine(Combination::Intersection, Collection::Kind::Set, args, keyContext, reply);
 }
 
-void handlers::sdiff(const Args &args, KeyContext &keyContext, Reply &reply)
+void sdiff(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     combine(Combination::Difference, Collection::Kind::Set, args, keyContext, reply);
 }
 
-void handlers::zunion(const Args &args, KeyContext &keyContext, Reply &reply)
+void zunion(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     combine(Combination::Union, Collection::Kind::SortedSet, args, keyContext, reply);
 }
 
-void handlers::zinter(const Args &args, KeyContext &keyContext, Reply &reply)
+void zinter(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     combine(Combination::Intersection, Collection::Kind::SortedSet, args, keyContext, reply);
 }
 
-void handlers::zdiff(const Args &args, KeyContext &keyContext, Reply &reply)
+void zdiff(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     combine(Combination::Difference, Collection::Kind::SortedSet, args, keyContext, reply);
 }
 
+std::span<const Command> combiningCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"sdiff", -2, Recent, 1, 1, sdiff},
+        {"sdiffstore", -3, Writes | Recent | Stores, 1, 1, sdiff},
+        {"sinter", -2, Recent, 1, 1, sinter},
+        {"sintercard", -3, Recent | Counted, 2, 1, sinter},
+        {"sinterstore", -3, Writes | Recent | Stores, 1, 1, sinter},
+        {"sunion", -2, Recent, 1, 1, sunion},
+        {"sunionstore", -3, Writes | Recent | Stores, 1, 1, sunion},
+        {"zdiff", -3, Recent | Counted, 2, 1, zdiff},
+        {"zdiffstore", -4, Writes | Recent | Counted | Stores, 1, 1, zdiff},
+        {"zinter", -3, Recent | Counted, 2, 1, zinter},
+        {"zintercard", -3, Recent | Counted, 2, 1, zinter},
+        {"zinterstore", -4, Writes | Recent | Counted | Stores, 1, 1, zinter},
+        {"zunion", -3, Recent | Counted, 2, 1, zunion},
+        {"zunionstore", -4, Writes | Recent | Counted | Stores, 1, 1, zunion},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -47,10 +47,10 @@ void getSettings(const Args &args, Session &session)
         return writeSettings(args, {}, session);
     session.pause();
     session.store.read(kNotifyKey, [args, &session](const Store::Found &found, const auto &error) {
-        if (error.isEmpty())
+        if (!error)
             writeSettings(args, notifyFlagsOf(found.live()), session);
         else
-            session.reject(error);
+            session.reject(*error);
         session.resume();
     });
 }
@@ -70,12 +70,14 @@ void setSetting(const Args &args, Session &session)
     if (args.size() < 4 || args.size() % 2 != 0)
         return session.reject(wrongArity("config|set"));
     if (args.size() > 4 || !isWord(args[2], kNotifySetting))
-        return session.reject("ERR CONFIG SET changes only notify-keyspace-events in DynaKV");
+        return session.reject(Error(
+            Error::Kind::Other, "ERR CONFIG SET changes only notify-keyspace-events in DynaKV"));
     const auto flags = checkedNotifyFlags(args[3]);
     if (!flags)
-        return session.reject("ERR CONFIG SET failed (possibly related to argument "
-                              "'notify-keyspace-events') - " +
-                              QByteArray(flags.error()));
+        return session.reject(
+            {flags.error().kind, "ERR CONFIG SET failed (possibly related to argument "
+                                 "'notify-keyspace-events') - " +
+                                     flags.error().text});
     if (!mayWriteDatabase(session))
         return;
     Task task = session.taskFor(kNotifyKey, *findCommand("set"),
@@ -86,7 +88,9 @@ void setSetting(const Args &args, Session &session)
 
 } // namespace
 
-void handlers::config(Args &args, Session &session)
+namespace handlers {
+
+void config(Args &args, Session &session)
 {
     session.state.isSentinel = session.state.isSentinel.value_or(false);
     if (isWord(args[1], "get"))
@@ -97,4 +101,14 @@ void handlers::config(Args &args, Session &session)
         session.reject(unknownSubcommand(args));
 }
 
+std::span<const Command> configCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"config", -2, Alone, 0, 0, nullptr, config},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

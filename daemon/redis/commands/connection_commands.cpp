@@ -13,14 +13,14 @@ constexpr qsizetype kClientNameBytesMax = 1024;
 /// Answers if it returns false. DynaKV has no users, so the token alone decides.
 bool logIn(const QByteArray &user, const QByteArray &password, Session &session)
 {
-    QByteArray error;
+    Fault error;
     if (session.host.isProtected())
         error = session.host.logIn(password);
     else if (user != "default")
         error = "WRONGPASS invalid username-password pair or user is disabled.";
-    if (!error.isEmpty())
-        session.reject(error);
-    return error.isEmpty();
+    if (error)
+        session.reject(*error);
+    return !error;
 }
 
 /// Answers if it returns false.
@@ -61,7 +61,9 @@ void describe(const Command &command, Reply &reply)
 
 } // namespace
 
-void handlers::ping(const Args &args, KeyContext &, Reply &reply)
+namespace handlers {
+
+void ping(const Args &args, KeyContext &, Reply &reply)
 {
     if (args.size() > 2)
         return reply.error(wrongArity("ping"));
@@ -71,19 +73,19 @@ void handlers::ping(const Args &args, KeyContext &, Reply &reply)
         reply.status("PONG");
 }
 
-void handlers::echo(const Args &args, KeyContext &, Reply &reply)
+void echo(const Args &args, KeyContext &, Reply &reply)
 {
     reply.bulk(args[1]);
 }
 
-void handlers::time(const Args &, KeyContext &keyContext, Reply &reply)
+void time(const Args &, KeyContext &keyContext, Reply &reply)
 {
     reply.array(2);
     reply.bulk(QByteArray::number(keyContext.wallMs() / 1000));
     reply.bulk(QByteArray::number(keyContext.wallMs() % 1000 * 1000));
 }
 
-void handlers::hello(Args &args, Session &session)
+void hello(Args &args, Session &session)
 {
     const auto version = args.size() > 1 ? toInteger(args[1]) : session.state.isResp3 ? 3 : 2;
     if (!version)
@@ -120,7 +122,7 @@ void handlers::hello(Args &args, Session &session)
     reply.array(0);
 }
 
-void handlers::auth(Args &args, Session &session)
+void auth(Args &args, Session &session)
 {
     if (args.size() > 3)
         return session.reject(kSyntaxError);
@@ -131,7 +133,7 @@ void handlers::auth(Args &args, Session &session)
         session.reply().ok();
 }
 
-void handlers::select(Args &args, Session &session)
+void select(Args &args, Session &session)
 {
     const auto prefix = databasePrefix(args[1]);
     if (!prefix)
@@ -140,7 +142,7 @@ void handlers::select(Args &args, Session &session)
     session.reply().ok();
 }
 
-void handlers::client(Args &args, Session &session)
+void client(Args &args, Session &session)
 {
     const QByteArray what = args[1].left(16).toLower();
     const std::size_t words = what == "id" || what == "getname" ? 2
@@ -163,7 +165,7 @@ void handlers::client(Args &args, Session &session)
         reply.ok();
 }
 
-void handlers::command(Args &args, Session &session)
+void command(Args &args, Session &session)
 {
     Reply reply = session.reply();
     const bool isList = args.size() == 2 && isWord(args[1], "list");
@@ -193,17 +195,36 @@ void handlers::command(Args &args, Session &session)
     }
 }
 
-void handlers::quit(Args &, Session &session)
+void quit(Args &, Session &session)
 {
     session.reply().ok();
     session.end();
 }
 
-void handlers::reset(Args &, Session &session)
+void reset(Args &, Session &session)
 {
     session.state = {};
     session.host.logOut();
     session.reply().status("RESET");
 }
 
+std::span<const Command> connectionCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"auth", -2, Alone | NeedsNoToken | Connected, 0, 0, nullptr, auth},
+        {"client", -2, Connected, 0, 0, nullptr, client},
+        {"command", -1, 0, 0, 0, nullptr, command},
+        {"echo", 2, 0, 0, 0, echo},
+        {"hello", -1, Alone | NeedsNoToken | Connected, 0, 0, nullptr, hello},
+        {"ping", -1, 0, 0, 0, ping},
+        {"quit", -1, NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, quit},
+        {"reset", 1, Alone | NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, reset},
+        {"select", 2, Connected, 0, 0, nullptr, select},
+        {"time", 1, 0, 0, 0, time},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -37,22 +37,24 @@ void addInteger(std::optional<qint64> amount, KeyContext &keyContext, Reply &rep
 
 } // namespace
 
-void handlers::incr(const Args &, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void incr(const Args &, KeyContext &keyContext, Reply &reply)
 {
     addInteger(1, keyContext, reply);
 }
 
-void handlers::decr(const Args &, KeyContext &keyContext, Reply &reply)
+void decr(const Args &, KeyContext &keyContext, Reply &reply)
 {
     addInteger(-1, keyContext, reply);
 }
 
-void handlers::incrby(const Args &args, KeyContext &keyContext, Reply &reply)
+void incrby(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     addInteger(toInteger(args[2]), keyContext, reply);
 }
 
-void handlers::decrby(const Args &args, KeyContext &keyContext, Reply &reply)
+void decrby(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto amount = toInteger(args[2]);
     if (amount == std::numeric_limits<qint64>::min())
@@ -60,7 +62,7 @@ void handlers::decrby(const Args &args, KeyContext &keyContext, Reply &reply)
     addInteger(amount ? std::optional(-*amount) : std::nullopt, keyContext, reply);
 }
 
-void handlers::incrbyfloat(const Args &args, KeyContext &keyContext, Reply &reply)
+void incrbyfloat(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (!keyContext.expectString(reply))
         return;
@@ -75,4 +77,18 @@ void handlers::incrbyfloat(const Args &args, KeyContext &keyContext, Reply &repl
         reply.bulk(keyContext.value());
 }
 
+std::span<const Command> counterCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"decr", 2, Writes, 1, 0, decr},
+        {"decrby", 3, Writes, 1, 0, decrby},
+        {"incr", 2, Writes, 1, 0, incr},
+        {"incrby", 3, Writes, 1, 0, incrby},
+        {"incrbyfloat", 3, Writes, 1, 0, incrbyfloat},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

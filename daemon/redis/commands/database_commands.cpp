@@ -72,7 +72,8 @@ void matchPage(const std::shared_ptr<Search> &search, Session &session)
             return session.store.later([search, &session] { matchPage(search, session); });
     }
     if (search->found.size() > kFoundBytesMax) {
-        session.reply().error("ERR the reply would be too large; use SCAN");
+        session.reply().error(
+            Error(Error::Kind::ReplySize, "ERR the reply would be too large; use SCAN"));
     } else if (page.hasMore && !page.lastRow.isEmpty()) {
         search->query.after = page.lastRow;
         return searchNextPage(search, session);
@@ -111,10 +112,10 @@ void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
     search->query.partitions =
         all >> static_cast<std::size_t>(core::kPartitionCount - (search->end - search->first))
                    << static_cast<std::size_t>(search->first);
-    const auto take = [search, &session](const core::Listing &page, const QByteArray &error) {
+    const auto take = [search, &session](const core::Listing &page, const Fault &error) {
         const int partitions = search->end - search->first;
-        if (!error.isEmpty()) {
-            session.reply().error(error);
+        if (error) {
+            session.reply().error(*error);
         } else if (search->kind == Search::Kind::Scan && page.hasMore && partitions > 1) {
             // A SCAN returns whole partitions: as many as fit into one page, and at least one.
             search->end = search->first + std::max(partitions / 6, 1);
@@ -167,15 +168,15 @@ struct Flush
     bool hasBegun = false; ///< Some keys may have been deleted.
 };
 
-void endFlush(const Flush &job, const QByteArray &error, Session &session)
+void endFlush(const Flush &job, const Fault &error, Session &session)
 {
-    session.host.logOperation(job.name, error.isEmpty() ? "done" : "failed");
-    if (error.isEmpty())
+    session.host.logOperation(job.name, !error ? "done" : "failed");
+    if (!error)
         session.reply().ok();
     else if (job.hasBegun)
-        session.reply().error("ERR outcome unknown: some keys may have been deleted; " + error);
+        session.reply().error(Error::unknown("some keys may have been deleted; " + error->text));
     else
-        session.reply().error(error);
+        session.reply().error(*error);
     session.resume();
 }
 
@@ -188,7 +189,7 @@ void flushNextPage(Flush job, Session &session)
                                 .limit = base::limits::kPageKeysMax,
                                 .hasLocked = true};
     const auto deletePage = [job, &session](const core::Listing &page, auto &error) mutable {
-        if (!error.isEmpty())
+        if (error)
             return endFlush(job, error, session);
         job.after.reset();
         if (page.hasMore && !page.keys.empty())
@@ -206,10 +207,10 @@ void flushNextPage(Flush job, Session &session)
         }
         const auto memory = session.store.newReservation();
         if (!memory->take(core::memoryOfDeletes(deletes)))
-            return endFlush(job, job.hasBegun ? causeOf(kNoSpace) : kNoSpace, session);
+            return endFlush(job, kNoSpace, session);
         job.hasBegun = true;
         session.store.write(std::move(deletes), [job, memory, &session](const auto &errors) {
-            const auto failed = std::ranges::find_if_not(errors, &QByteArray::isEmpty);
+            const auto failed = std::ranges::find_if(errors, &Fault::has_value);
             if (failed == errors.end())
                 flushNextPage(job, session);
             else
@@ -234,14 +235,16 @@ void flush(const QByteArray &name, std::span<const QByteArray> options,
     session.pause();
     session.store.cut([name, prefixes = std::move(prefixes), &session](quint64 clock, auto &error) {
         const Flush job{name, prefixes, clock};
-        if (error.isEmpty())
+        if (!error)
             flushNextPage(job, session);
         else
             endFlush(job, error, session);
     });
 }
 
-void handlers::scan(Args &args, Session &session)
+namespace handlers {
+
+void scan(Args &args, Session &session)
 {
     const auto cursor = toCursor(args[1]);
     if (!cursor)
@@ -267,12 +270,12 @@ void handlers::scan(Args &args, Session &session)
                 type.value_or(QByteArray()));
 }
 
-void handlers::keys(Args &args, Session &session)
+void keys(Args &args, Session &session)
 {
     beginSearch(Search::Kind::Keys, args[1], 0, session);
 }
 
-void handlers::dbsize(Args &, Session &session)
+void dbsize(Args &, Session &session)
 {
     const auto count = session.store.countAlone(session.state.prefix);
     if (!count)
@@ -281,13 +284,13 @@ void handlers::dbsize(Args &, Session &session)
         session.reply().integer(*count);
 }
 
-void handlers::flushdb(Args &args, Session &session)
+void flushdb(Args &args, Session &session)
 {
     flush("FLUSHDB of " + session.state.prefix, std::span(args).subspan(1), {session.state.prefix},
           session);
 }
 
-void handlers::flushall(Args &args, Session &session)
+void flushall(Args &args, Session &session)
 {
     std::vector<QByteArray> prefixes;
     for (int database = 0; database < kDatabases; ++database)
@@ -295,4 +298,18 @@ void handlers::flushall(Args &args, Session &session)
     flush("FLUSHALL", std::span(args).subspan(1), prefixes, session);
 }
 
+std::span<const Command> databaseCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"dbsize", 1, Alone, 0, 0, nullptr, dbsize},
+        {"flushall", -1, Writes | Alone, 0, 0, nullptr, flushall},
+        {"flushdb", -1, Writes | Alone, 0, 0, nullptr, flushdb},
+        {"keys", 2, Alone, 0, 0, nullptr, keys},
+        {"scan", -2, Alone, 0, 0, nullptr, scan},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -68,57 +68,79 @@ std::optional<qint64> readExpiry(const Args &args, QByteArrayView text, TimeForm
                            qMulOverflow(*number, form.unitMs, &atMs) ||
                            qAddOverflow(atMs, form.isAbsolute ? 0 : keyContext.wallMs(), &atMs);
     if (isInvalid || atMs > kExpiryMsMax) {
-        reply.error("ERR invalid expire time in '" + args[0].toLower() + "' command" +
-                    (isInvalid ? "" : ": in DynaKV, an expiry ends with the year 9999"));
+        const QByteArray text = "ERR invalid expire time in '" + args[0].toLower() + "' command";
+        reply.error(isInvalid ? Error(text)
+                              : Error(Error::Kind::ExpiryLimit,
+                                      text + ": in DynaKV, an expiry ends with the year 9999"));
         return std::nullopt;
     }
     return atMs;
 }
 
-void handlers::expire(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void expire(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     setExpiry(args, {1000, false}, keyContext, reply);
 }
 
-void handlers::pexpire(const Args &args, KeyContext &keyContext, Reply &reply)
+void pexpire(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     setExpiry(args, {1, false}, keyContext, reply);
 }
 
-void handlers::expireat(const Args &args, KeyContext &keyContext, Reply &reply)
+void expireat(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     setExpiry(args, {1000, true}, keyContext, reply);
 }
 
-void handlers::pexpireat(const Args &args, KeyContext &keyContext, Reply &reply)
+void pexpireat(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     setExpiry(args, {1, true}, keyContext, reply);
 }
 
-void handlers::ttl(const Args &, KeyContext &keyContext, Reply &reply)
+void ttl(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellExpiry({1000, false}, keyContext, reply);
 }
 
-void handlers::pttl(const Args &, KeyContext &keyContext, Reply &reply)
+void pttl(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellExpiry({1, false}, keyContext, reply);
 }
 
-void handlers::expiretime(const Args &, KeyContext &keyContext, Reply &reply)
+void expiretime(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellExpiry({1000, true}, keyContext, reply);
 }
 
-void handlers::pexpiretime(const Args &, KeyContext &keyContext, Reply &reply)
+void pexpiretime(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellExpiry({1, true}, keyContext, reply);
 }
 
-void handlers::persist(const Args &, KeyContext &keyContext, Reply &reply)
+void persist(const Args &, KeyContext &keyContext, Reply &reply)
 {
     reply.integer(keyContext.expiresAtMs() != 0 ? 1 : 0);
     keyContext.persist();
 }
 
+std::span<const Command> expiryCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"expire", -3, Writes | CreatesNothing, 1, 0, expire},
+        {"expireat", -3, Writes | CreatesNothing, 1, 0, expireat},
+        {"expiretime", 2, 0, 1, 0, expiretime},
+        {"persist", 2, Writes | CreatesNothing, 1, 0, persist},
+        {"pexpire", -3, Writes | CreatesNothing, 1, 0, pexpire},
+        {"pexpireat", -3, Writes | CreatesNothing, 1, 0, pexpireat},
+        {"pexpiretime", 2, 0, 1, 0, pexpiretime},
+        {"pttl", 2, 0, 1, 0, pttl},
+        {"ttl", 2, 0, 1, 0, ttl},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -52,19 +52,21 @@ void tellFields(QByteArray (Item::*part)() const, KeyContext &keyContext, Reply 
 
 } // namespace
 
-void handlers::hset(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void hset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto added = setFields(args, keyContext, reply))
         reply.integer(*added);
 }
 
-void handlers::hmset(const Args &args, KeyContext &keyContext, Reply &reply)
+void hmset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (setFields(args, keyContext, reply))
         reply.ok();
 }
 
-void handlers::hsetnx(const Args &args, KeyContext &keyContext, Reply &reply)
+void hsetnx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto hash = keyContext.collection(kHash, reply);
     if (hash && hash->find(args[2]))
@@ -73,7 +75,7 @@ void handlers::hsetnx(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.integer(1);
 }
 
-void handlers::hget(const Args &args, KeyContext &keyContext, Reply &reply)
+void hget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto hash = keyContext.collection(kHash, reply);
     if (const auto entry = hash ? hash->find(args[2]) : std::nullopt)
@@ -82,7 +84,7 @@ void handlers::hget(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.null();
 }
 
-void handlers::hmget(const Args &args, KeyContext &keyContext, Reply &reply)
+void hmget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
@@ -105,7 +107,7 @@ void handlers::hmget(const Args &args, KeyContext &keyContext, Reply &reply)
     }
 }
 
-void handlers::hgetall(const Args &, KeyContext &keyContext, Reply &reply)
+void hgetall(const Args &, KeyContext &keyContext, Reply &reply)
 {
     const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
@@ -117,33 +119,33 @@ void handlers::hgetall(const Args &, KeyContext &keyContext, Reply &reply)
     });
 }
 
-void handlers::hdel(const Args &args, KeyContext &keyContext, Reply &reply)
+void hdel(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     removeNamed(kHash, args, keyContext, reply);
 }
 
-void handlers::hexists(const Args &args, KeyContext &keyContext, Reply &reply)
+void hexists(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto hash = keyContext.collection(kHash, reply))
         reply.integer(hash->find(args[2]) ? 1 : 0);
 }
 
-void handlers::hlen(const Args &, KeyContext &keyContext, Reply &reply)
+void hlen(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellSize(kHash, keyContext, reply);
 }
 
-void handlers::hkeys(const Args &, KeyContext &keyContext, Reply &reply)
+void hkeys(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellFields(&Item::name, keyContext, reply);
 }
 
-void handlers::hvals(const Args &, KeyContext &keyContext, Reply &reply)
+void hvals(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellFields(&Item::value, keyContext, reply);
 }
 
-void handlers::hstrlen(const Args &args, KeyContext &keyContext, Reply &reply)
+void hstrlen(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto hash = keyContext.collection(kHash, reply)) {
         const auto entry = hash->find(args[2]);
@@ -151,7 +153,7 @@ void handlers::hstrlen(const Args &args, KeyContext &keyContext, Reply &reply)
     }
 }
 
-void handlers::hincrby(const Args &args, KeyContext &keyContext, Reply &reply)
+void hincrby(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto amount = toInteger(args[3]);
     if (!amount)
@@ -170,7 +172,7 @@ void handlers::hincrby(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.integer(sum);
 }
 
-void handlers::hincrbyfloat(const Args &args, KeyContext &keyContext, Reply &reply)
+void hincrbyfloat(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto amount = toFloat(args[3]);
     if (!amount || std::isinf(*amount))
@@ -182,19 +184,44 @@ void handlers::hincrbyfloat(const Args &args, KeyContext &keyContext, Reply &rep
     const auto old = entry ? toFloat(entry->value()) : 0.0L;
     const auto sum = old ? floatSum(*old, *amount) : std::nullopt;
     if (!sum)
-        reply.error(old ? floatSumFault(*old, *amount) : "ERR hash value is not a float");
+        reply.error(old ? floatSumFault(*old, *amount) : Error("ERR hash value is not a float"));
     else if (storeFields(*hash, Args{args[2], *sum}, keyContext, reply))
         reply.bulk(*sum);
 }
 
-void handlers::hscan(const Args &args, KeyContext &keyContext, Reply &reply)
+void hscan(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     scanEntries(kHash, args, keyContext, reply);
 }
 
-void handlers::hrandfield(const Args &args, KeyContext &keyContext, Reply &reply)
+void hrandfield(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRandomEntries(kHash, args, keyContext, reply);
 }
 
+std::span<const Command> hashCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"hdel", -3, Writes | CreatesNothing, 1, 0, hdel},
+        {"hexists", 3, 0, 1, 0, hexists},
+        {"hget", 3, 0, 1, 0, hget},
+        {"hgetall", 2, 0, 1, 0, hgetall},
+        {"hincrby", 4, Writes, 1, 0, hincrby},
+        {"hincrbyfloat", 4, Writes, 1, 0, hincrbyfloat},
+        {"hkeys", 2, 0, 1, 0, hkeys},
+        {"hlen", 2, 0, 1, 0, hlen},
+        {"hmget", -3, 0, 1, 0, hmget},
+        {"hmset", -4, Writes, 1, 0, hmset},
+        {"hrandfield", -2, Recent, 1, 0, hrandfield},
+        {"hscan", -3, 0, 1, 0, hscan},
+        {"hset", -4, Writes, 1, 0, hset},
+        {"hsetnx", 4, Writes, 1, 0, hsetnx},
+        {"hstrlen", 3, 0, 1, 0, hstrlen},
+        {"hvals", 2, 0, 1, 0, hvals},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -111,7 +111,9 @@ constexpr InfoSection kInfoSections[] = {
 
 } // namespace
 
-void handlers::info(Args &args, Session &session)
+namespace handlers {
+
+void info(Args &args, Session &session)
 {
     QByteArrayList shown;
     for (const InfoSection &section : kInfoSections) {
@@ -125,4 +127,14 @@ void handlers::info(Args &args, Session &session)
     session.reply().verbatim(shown.join("\r\n"));
 }
 
+std::span<const Command> infoCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"info", -1, 0, 0, 0, nullptr, info},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

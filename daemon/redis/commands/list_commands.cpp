@@ -145,32 +145,34 @@ qint64 tellPositions(const CollectionText &list, const QByteArray &name,
 
 } // namespace
 
-void handlers::lpush(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void lpush(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     pushElements(End::Left, args, keyContext, reply);
 }
 
-void handlers::rpush(const Args &args, KeyContext &keyContext, Reply &reply)
+void rpush(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     pushElements(End::Right, args, keyContext, reply);
 }
 
-void handlers::lpop(const Args &args, KeyContext &keyContext, Reply &reply)
+void lpop(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     popElements(End::Left, args, keyContext, reply);
 }
 
-void handlers::rpop(const Args &args, KeyContext &keyContext, Reply &reply)
+void rpop(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     popElements(End::Right, args, keyContext, reply);
 }
 
-void handlers::llen(const Args &, KeyContext &keyContext, Reply &reply)
+void llen(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellSize(kList, keyContext, reply);
 }
 
-void handlers::lrange(const Args &args, KeyContext &keyContext, Reply &reply)
+void lrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto first = toInteger(args[2]);
     const auto last = toInteger(args[3]);
@@ -184,7 +186,7 @@ void handlers::lrange(const Args &args, KeyContext &keyContext, Reply &reply)
     list->forEach(span, [&reply](const Item &item) { reply.bulk(item.name()); });
 }
 
-void handlers::lindex(const Args &args, KeyContext &keyContext, Reply &reply)
+void lindex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto list = keyContext.collection(kList, reply);
     if (!list)
@@ -198,7 +200,7 @@ void handlers::lindex(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.null();
 }
 
-void handlers::lset(const Args &args, KeyContext &keyContext, Reply &reply)
+void lset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto list = keyContext.collection(kList, reply);
     if (!list)
@@ -213,7 +215,7 @@ void handlers::lset(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.ok();
 }
 
-void handlers::lrem(const Args &args, KeyContext &keyContext, Reply &reply)
+void lrem(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto count = toInteger(args[2]);
     if (!count)
@@ -239,7 +241,7 @@ void handlers::lrem(const Args &args, KeyContext &keyContext, Reply &reply)
     keyContext.editCollection(*list, std::move(edit), reply);
 }
 
-void handlers::ltrim(const Args &args, KeyContext &keyContext, Reply &reply)
+void ltrim(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto first = toInteger(args[2]);
     const auto last = toInteger(args[3]);
@@ -255,17 +257,17 @@ void handlers::ltrim(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.ok();
 }
 
-void handlers::lpushx(const Args &args, KeyContext &keyContext, Reply &reply)
+void lpushx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     pushIfPresent(End::Left, args, keyContext, reply);
 }
 
-void handlers::rpushx(const Args &args, KeyContext &keyContext, Reply &reply)
+void rpushx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     pushIfPresent(End::Right, args, keyContext, reply);
 }
 
-void handlers::linsert(const Args &args, KeyContext &keyContext, Reply &reply)
+void linsert(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const bool isAfter = isWord(args[2], "after");
     if (!isAfter && !isWord(args[2], "before"))
@@ -282,7 +284,7 @@ void handlers::linsert(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.integer(size);
 }
 
-void handlers::lpos(const Args &args, KeyContext &keyContext, Reply &reply)
+void lpos(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     PositionOptions options;
     if (const char *const fault = options.read(args))
@@ -300,4 +302,27 @@ void handlers::lpos(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.encoded(indexes);
 }
 
+std::span<const Command> listCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"lindex", 3, 0, 1, 0, lindex},
+        {"linsert", 5, Writes | CreatesNothing | Recent, 1, 0, linsert},
+        {"llen", 2, 0, 1, 0, llen},
+        {"lpop", -2, Writes | CreatesNothing | Returns, 1, 0, lpop},
+        {"lpos", -3, Recent, 1, 0, lpos},
+        {"lpush", -3, Writes, 1, 0, lpush},
+        {"lpushx", -3, Writes | CreatesNothing | Recent, 1, 0, lpushx},
+        {"lrange", 4, 0, 1, 0, lrange},
+        {"lrem", 4, Writes | CreatesNothing, 1, 0, lrem},
+        {"lset", 4, Writes | CreatesNothing, 1, 0, lset},
+        {"ltrim", 4, Writes | CreatesNothing, 1, 0, ltrim},
+        {"rpop", -2, Writes | CreatesNothing | Returns, 1, 0, rpop},
+        {"rpush", -3, Writes, 1, 0, rpush},
+        {"rpushx", -3, Writes | CreatesNothing | Recent, 1, 0, rpushx},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -51,7 +51,9 @@ void moveElement(const Args &args, bool isFromLeft, bool isToLeft, KeyContext &k
 
 } // namespace
 
-void handlers::rename(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void rename(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (!keyContext.exists())
         return reply.error(kNoSuchKey);
@@ -59,7 +61,7 @@ void handlers::rename(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.ok();
 }
 
-void handlers::renamenx(const Args &args, KeyContext &keyContext, Reply &reply)
+void renamenx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (!keyContext.exists())
         return reply.error(kNoSuchKey);
@@ -69,7 +71,7 @@ void handlers::renamenx(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.integer(1);
 }
 
-void handlers::copy(const Args &args, KeyContext &keyContext, Reply &reply)
+void copy(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     QByteArray target = keyContext.keyOf(args[2]);
     bool replaces = false;
@@ -87,15 +89,15 @@ void handlers::copy(const Args &args, KeyContext &keyContext, Reply &reply)
     }
     if (target == keyContext.keyOf(args[1]))
         return reply.error("ERR source and destination objects are the same");
-    if (const QByteArray fault = keyContext.faultOf(target, true); !fault.isEmpty())
-        return reply.error(fault);
+    if (const Fault fault = keyContext.faultOf(target, true))
+        return reply.error(*fault);
     if (!keyContext.exists() || (existsBeside(target, args[1], keyContext) && !replaces))
         return reply.integer(0);
     keyContext.copyTo(target);
     reply.integer(1);
 }
 
-void handlers::smove(const Args &args, KeyContext &keyContext, Reply &reply)
+void smove(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     constexpr auto kKind = Collection::Kind::Set;
     if (!keyContext.exists())
@@ -118,7 +120,7 @@ void handlers::smove(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.integer(1);
 }
 
-void handlers::lmove(const Args &args, KeyContext &keyContext, Reply &reply)
+void lmove(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto isEnd = [](const QByteArray &word) {
         return isWord(word, "left") || isWord(word, "right");
@@ -128,9 +130,24 @@ void handlers::lmove(const Args &args, KeyContext &keyContext, Reply &reply)
     moveElement(args, isWord(args[3], "left"), isWord(args[4], "left"), keyContext, reply);
 }
 
-void handlers::rpoplpush(const Args &args, KeyContext &keyContext, Reply &reply)
+void rpoplpush(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     moveElement(args, false, true, keyContext, reply);
 }
 
+std::span<const Command> moveCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"copy", -3, Writes | Recent | TwoKeys, 1, 1, copy},
+        {"lmove", 5, Writes | Returns | Recent | TwoKeys, 1, 1, lmove},
+        {"rename", 3, Writes | TwoKeys, 1, 1, rename},
+        {"renamenx", 3, Writes | Recent | TwoKeys, 1, 1, renamenx},
+        {"rpoplpush", 3, Writes | Returns | Recent | TwoKeys, 1, 1, rpoplpush},
+        {"smove", 4, Writes | Recent | TwoKeys, 1, 1, smove},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

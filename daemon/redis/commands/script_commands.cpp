@@ -90,7 +90,7 @@ bool hasSpaceIn(const core::Listing &scripts, const QByteArray &sha, qsizetype b
 /// A script that only EVAL has brought expires after a day: some programs make a new one each time.
 /// It gets only half of the space, so that such a program does not make SCRIPT LOAD fail.
 void storeScript(const QByteArray &source, bool isForever, Session &session,
-                 const std::function<void(const QByteArray &error)> &then)
+                 const std::function<void(const Fault &error)> &then)
 {
     const QByteArray sha = shaOf(source);
     Args set{"set", sha, source};
@@ -102,13 +102,14 @@ void storeScript(const QByteArray &source, bool isForever, Session &session,
         session.context.newScripts.add(sha, std::max(source.size(), kScriptBytesMin));
     const core::ListQuery group{.prefix = kScriptsPrefix + sha.first(1),
                                 .limit = base::limits::kPageKeysMax};
-    session.store.list(group, [=, &session](const core::Listing &scripts, const QByteArray &error) {
-        if (!error.isEmpty())
+    session.store.list(group, [=, &session](const core::Listing &scripts, const Fault &error) {
+        if (error)
             return then(error);
         if (!hasSpaceIn(scripts, sha, *entry.bytes + entry.otherBytes,
                         isForever ? kScriptGroupBytesMax : kScriptGroupBytesMax / 2))
             return then(
-                "OOM stored scripts may take at most 16 MiB; remove them with SCRIPT FLUSH");
+                Error(Error::Kind::NoSpace,
+                      "OOM stored scripts may take at most 16 MiB; remove them with SCRIPT FLUSH"));
         session.store.update(program, [entry, then](auto &, auto &failure) { then(failure); });
     });
 }
@@ -131,14 +132,14 @@ void loadNew(const QByteArray &source, Session &session)
 {
     if (!allowsScripts(session))
         return;
-    if (const QByteArray fault = compileFault(source); !fault.isEmpty())
-        return session.reject(fault);
+    if (const Fault fault = compileFault(source))
+        return session.reject(*fault);
     session.pause();
     storeScript(source, true, session, [sha = shaOf(source), &session](auto &error) {
-        if (error.isEmpty())
+        if (!error)
             session.reply().bulk(sha);
         else
-            session.reply().error(error);
+            session.reply().error(*error);
         session.resume();
     });
 }
@@ -153,16 +154,18 @@ void findScripts(const std::shared_ptr<Args> &args, std::size_t next, const QByt
         return session.resume();
     }
     loadScript((*args)[next].toLower(), session, [=, &session](auto &source, auto &error) {
-        if (error.isEmpty())
+        if (!error)
             return findScripts(args, next + 1, replies + (source ? ":1\r\n" : ":0\r\n"), session);
-        session.reply().error(error);
+        session.reply().error(*error);
         session.resume();
     });
 }
 
 } // namespace
 
-void handlers::eval(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void eval(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const char *const fault = keyCountFault(args))
         return reply.error(fault);
@@ -173,13 +176,13 @@ void handlers::eval(const Args &args, KeyContext &keyContext, Reply &reply)
 }
 
 /// EVALSHA becomes EVAL if its script exists.
-void handlers::missingScript(const Args &args, KeyContext &, Reply &reply)
+void missingScript(const Args &args, KeyContext &, Reply &reply)
 {
     const char *const fault = args[1].size() == kShaBytes ? keyCountFault(args) : nullptr;
     reply.error(fault ? fault : kNoScript);
 }
 
-void handlers::prepareEval(Args &args, Session &session)
+void prepareEval(Args &args, Session &session)
 {
     if (!allowsScripts(session, isReadOnlyEval(args)))
         return;
@@ -194,13 +197,13 @@ void handlers::prepareEval(Args &args, Session &session)
     };
     loadScript(shaOf(args[1]), session,
                [run, source = args[1], &session](auto &stored, auto &error) {
-                   if (stored || !error.isEmpty() || !compileFault(source).isEmpty())
+                   if (stored || error || compileFault(source))
                        return run();
                    storeScript(source, false, session, run);
                });
 }
 
-void handlers::prepareEvalsha(Args &args, Session &session)
+void prepareEvalsha(Args &args, Session &session)
 {
     if (!allowsScripts(session, isReadOnlyEval(args)))
         return;
@@ -210,15 +213,15 @@ void handlers::prepareEvalsha(Args &args, Session &session)
         return runEvalsha(args, stored, session);
     session.pause();
     loadScript(sha, session, [args, &session](auto &source, auto &error) mutable {
-        if (error.isEmpty())
+        if (!error)
             runEvalsha(args, source, session);
         else
-            session.reject(error);
+            session.reject(*error);
         session.resume();
     });
 }
 
-void handlers::script(Args &args, Session &session)
+void script(Args &args, Session &session)
 {
     if (isWord(args[1], "load")) {
         if (args.size() == 3)
@@ -229,7 +232,8 @@ void handlers::script(Args &args, Session &session)
         if (args.size() < 3)
             return session.reject(wrongArity("script|exists"));
         if (args.size() > 1002)
-            return session.reject("ERR SCRIPT EXISTS takes at most 1000 scripts");
+            return session.reject(
+                Error(Error::Kind::RequestSize, "ERR SCRIPT EXISTS takes at most 1000 scripts"));
         session.pause();
         findScripts(std::make_shared<Args>(std::move(args)), 2, {}, session);
     } else if (isWord(args[1], "flush")) {
@@ -244,4 +248,18 @@ void handlers::script(Args &args, Session &session)
     }
 }
 
+std::span<const Command> scriptCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"eval", -3, Writes | Heavy | Script, 3, 1, eval, prepareEval},
+        {"eval_ro", -3, Heavy | Script, 3, 1, eval, prepareEval},
+        {"evalsha", -3, Writes | Heavy | Script, 3, 1, missingScript, prepareEvalsha},
+        {"evalsha_ro", -3, Heavy | Script, 3, 1, missingScript, prepareEvalsha},
+        {"script", -2, Alone, 0, 0, nullptr, script},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

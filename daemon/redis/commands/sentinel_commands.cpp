@@ -83,10 +83,12 @@ void writeSentinelList(const std::vector<SentinelFields> &list, Reply &reply)
 
 } // namespace
 
+namespace handlers {
+
 /// A node that does not serve gives each client what makes it ask the next Sentinel. For the
 /// address, that is a closed connection: Predis takes an empty answer as final, and redis-rb any
 /// error. A primary with the flag `s_down` would not do: node-redis then asks the same one again.
-void handlers::sentinel(Args &args, Session &session)
+void sentinel(Args &args, Session &session)
 {
     session.state.isSentinel = session.state.isSentinel.value_or(true);
     const QByteArray what = args[1].left(32).toLower();
@@ -109,8 +111,10 @@ void handlers::sentinel(Args &args, Session &session)
     const auto primary = std::ranges::find(primaries, args[2], &Primary::service);
     const bool isCommon = args[2] == config.commonService();
     if (isCommon && config.isBehindNat) {
-        reply.error("ERR with --redis-advertise, a node knows only its own address; use the name " +
-                    config.service);
+        reply.error(
+            Error(Error::Kind::Other,
+                  "ERR with --redis-advertise, a node knows only its own address; use the name " +
+                      config.service));
     } else if (args[2] != config.service && !isCommon) {
         if (wantsAddress)
             reply.nullArray();
@@ -124,7 +128,9 @@ void handlers::sentinel(Args &args, Session &session)
         if (wantsAddress)
             session.end();
         else
-            reply.error("TRYAGAIN this node is not ready or reaches no majority; ask another node");
+            reply.error(
+                Error(Error::Kind::Unavailable,
+                      "TRYAGAIN this node is not ready or reaches no majority; ask another node"));
     } else if (wantsAddress) {
         reply.array(2);
         reply.bulk(primary->address.host);
@@ -134,7 +140,7 @@ void handlers::sentinel(Args &args, Session &session)
     }
 }
 
-void handlers::role(Args &, Session &session)
+void role(Args &, Session &session)
 {
     Reply reply = session.reply();
     reply.array(3);
@@ -143,4 +149,15 @@ void handlers::role(Args &, Session &session)
     reply.array(0);   // The replicas.
 }
 
+std::span<const Command> sentinelCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"role", 1, 0, 0, 0, nullptr, role},
+        {"sentinel", -2, Connected, 0, 0, nullptr, sentinel},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

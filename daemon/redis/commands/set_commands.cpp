@@ -8,7 +8,9 @@ constexpr auto kSet = Collection::Kind::Set;
 
 } // namespace
 
-void handlers::sadd(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void sadd(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto members = keyContext.collection(kSet, reply);
     if (!members)
@@ -24,12 +26,12 @@ void handlers::sadd(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.integer(added);
 }
 
-void handlers::srem(const Args &args, KeyContext &keyContext, Reply &reply)
+void srem(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     removeNamed(kSet, args, keyContext, reply);
 }
 
-void handlers::smembers(const Args &, KeyContext &keyContext, Reply &reply)
+void smembers(const Args &, KeyContext &keyContext, Reply &reply)
 {
     const auto members = keyContext.collection(kSet, reply);
     if (!members)
@@ -38,13 +40,13 @@ void handlers::smembers(const Args &, KeyContext &keyContext, Reply &reply)
     members->forEach(members->all(), [&reply](const Item &item) { reply.bulk(item.name()); });
 }
 
-void handlers::sismember(const Args &args, KeyContext &keyContext, Reply &reply)
+void sismember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto members = keyContext.collection(kSet, reply))
         reply.integer(members->find(args[2]) ? 1 : 0);
 }
 
-void handlers::smismember(const Args &args, KeyContext &keyContext, Reply &reply)
+void smismember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto members = keyContext.collection(kSet, reply);
     if (!members)
@@ -54,12 +56,12 @@ void handlers::smismember(const Args &args, KeyContext &keyContext, Reply &reply
         reply.integer(item ? 1 : 0);
 }
 
-void handlers::scard(const Args &, KeyContext &keyContext, Reply &reply)
+void scard(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellSize(kSet, keyContext, reply);
 }
 
-void handlers::spop(const Args &args, KeyContext &keyContext, Reply &reply)
+void spop(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (args.size() > 3)
         return reply.error(kSyntaxError);
@@ -81,14 +83,32 @@ void handlers::spop(const Args &args, KeyContext &keyContext, Reply &reply)
     keyContext.editCollection(*members, std::move(edit), reply);
 }
 
-void handlers::srandmember(const Args &args, KeyContext &keyContext, Reply &reply)
+void srandmember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRandomEntries(kSet, args, keyContext, reply);
 }
 
-void handlers::sscan(const Args &args, KeyContext &keyContext, Reply &reply)
+void sscan(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     scanEntries(kSet, args, keyContext, reply);
 }
 
+std::span<const Command> setCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"sadd", -3, Writes, 1, 0, sadd},
+        {"scard", 2, 0, 1, 0, scard},
+        {"sismember", 3, 0, 1, 0, sismember},
+        {"smembers", 2, 0, 1, 0, smembers},
+        {"smismember", -3, 0, 1, 0, smismember},
+        {"spop", -2, Writes | CreatesNothing | Returns, 1, 0, spop},
+        {"srandmember", -2, 0, 1, 0, srandmember},
+        {"srem", -3, Writes | CreatesNothing, 1, 0, srem},
+        {"sscan", -3, 0, 1, 0, sscan},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

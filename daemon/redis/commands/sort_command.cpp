@@ -7,8 +7,9 @@
 namespace dynakv::redis {
 namespace {
 
-constexpr char kSortsOtherKeys[] = "CROSSSLOT Keys in request don't hash to the same slot: in "
-                                   "DynaKV, SORT has no STORE, and no patterns for BY and GET";
+const Error kSortsOtherKeys =
+    Error(Error::Kind::SeveralKeys, "CROSSSLOT Keys in request don't hash to the same slot: in "
+                                    "DynaKV, SORT has no STORE, and no patterns for BY and GET");
 
 /// The options of SORT and SORT_RO.
 struct SortOptions
@@ -21,8 +22,8 @@ struct SortOptions
     /// Whether each GET names the element itself. Any other name without `*` gives null.
     std::vector<bool> gets = {};
 
-    /// Returns the error for the options in \a args, or null.
-    const char *read(const Args &args)
+    /// Returns the error for the options in \a args.
+    Fault read(const Args &args)
     {
         for (std::size_t i = 2; i < args.size(); ++i) {
             const QByteArray &word = args[i];
@@ -52,7 +53,7 @@ struct SortOptions
         }
         if (gets.empty())
             gets = {true};
-        return nullptr;
+        return {};
     }
 };
 
@@ -100,12 +101,14 @@ sortedElements(const CollectionText &collection, const SortOptions &options, Key
 
 } // namespace
 
-void handlers::sort(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void sort(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     constexpr qint64 kFrameBytes = 8;
     SortOptions options;
-    if (const char *const fault = options.read(args))
-        return reply.error(fault);
+    if (const Fault fault = options.read(args))
+        return reply.error(*fault);
     const auto kind = keyContext.kind();
     const auto collection = keyContext.collection(
         kind && kind != Collection::Kind::Hash ? *kind : Collection::Kind::List, reply);
@@ -138,4 +141,15 @@ void handlers::sort(const Args &args, KeyContext &keyContext, Reply &reply)
     }
 }
 
+std::span<const Command> sortCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"sort", -2, Recent, 1, 0, sort},
+        {"sort_ro", -2, Recent, 1, 0, sort},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -273,28 +273,30 @@ void popMembers(bool isGreatest, const Args &args, KeyContext &keyContext, Reply
 
 } // namespace
 
-void handlers::zadd(const Args &args, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void zadd(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     addMembers({}, args, keyContext, reply);
 }
 
-void handlers::zincrby(const Args &args, KeyContext &keyContext, Reply &reply)
+void zincrby(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     addMembers({.increments = true}, args, keyContext, reply);
 }
 
-void handlers::zrem(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrem(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     removeNamed(kSortedSet, args, keyContext, reply);
 }
 
-void handlers::zscore(const Args &args, KeyContext &keyContext, Reply &reply)
+void zscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto members = keyContext.collection(kSortedSet, reply))
         tellScores(std::span(args).subspan(2), *members, reply);
 }
 
-void handlers::zmscore(const Args &args, KeyContext &keyContext, Reply &reply)
+void zmscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto members = keyContext.collection(kSortedSet, reply)) {
         reply.array(std::ssize(args) - 2);
@@ -302,94 +304,126 @@ void handlers::zmscore(const Args &args, KeyContext &keyContext, Reply &reply)
     }
 }
 
-void handlers::zcard(const Args &, KeyContext &keyContext, Reply &reply)
+void zcard(const Args &, KeyContext &keyContext, Reply &reply)
 {
     tellSize(kSortedSet, keyContext, reply);
 }
 
-void handlers::zcount(const Args &args, KeyContext &keyContext, Reply &reply)
+void zcount(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     countRange(RangeKind::Score, args, keyContext, reply);
 }
 
-void handlers::zlexcount(const Args &args, KeyContext &keyContext, Reply &reply)
+void zlexcount(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     countRange(RangeKind::Lex, args, keyContext, reply);
 }
 
-void handlers::zrank(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrank(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRank(false, args, keyContext, reply);
 }
 
-void handlers::zrevrank(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrevrank(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRank(true, args, keyContext, reply);
 }
 
-void handlers::zrange(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRange({}, args, keyContext, reply);
 }
 
-void handlers::zrevrange(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrevrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRange({.isReverse = true, .kind = RangeKind::Rank}, args, keyContext, reply);
 }
 
-void handlers::zrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRange({.isReverse = false, .kind = RangeKind::Score}, args, keyContext, reply);
 }
 
-void handlers::zrevrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrevrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRange({.isReverse = true, .kind = RangeKind::Score}, args, keyContext, reply);
 }
 
-void handlers::zrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRange({.isReverse = false, .kind = RangeKind::Lex}, args, keyContext, reply);
 }
 
-void handlers::zrevrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrevrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRange({.isReverse = true, .kind = RangeKind::Lex}, args, keyContext, reply);
 }
 
-void handlers::zremrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
+void zremrangebyscore(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     removeRange(RangeKind::Score, args, keyContext, reply);
 }
 
-void handlers::zremrangebyrank(const Args &args, KeyContext &keyContext, Reply &reply)
+void zremrangebyrank(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     removeRange(RangeKind::Rank, args, keyContext, reply);
 }
 
-void handlers::zremrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
+void zremrangebylex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     removeRange(RangeKind::Lex, args, keyContext, reply);
 }
 
-void handlers::zpopmin(const Args &args, KeyContext &keyContext, Reply &reply)
+void zpopmin(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     popMembers(false, args, keyContext, reply);
 }
 
-void handlers::zpopmax(const Args &args, KeyContext &keyContext, Reply &reply)
+void zpopmax(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     popMembers(true, args, keyContext, reply);
 }
 
-void handlers::zscan(const Args &args, KeyContext &keyContext, Reply &reply)
+void zscan(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     scanEntries(kSortedSet, args, keyContext, reply);
 }
 
-void handlers::zrandmember(const Args &args, KeyContext &keyContext, Reply &reply)
+void zrandmember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRandomEntries(kSortedSet, args, keyContext, reply);
 }
 
+std::span<const Command> sortedSetCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"zadd", -4, Writes, 1, 0, zadd},
+        {"zcard", 2, 0, 1, 0, zcard},
+        {"zcount", 4, 0, 1, 0, zcount},
+        {"zincrby", 4, Writes, 1, 0, zincrby},
+        {"zlexcount", 4, Recent, 1, 0, zlexcount},
+        {"zmscore", -3, 0, 1, 0, zmscore},
+        {"zpopmax", -2, Writes | CreatesNothing | Returns, 1, 0, zpopmax},
+        {"zpopmin", -2, Writes | CreatesNothing | Returns, 1, 0, zpopmin},
+        {"zrandmember", -2, Recent, 1, 0, zrandmember},
+        {"zrange", -4, 0, 1, 0, zrange},
+        {"zrangebylex", -4, Recent, 1, 0, zrangebylex},
+        {"zrangebyscore", -4, 0, 1, 0, zrangebyscore},
+        {"zrank", 3, 0, 1, 0, zrank},
+        {"zrem", -3, Writes | CreatesNothing, 1, 0, zrem},
+        {"zremrangebylex", 4, Writes | CreatesNothing | Recent, 1, 0, zremrangebylex},
+        {"zremrangebyrank", 4, Writes | CreatesNothing, 1, 0, zremrangebyrank},
+        {"zremrangebyscore", 4, Writes | CreatesNothing, 1, 0, zremrangebyscore},
+        {"zrevrange", -4, 0, 1, 0, zrevrange},
+        {"zrevrangebylex", -4, Recent, 1, 0, zrevrangebylex},
+        {"zrevrangebyscore", -4, 0, 1, 0, zrevrangebyscore},
+        {"zrevrank", 3, 0, 1, 0, zrevrank},
+        {"zscan", -3, 0, 1, 0, zscan},
+        {"zscore", 3, 0, 1, 0, zscore},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -49,9 +49,10 @@ bool mayHearAll(std::span<const QByteArray> channels, Session &session)
     if (refused == channels.end())
         return true;
     session.host.logRefusal("NOPERM");
-    session.reject("NOPERM this user has no permissions to access one of the channels used as "
-                   "arguments: the token must allow reading the prefix " +
-                   keyOfChannel(*refused).left(128));
+    session.reject(Error(Error::Kind::MayNotRead,
+                         "NOPERM this user has no permissions to access one of the channels used "
+                         "as arguments: the token must allow reading the prefix " +
+                             keyOfChannel(*refused).left(128)));
     return false;
 }
 
@@ -61,7 +62,8 @@ bool reachesOthers(Session &session)
     const core::ClusterView &view = session.store.view();
     const bool isInside = !lacksMajority(view) && (!view.isOutside() || view.hasStandIn);
     if (!isInside)
-        session.reject("TRYAGAIN this node is not ready or reaches no majority");
+        session.reject(Error(Error::Kind::Unavailable,
+                             "TRYAGAIN this node is not ready or reaches no majority"));
     return isInside;
 }
 
@@ -72,8 +74,9 @@ void addSubscriptions(const Args &args, Session &session, bool isPattern)
         return;
     Subscriber &subscriber = session.subscriber();
     if (isPattern && !subscriber.hasSpaceFor(names))
-        return session.reject("ERR the patterns of a token have at most 32 KiB at one node, from "
-                              "their first wildcards");
+        return session.reject(Error(Error::Kind::RequestSize,
+                                    "ERR the patterns of a token have at most 32 KiB at "
+                                    "one node, from their first wildcards"));
     for (const QByteArray &name : names) {
         subscriber.add(name, isPattern);
         confirmSubscription(args[0], &name, session);
@@ -129,7 +132,7 @@ Channels::Names answerNames(Session &session, std::function<void(std::set<QByteA
                 session.reply().error(kReplyTooLarge);
             session.resume();
         });
-    const auto refuse = session.store.backHere<QByteArray>([&session](const QByteArray &error) {
+    const auto refuse = session.store.backHere<Error>([&session](const Error &error) {
         session.reply().error(error);
         session.resume();
     });
@@ -163,43 +166,23 @@ void listChannels(const QByteArray &pattern, Session &session)
 
 } // namespace
 
-bool answerSubscriber(const Command &command, const Args &args, Session &session)
-{
-    const QByteArray name = command.name.toByteArray();
-    if (session.state.isResp3 || name.endsWith("subscribe") || name == "quit" || name == "reset")
-        return false;
-    Reply reply = session.reply();
-    if (name != "ping") {
-        reply.error("ERR Can't execute '" + name +
-                    "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
-                    "in this context");
-    } else if (args.size() > 2) {
-        reply.error(wrongArity(name));
-    } else {
-        reply.array(2);
-        reply.bulk("pong");
-        reply.bulk(args.size() == 2 ? args[1] : QByteArray(""));
-    }
-    return true;
-}
+namespace handlers {
 
-void handlers::publish(Args &args, Session &session)
+void publish(Args &args, Session &session)
 {
     if (reachesOthers(session))
         session.publish(args[1], args[2]);
 }
 
 /// In a script or a transaction. For the latter, the pipeline corrects the number of receivers.
-void handlers::publishLater(const Args &args, KeyContext &keyContext, Reply &reply)
+void publishLater(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const QByteArray fault =
-        publishFault(args, keyContext.channelGrant, keyContext.valueBytesMax());
-    if (!fault.isEmpty())
-        return reply.error(fault);
+    if (const Fault fault = publishFault(args, keyContext.channelGrant, keyContext.valueBytesMax()))
+        return reply.error(*fault);
     keyContext.publishedBytes += bytesOf(args);
     if (keyContext.publishedBytes > base::limits::kValueBytesMax)
-        keyContext.fault =
-            "ERR a script or a transaction publishes at most 16 MiB; nothing was changed";
+        keyContext.fault = Error::unchanged(
+            Error::Kind::RequestSize, "ERR a script or a transaction publishes at most 16 MiB");
     else
         keyContext.published.push_back({args[1], args[2]});
     if (!keyContext.isInScript || keyContext.audience == nullptr)
@@ -209,12 +192,13 @@ void handlers::publishLater(const Args &args, KeyContext &keyContext, Reply &rep
         return !keyContext.hasWorkedTooLong();
     };
     reply.integer(keyContext.audience->receiversOf(args[1], mayWork));
-    if (keyContext.hasWorkedTooLong() && keyContext.fault.isEmpty())
-        keyContext.reachLimit("ERR the script was stopped, because " +
-                              QByteArray(LuaSandbox::kTooLong) + "; nothing was changed");
+    if (keyContext.hasWorkedTooLong() && !keyContext.fault)
+        keyContext.reachLimit(
+            Error::unchanged(Error::Kind::ScriptLimit, "ERR the script was stopped, because " +
+                                                           QByteArray(LuaSandbox::kTooLong)));
 }
 
-void handlers::pubsub(Args &args, Session &session)
+void pubsub(Args &args, Session &session)
 {
     const QByteArray what = args[1].left(16).toLower();
     if (what != "channels" && what != "numsub" && what != "numpat")
@@ -231,24 +215,39 @@ void handlers::pubsub(Args &args, Session &session)
         session, [&session](const auto &names) { session.reply().integer(std::ssize(names)); }));
 }
 
-void handlers::subscribe(Args &args, Session &session)
+void subscribe(Args &args, Session &session)
 {
     addSubscriptions(args, session, false);
 }
 
-void handlers::psubscribe(Args &args, Session &session)
+void psubscribe(Args &args, Session &session)
 {
     addSubscriptions(args, session, true);
 }
 
-void handlers::unsubscribe(Args &args, Session &session)
+void unsubscribe(Args &args, Session &session)
 {
     removeSubscriptions(args, session, false);
 }
 
-void handlers::punsubscribe(Args &args, Session &session)
+void punsubscribe(Args &args, Session &session)
 {
     removeSubscriptions(args, session, true);
 }
 
+std::span<const Command> subscribeCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"psubscribe", -2, Alone | Connected, 0, 0, nullptr, psubscribe},
+        {"publish", 3, Recent | Publishes, 0, 0, publishLater, publish},
+        {"pubsub", -2, Alone | Recent, 0, 0, nullptr, pubsub},
+        {"punsubscribe", -1, Alone | Connected, 0, 0, nullptr, punsubscribe},
+        {"subscribe", -2, Alone | Connected, 0, 0, nullptr, subscribe},
+        {"unsubscribe", -1, Alone | Connected, 0, 0, nullptr, unsubscribe},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -33,8 +33,8 @@ void readWatched(Session &session, std::map<QByteArray, Session::Watch>::iterato
         }
         if (int waits = longWaits; Store::isWorthRepeating(error, waits))
             return readWatched(session, next, replacesExpired, waits);
-        if (!error.isEmpty()) {
-            session.reply().error(error);
+        if (error) {
+            session.reply().error(*error);
             return session.resume();
         }
         next->second = Session::Watch::of(found);
@@ -56,7 +56,9 @@ QByteArray requiredState(const Session::Watch &watched, const Session &session)
 
 } // namespace
 
-void handlers::multi(Args &, Session &session)
+namespace handlers {
+
+void multi(Args &, Session &session)
 {
     if (session.state.transaction)
         return session.reply().error("ERR MULTI calls can not be nested");
@@ -64,14 +66,14 @@ void handlers::multi(Args &, Session &session)
     session.reply().ok();
 }
 
-void handlers::exec(Args &, Session &session)
+void exec(Args &, Session &session)
 {
     auto transaction = std::exchange(session.state.transaction, {});
     if (!transaction)
         return session.reply().error("ERR EXEC without MULTI");
     const auto watches = std::exchange(session.state.watches, {});
-    if (transaction->fault != nullptr)
-        return session.reply().error(transaction->fault);
+    if (transaction->fault)
+        return session.reply().error(*transaction->fault);
     Task &task = transaction->task;
     Program &program = task.program;
     Task::Wide &wide = *(task.wide = std::make_shared<Task::Wide>());
@@ -99,14 +101,14 @@ void handlers::exec(Args &, Session &session)
     session.run(std::move(task));
 }
 
-void handlers::discard(Args &args, Session &session)
+void discard(Args &args, Session &session)
 {
     if (!std::exchange(session.state.transaction, {}))
         return session.reply().error("ERR DISCARD without MULTI");
     unwatch(args, session);
 }
 
-void handlers::watch(Args &args, Session &session)
+void watch(Args &args, Session &session)
 {
     if (session.state.transaction)
         return session.reply().error("ERR WATCH inside MULTI is not allowed");
@@ -117,15 +119,29 @@ void handlers::watch(Args &args, Session &session)
     readWatched(session, watches.begin());
 }
 
-void handlers::unwatch(Args &, Session &session)
+void unwatch(Args &, Session &session)
 {
     session.state.watches.clear();
     session.reply().ok();
 }
 
-void handlers::queuedUnwatch(const Args &, KeyContext &, Reply &reply)
+void queuedUnwatch(const Args &, KeyContext &, Reply &reply)
 {
     reply.ok();
 }
 
+std::span<const Command> transactionCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"discard", 1, NotQueued | Connected, 0, 0, nullptr, discard},
+        {"exec", 1, NotQueued | Connected, 0, 0, nullptr, exec},
+        {"multi", 1, NotQueued | Connected, 0, 0, nullptr, multi},
+        {"unwatch", 1, Connected, 0, 0, queuedUnwatch, unwatch},
+        {"watch", -2, Alone | NotQueued | Connected | Watches, 1, 1, nullptr, watch},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

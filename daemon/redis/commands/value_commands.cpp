@@ -116,13 +116,15 @@ std::optional<bool> storePairs(const Args &args, bool ifMissing, KeyContext &key
 
 } // namespace
 
-void handlers::get(const Args &, KeyContext &keyContext, Reply &reply)
+namespace handlers {
+
+void get(const Args &, KeyContext &keyContext, Reply &reply)
 {
     if (keyContext.expectString(reply))
         tellValue(keyContext, reply);
 }
 
-void handlers::set(const Args &args, KeyContext &keyContext, Reply &reply)
+void set(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto options = readSetOptions(args, true);
     if (!options)
@@ -136,30 +138,30 @@ void handlers::set(const Args &args, KeyContext &keyContext, Reply &reply)
     }
 }
 
-void handlers::setex(const Args &args, KeyContext &keyContext, Reply &reply)
+void setex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (store(args, args[3], {.form = TimeForm{1000}, .time = args[2]}, keyContext, reply))
         reply.ok();
 }
 
-void handlers::psetex(const Args &args, KeyContext &keyContext, Reply &reply)
+void psetex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (store(args, args[3], {.form = TimeForm{1}, .time = args[2]}, keyContext, reply))
         reply.ok();
 }
 
-void handlers::setnx(const Args &args, KeyContext &keyContext, Reply &reply)
+void setnx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto isStored = store(args, args[2], {.ifMissing = true}, keyContext, reply))
         reply.integer(*isStored ? 1 : 0);
 }
 
-void handlers::getset(const Args &args, KeyContext &keyContext, Reply &reply)
+void getset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     store(args, args[2], {.returnsOld = true}, keyContext, reply);
 }
 
-void handlers::getdel(const Args &, KeyContext &keyContext, Reply &reply)
+void getdel(const Args &, KeyContext &keyContext, Reply &reply)
 {
     if (!keyContext.expectString(reply))
         return;
@@ -167,7 +169,7 @@ void handlers::getdel(const Args &, KeyContext &keyContext, Reply &reply)
     keyContext.remove();
 }
 
-void handlers::getex(const Args &args, KeyContext &keyContext, Reply &reply)
+void getex(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto options = readSetOptions(args, false);
     if (!options)
@@ -187,7 +189,7 @@ void handlers::getex(const Args &args, KeyContext &keyContext, Reply &reply)
         keyContext.persist();
 }
 
-void handlers::mget(const Args &args, KeyContext &keyContext, Reply &reply)
+void mget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const qsizetype bytesMax = reply.bytes() + (keyContext.isLongRun ? base::limits::kValueBytesMax
                                                                      : 2 * core::kGroupBytesMax);
@@ -202,19 +204,19 @@ void handlers::mget(const Args &args, KeyContext &keyContext, Reply &reply)
     }
 }
 
-void handlers::mset(const Args &args, KeyContext &keyContext, Reply &reply)
+void mset(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (storePairs(args, false, keyContext, reply))
         reply.ok();
 }
 
-void handlers::msetnx(const Args &args, KeyContext &keyContext, Reply &reply)
+void msetnx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto isStored = storePairs(args, true, keyContext, reply))
         reply.integer(*isStored ? 1 : 0);
 }
 
-void handlers::del(const Args &args, KeyContext &keyContext, Reply &reply)
+void del(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     qint64 count = 0;
     for (const QByteArray &name : std::span(args).subspan(1)) {
@@ -225,7 +227,7 @@ void handlers::del(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.integer(count);
 }
 
-void handlers::exists(const Args &args, KeyContext &keyContext, Reply &reply)
+void exists(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     reply.integer(std::ranges::count_if(std::span(args).subspan(1), [&](const QByteArray &name) {
         keyContext.select(name);
@@ -233,7 +235,7 @@ void handlers::exists(const Args &args, KeyContext &keyContext, Reply &reply)
     }));
 }
 
-void handlers::type(const Args &, KeyContext &keyContext, Reply &reply)
+void type(const Args &, KeyContext &keyContext, Reply &reply)
 {
     const auto kind = keyContext.kind();
     reply.status(kind                  ? text::redisTypeOf(*kind)
@@ -241,13 +243,13 @@ void handlers::type(const Args &, KeyContext &keyContext, Reply &reply)
                                        : QByteArrayView("none"));
 }
 
-void handlers::strlen(const Args &, KeyContext &keyContext, Reply &reply)
+void strlen(const Args &, KeyContext &keyContext, Reply &reply)
 {
     if (keyContext.expectString(reply))
         reply.integer(keyContext.value().size());
 }
 
-void handlers::append(const Args &args, KeyContext &keyContext, Reply &reply)
+void append(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (!keyContext.expectString(reply))
         return;
@@ -256,7 +258,7 @@ void handlers::append(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.integer(keyContext.edit().append(args[2]).size());
 }
 
-void handlers::getrange(const Args &args, KeyContext &keyContext, Reply &reply)
+void getrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto from = toInteger(args[2]);
     const auto to = toInteger(args[3]);
@@ -273,7 +275,7 @@ void handlers::getrange(const Args &args, KeyContext &keyContext, Reply &reply)
                        : QByteArrayView(keyContext.value()).sliced(first, last - first + 1));
 }
 
-void handlers::setrange(const Args &args, KeyContext &keyContext, Reply &reply)
+void setrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto offset = toInteger(args[2]);
     const QByteArray &part = args[3];
@@ -296,4 +298,34 @@ void handlers::setrange(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.integer(value.size());
 }
 
+std::span<const Command> valueCommands()
+{
+    using enum Command::Flag;
+    static constexpr Command kTable[] = {
+        {"append", 3, Writes, 1, 0, append},
+        {"del", -2, Writes | CreatesNothing | Deletes | IgnoresValues, 1, 1, del},
+        {"exists", -2, IgnoresValues, 1, 1, exists, readSeveral},
+        {"get", 2, 0, 1, 0, get},
+        {"getdel", 2, Writes | CreatesNothing | Returns, 1, 0, getdel},
+        {"getex", -2, Writes | CreatesNothing | Returns, 1, 0, getex},
+        {"getrange", 4, 0, 1, 0, getrange},
+        {"getset", 3, Writes | Returns, 1, 0, getset},
+        {"mget", -2, 0, 1, 1, mget, readSeveral},
+        {"mset", -3, Writes | IgnoresValues, 1, 2, mset},
+        {"msetnx", -3, Writes | IgnoresValues, 1, 2, msetnx},
+        {"psetex", 4, Writes | Replaces, 1, 0, psetex},
+        {"set", -3, Writes | Replaces, 1, 0, set},
+        {"setex", 4, Writes | Replaces, 1, 0, setex},
+        {"setnx", 3, Writes, 1, 0, setnx},
+        {"setrange", 4, Writes | Heavy, 1, 0, setrange},
+        {"strlen", 2, 0, 1, 0, strlen},
+        {"substr", 4, Recent, 1, 0, getrange},
+        {"touch", -2, Recent | IgnoresValues, 1, 1, exists, readSeveral},
+        {"type", 2, 0, 1, 0, type},
+        {"unlink", -2, Writes | CreatesNothing | Deletes | IgnoresValues, 1, 1, del},
+    };
+    return kTable;
+}
+
+} // namespace handlers
 } // namespace dynakv::redis

@@ -75,9 +75,9 @@ QByteArray KeyContext::keyOf(const QByteArray &name) const
 }
 
 /// The node of the client has checked the only key.
-QByteArray KeyContext::faultOf(const QByteArray &key, bool isWrite) const
+Fault KeyContext::faultOf(const QByteArray &key, bool isWrite) const
 {
-    return m_faultOf ? (*m_faultOf)(key, isWrite) : QByteArray();
+    return m_faultOf ? (*m_faultOf)(key, isWrite) : Fault();
 }
 
 void KeyContext::select(const QByteArray &name)
@@ -160,7 +160,8 @@ bool KeyContext::reserve(qsizetype bytes)
     const qsizetype steps = (m_reservedBytes - kFreeBytes + kStepBytes - 1) / kStepBytes;
     if (isLongRun && (!m_memory || m_memory->reserve(steps * kStepBytes)))
         return true;
-    reachLimit("TRYAGAIN too little memory is free for this command; nothing was changed");
+    reachLimit(Error::unchanged(Error::Kind::Unavailable,
+                                "TRYAGAIN too little memory is free for this command"));
     return false;
 }
 
@@ -188,7 +189,8 @@ void KeyContext::run(const Command &command, const Args &args, Reply &reply)
     }
     m_touched.clear();
     if (m_newBytes > base::limits::kBatchBytesMax)
-        fault = "ERR a transaction has at most 15 MiB of changes; nothing was changed";
+        fault = Error::unchanged(Error::Kind::TransactionLimit,
+                                 "ERR a transaction has at most 15 MiB of changes");
     else if (m_input != nullptr && m_input->isInVain())
         fault = "ERR this run does not count";
 }

@@ -3,7 +3,6 @@
 
 #include "daemon/core/data/transaction.h"
 #include "daemon/redis/channels/publication.h"
-#include "daemon/redis/protocol/refusals.h"
 #include "daemon/redis/protocol/resp.h"
 #include "daemon/redis/programs/script_budget.h"
 #include "shared/base/limits.h"
@@ -20,8 +19,8 @@ struct Command;
 using text::Collection;
 using text::CollectionText;
 
-/// Returns the error for a client that uses the stored \a key. Empty: it may.
-using KeyFault = std::function<QByteArray(const QByteArray &key, bool isWrite)>;
+/// Returns the error for a client that uses the stored \a key.
+using KeyFault = std::function<Fault(const QByteArray &key, bool isWrite)>;
 
 /// The keys while commands run on them. It has no effect outside itself. Most of its functions are
 /// about the selected key.
@@ -53,8 +52,8 @@ public:
     /// Returns the stored key that clients call \a name.
     [[nodiscard]] QByteArray keyOf(const QByteArray &name) const;
     [[nodiscard]] bool checksKeys() const { return m_faultOf != nullptr; }
-    /// Returns the error for a client that uses the stored \a key. Empty: it may.
-    [[nodiscard]] QByteArray faultOf(const QByteArray &key, bool isWrite) const;
+    /// Returns the error for a client that uses the stored \a key.
+    [[nodiscard]] Fault faultOf(const QByteArray &key, bool isWrite) const;
     /// Selects the key that clients call \a name.
     void select(const QByteArray &name);
     void selectStored(const QByteArray &key);
@@ -127,7 +126,7 @@ public:
     [[nodiscard]] std::map<QByteArray, core::Change> changes() const;
 
     /// Sets the fault \a error. With less than the highest effort, the commands have to run again.
-    void reachLimit(const QByteArray &error)
+    void reachLimit(const Error &error)
     {
         fault = error;
         needsMoreEffort = !isLongRun;
@@ -139,14 +138,14 @@ public:
     bool needsValues = true;   ///< Otherwise the keys that are selected next may lack their values.
     std::optional<quint32> seed = {};
     /// If this error is set, it is the only reply, and nothing is changed.
-    QByteArray fault = {};
+    Fault fault = {};
     QByteArray channelGrant = {};       ///< See Program.
     const Audience *audience = nullptr; ///< See Program.
     bool isInScript = false;
     std::vector<Publication> published = {};
     qsizetype publishedBytes = 0;
     ScriptBudget budget;            ///< All scripts that run in this context share this budget.
-    CallRefusals callRefusals = {}; ///< Scripts add the reply of each command that they call.
+    ErrorNotes notes = {};          ///< Those of the replies.
 
 private:
     struct Held

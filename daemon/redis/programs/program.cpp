@@ -19,7 +19,8 @@ constexpr qsizetype kUsualRepliesBytes = 32;
 constexpr char kPublicationsMark = '@';
 /// A transaction that handles more needs core::Effort::Long.
 constexpr qsizetype kShortRunBytesMax = 2 * core::kShortBytesMax;
-constexpr char kTooLong[] = "ERR the transaction handles more than 16 MiB; nothing was changed";
+const Error kTooLong =
+    Error::unchanged(Error::Kind::TransactionLimit, "ERR the transaction handles more than 16 MiB");
 
 void appendSized(QByteArray &replies, auto writeReply)
 {
@@ -48,19 +49,11 @@ void runTransaction(const Program &program, KeyContext &keyContext, Reply &reply
         if (keyContext.published.size() > published && isWord(args[0], "publish"))
             keyContext.published.back().place = &args - queued.data();
         if (keyContext.grownBytes() + keyContext.collectionWork() + reply.bytes() > bytesMax &&
-            keyContext.fault.isEmpty())
+            !keyContext.fault)
             keyContext.reachLimit(kTooLong);
-        if (!keyContext.fault.isEmpty() || reply.bytes() > program.replyBytesMax)
+        if (keyContext.fault || reply.bytes() > program.replyBytesMax)
             return;
     }
-}
-
-/// Call it only for a run whose \a replies the client gets, because other runs are repeated.
-void countHiddenRefusals(const Program &program, const KeyContext &keyContext,
-                         QByteArrayView replies)
-{
-    if (!keyContext.callRefusals.isEmpty())
-        keyContext.callRefusals.countHidden(splitReplies(replies), program.isTransaction);
 }
 
 QByteArray runOnKey(const Program &program, KeyContext &keyContext, const core::Record *live,
@@ -73,17 +66,18 @@ QByteArray runOnKey(const Program &program, KeyContext &keyContext, const core::
 
 } // namespace
 
-QByteArray onlyError(const QByteArray &text)
+QByteArray onlyError(const Error &error, ErrorNotes &notes)
 {
     QByteArray replies;
-    appendSized(replies, [&] { Reply(replies, false).error(text); });
+    notes.replaceReplies();
+    appendSized(replies, [&] { Reply(replies, false, &notes).error(error); });
     return replies;
 }
 
 QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWatchedSame)
 {
     QByteArray replies;
-    Reply reply(replies, program.isResp3);
+    Reply reply(replies, program.isResp3, &keyContext.notes);
     keyContext.channelGrant = program.channelGrant;
     keyContext.audience = program.audience;
     if (!isWatchedSame) {
@@ -94,6 +88,7 @@ QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWat
         qsizetype valueBytes = 0;
         for (CommandReader reader(program.commands); const auto args = reader.next();) {
             appendSized(replies, [&] { runCommand(*args, keyContext, reply); });
+            ++keyContext.notes.reply;
             valueBytes += keyContext.kind() ? 0 : keyContext.value().size();
             if (valueBytes + keyContext.collectionWork() + replies.size() >= core::kGroupBytesMax)
                 break;
@@ -106,25 +101,26 @@ QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWat
                 appendCommand(replies, {channel, message, QByteArray::number(place)});
         });
     }
-    return keyContext.fault.isEmpty() ? replies : onlyError(keyContext.fault);
+    return keyContext.fault ? onlyError(*keyContext.fault, keyContext.notes) : replies;
 }
 
-core::Change changeOf(const Program &program, const KeyContext &keyContext, QByteArray replies)
+core::Change changeOf(const Program &program, KeyContext &keyContext, QByteArray replies)
 {
     if (keyContext.missedKey() || (keyContext.needsSlowRun && keyContext.isLongRun)) {
         QByteArray keys;
         appendCommand(keys, {keyContext.missedKey().value_or(program.key)});
-        return {.kind = core::Change::Kind::Rejected, .reply = keys, .detail = kCrossSlot};
+        return {.kind = core::Change::Kind::Rejected, .reply = keys, .detail = kCrossSlot.text};
     }
     if (keyContext.needsMoreEffort)
         return {core::Change::Kind::TooLong};
     if (replies.size() > base::limits::kValueBytesMax)
-        return {.reply = onlyError(kReplyTooLarge)};
+        return {.reply = onlyError(kReplyTooLarge, keyContext.notes),
+                .notes = keyContext.notes.toBytes()};
     if (replies.size() > program.replyBytesMax)
         return {.kind = core::Change::Kind::Rejected, .reply = QByteArray::number(replies.size())};
-    countHiddenRefusals(program, keyContext, replies);
-    core::Change change = keyContext.fault.isEmpty() ? keyContext.change() : core::Change{};
+    core::Change change = keyContext.fault ? core::Change{} : keyContext.change();
     change.reply = std::move(replies);
+    change.notes = keyContext.notes.toBytes();
     return change;
 }
 
@@ -136,9 +132,9 @@ Replies Replies::ofRejection(const QByteArray &reply)
                 std::clamp<qint64>(toInteger(reply).value_or(0), 0, base::limits::kValueBytesMax)};
 }
 
-QByteArray selectKeys(const Command &command, const Args &args, KeyContext &keyContext)
+Fault selectKeys(const Command &command, const Args &args, KeyContext &keyContext)
 {
-    QByteArray fault;
+    Fault fault;
     const QByteArray *first = nullptr;
     keyContext.needsValues = !keyContext.checksKeys() || command.readsValues(args);
     command.allKeys(args, [&](const QByteArray &name) {
@@ -147,7 +143,7 @@ QByteArray selectKeys(const Command &command, const Args &args, KeyContext &keyC
             return false;
         if (keyContext.checksKeys())
             fault = keyContext.faultOf(keyContext.keyOf(name), command.writes(args, name));
-        if (!fault.isEmpty())
+        if (fault)
             return false;
         keyContext.select(name);
         first = first != nullptr ? first : &name;
@@ -162,11 +158,11 @@ void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const Command *const command = args.empty() ? nullptr : findCommand(args[0]);
     if (command == nullptr || command->onKey == nullptr)
-        reply.error("ERR This Redis command is not allowed from script");
+        reply.error(kNotInScript);
     else if (!command->fits(args))
         reply.error("ERR Wrong number of args calling Redis command from script");
-    else if (const QByteArray fault = selectKeys(*command, args, keyContext); !fault.isEmpty())
-        reply.error(fault);
+    else if (const Fault fault = selectKeys(*command, args, keyContext))
+        reply.error(*fault);
     else
         keyContext.run(*command, args, reply);
 }
@@ -195,8 +191,10 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                          quint64 tagClock, const std::shared_ptr<base::MemoryBudget> &memory,
                          const Audience *audience)
 {
-    if (write.arguments.size() != 4 && write.arguments.size() != 5)
-        return {.reply = onlyError("ERR the update has the wrong number of arguments")};
+    if (write.arguments.size() != 4 && write.arguments.size() != 5) {
+        ErrorNotes none;
+        return {.reply = onlyError("ERR the update has the wrong number of arguments", none)};
+    }
     const qsizetype grantBytes = write.arguments.size() == 5
                                      ? std::clamp<qint64>(write.arguments[4], 0, write.value.size())
                                      : 0;
@@ -230,7 +228,7 @@ core::Change runPlainWrite(const Program &program, const Args &args, qint64 wall
 {
     KeyContext keyContext(program.key, nullptr, wallMs, program.valueBytesMax);
     QByteArray replies;
-    Reply reply(replies, program.isResp3);
+    Reply reply(replies, program.isResp3, &keyContext.notes);
     appendSized(replies, [&] { runCommand(args, keyContext, reply); });
     return changeOf(program, keyContext, std::move(replies));
 }
@@ -244,8 +242,7 @@ std::optional<Replies> runAsRead(const Program &program, const core::Record *liv
         return Replies{.otherKeys = {*key}};
     if (keyContext.needsMoreEffort)
         return std::nullopt;
-    countHiddenRefusals(program, keyContext, replies);
-    return Replies{replies};
+    return Replies{.replies = std::move(replies), .notes = std::move(keyContext.notes)};
 }
 
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies)

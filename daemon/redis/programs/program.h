@@ -45,6 +45,7 @@ struct Replies
     QByteArray replies = {};   ///< See splitReplies().
     qsizetype neededBytes = 0; ///< If not 0, nothing has run. See Program::replyBytesMax.
     std::vector<QByteArray> otherKeys = {}; ///< If there are any, nothing has run without them.
+    ErrorNotes notes = {};
 
     /// Reads the reply of an update that runAsUpdate() has rejected.
     static Replies ofRejection(const QByteArray &reply);
@@ -73,9 +74,9 @@ std::optional<Replies> runAsRead(const Program &program, const core::Record *liv
 /// transaction only answers with null.
 QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWatchedSame);
 /// Returns what \a program does to the only key of \a keyContext, with its \a replies.
-core::Change changeOf(const Program &program, const KeyContext &keyContext, QByteArray replies);
-/// Returns the replies of a program that has only the error \a text.
-QByteArray onlyError(const QByteArray &text);
+core::Change changeOf(const Program &program, KeyContext &keyContext, QByteArray replies);
+/// Returns the replies of a program that has only this \a error, and corrects their \a notes.
+QByteArray onlyError(const Error &error, ErrorNotes &notes);
 /// Returns the single replies. Empty if \a replies has another form.
 std::vector<QByteArrayView> splitReplies(QByteArrayView replies);
 /// Removes what the program has published from the result of splitReplies(), and returns it. The
@@ -84,7 +85,7 @@ std::vector<Publication> takePublications(std::vector<QByteArrayView> &replies);
 
 /// Selects each key of a command, and then the first one. Returns an error if the client may not
 /// use one of them.
-QByteArray selectKeys(const Command &command, const Args &args, KeyContext &keyContext);
+Fault selectKeys(const Command &command, const Args &args, KeyContext &keyContext);
 /// Runs a command of a program or a script. Checks its name, its words and its keys.
 void runCommand(const Args &args, KeyContext &keyContext, Reply &reply);
 

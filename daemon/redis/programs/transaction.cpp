@@ -42,7 +42,7 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
         QByteArray replies = runProgram(program, keyContext, std::ranges::all_of(watched, isSame));
         const bool isTooLarge = replies.size() > base::limits::kValueBytesMax;
         if (isTooLarge)
-            replies = onlyError(kReplyTooLarge);
+            replies = onlyError(kReplyTooLarge, keyContext.notes);
         replyBytes += replies.size();
         const bool needsMoreEffort = keyContext.needsMoreEffort ||
                                      (keyContext.needsSlowRun && input.effort < core::Effort::Slow);
@@ -52,13 +52,13 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
             return {.needsMoreEffort = true};
         if (run.steps.empty() && replies.size() > program.replyBytesMax)
             return {.reply = Run{.neededBytes = replies.size()}};
-        if (keyContext.fault.isEmpty() && !isTooLarge && steps.size() == 1) {
+        if (!keyContext.fault && !isTooLarge && steps.size() == 1) {
             result.changes = keyContext.changes();
-        } else if (keyContext.fault.isEmpty() && !isTooLarge) {
+        } else if (!keyContext.fault && !isTooLarge) {
             for (const auto &[key, change] : keyContext.changes())
                 draft.add(key, change, run.steps.size());
         }
-        run.steps.push_back({std::move(replies), std::move(keyContext.callRefusals),
+        run.steps.push_back({std::move(replies), std::move(keyContext.notes),
                              keyContext.hasUsedMoreThan(program.key)});
         // Each script has a budget of its own, so a long one must not be followed by more.
         if (input.isInVain() ||
@@ -71,26 +71,30 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
     return result;
 }
 
-QByteArray keyFaultOf(const QByteArray &key, bool isWrite, const security::Rights &rights,
-                      const core::HistoryRules &history)
+Fault keyFaultOf(const QByteArray &key, bool isWrite, const security::Rights &rights,
+                 const core::HistoryRules &history)
 {
     namespace limits = base::limits;
     if (key.size() > limits::kHistoryKeyBytesMax) {
         const qsizetype bytesMax =
             core::keepOf(history, key) > 0 ? limits::kHistoryKeyBytesMax : limits::kKeyBytesMax;
         if (key.size() > bytesMax)
-            return "ERR this key can have at most " +
-                   QByteArray::number(bytesMax - key.size() + nameOf(key).size()) + " bytes";
+            return Error(Error::Kind::KeySize,
+                         "ERR this key can have at most " +
+                             QByteArray::number(bytesMax - key.size() + nameOf(key).size()) +
+                             " bytes");
     }
-    return (isWrite ? rights.mayWrite(key) : rights.mayRead(key)) ? QByteArray()
+    return (isWrite ? rights.mayWrite(key) : rights.mayRead(key)) ? Fault()
                                                                   : noPermission(key, isWrite);
 }
 
-QByteArray noPermission(const QByteArray &prefix, bool isWrite)
+Error noPermission(const QByteArray &prefix, bool isWrite)
 {
-    return "NOPERM this user has no permissions to access one of the keys used as arguments: the "
-           "token must allow " +
-           QByteArray(isWrite ? "changing" : "reading") + " the prefix " + prefix.left(128);
+    return Error(isWrite ? Error::Kind::MayNotWrite : Error::Kind::MayNotRead,
+                 "NOPERM this user has no permissions to access one of the keys used as arguments: "
+                 "the token must allow " +
+                     QByteArray(isWrite ? "changing" : "reading") + " the prefix " +
+                     prefix.left(128));
 }
 
 } // namespace dynakv::redis

@@ -25,7 +25,7 @@ struct TransactionProgram
     struct Done
     {
         QByteArray replies = {}; ///< See splitReplies().
-        CallRefusals refusals = {};
+        ErrorNotes notes = {};
         bool hasOtherKeys = false; ///< It has used other keys than that of its program.
     };
     /// The reply of the transaction.
@@ -47,10 +47,10 @@ struct TransactionProgram
     core::TransactionResult operator()(const core::TransactionInput &input) const;
 };
 
-/// Returns the error for a client with \a rights that uses the stored \a key. Empty: it may.
-QByteArray keyFaultOf(const QByteArray &key, bool isWrite, const security::Rights &rights,
-                      const core::HistoryRules &history);
+/// Returns the error for a client with \a rights that uses the stored \a key.
+Fault keyFaultOf(const QByteArray &key, bool isWrite, const security::Rights &rights,
+                 const core::HistoryRules &history);
 /// Returns the error for a client whose token does not allow the keys of \a prefix.
-QByteArray noPermission(const QByteArray &prefix, bool isWrite);
+Error noPermission(const QByteArray &prefix, bool isWrite);
 
 } // namespace dynakv::redis

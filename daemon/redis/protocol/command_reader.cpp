@@ -25,7 +25,7 @@ void CommandReader::append(QByteArrayView bytes)
 
 std::optional<Args> CommandReader::next(qsizetype bytesMax)
 {
-    auto command = m_fault.isEmpty() ? read(bytesMax) : std::nullopt;
+    auto command = !m_fault ? read(bytesMax) : std::nullopt;
     if (m_at == m_input.size() && m_input.capacity() <= kKeptInputBytes) {
         m_input.resize(m_at = 0);
     } else if (m_at > m_input.size() / 2 && (!command || m_at > kKeptInputBytes)) {
@@ -55,7 +55,7 @@ std::optional<Args> CommandReader::read(qsizetype bytesMax)
         }
         const auto count = toInteger(line->sliced(1));
         if (!count || *count > bytesMax / kWordOverheadBytes)
-            return fail("invalid multibulk length");
+            return fail("invalid multibulk length", Error::Kind::RequestSize);
         m_wordsLeft = std::max<qint64>(*count, 0);
         m_args.reserve(static_cast<std::size_t>(std::min<qint64>(m_wordsLeft, 16)));
     }
@@ -96,7 +96,7 @@ bool CommandReader::takeWord(qsizetype bytesMax)
         m_wordBytes = toInteger(line->sliced(1)).value_or(-1);
         if (m_wordBytes < 0 || m_wordBytes > bytesMax - m_argsBytes - kWordOverheadBytes) {
             m_isBeyondLimit = m_wordBytes >= 0 && m_wordBytes <= kRedisStringBytesMax;
-            fail("invalid bulk length");
+            fail("invalid bulk length", Error::Kind::RequestSize);
             return false;
         }
     }
@@ -112,9 +112,9 @@ bool CommandReader::takeWord(qsizetype bytesMax)
     return true;
 }
 
-std::nullopt_t CommandReader::fail(const QByteArray &what)
+std::nullopt_t CommandReader::fail(const QByteArray &what, Error::Kind kind)
 {
-    m_fault = "ERR Protocol error: " + what;
+    m_fault = Error(kind, "ERR Protocol error: " + what);
     return std::nullopt;
 }
 

@@ -29,7 +29,7 @@ public:
     /// nothing if more input is needed, or if there is a fault().
     std::optional<Args> next(qsizetype bytesMax = kCommandBytesMax);
     /// Returns why the input is invalid, or nothing. A fault is final.
-    [[nodiscard]] const QByteArray &fault() const { return m_fault; }
+    [[nodiscard]] const Fault &fault() const { return m_fault; }
     /// Whether the fault is a word that Redis would take.
     [[nodiscard]] bool isBeyondLimit() const { return m_isBeyondLimit; }
     /// Returns the bytes of the input that next() has not returned yet.
@@ -39,7 +39,7 @@ private:
     std::optional<Args> read(qsizetype bytesMax);
     std::optional<QByteArrayView> takeLine(qsizetype bytesMax, const char *excess);
     bool takeWord(qsizetype bytesMax);
-    std::nullopt_t fail(const QByteArray &what);
+    std::nullopt_t fail(const QByteArray &what, Error::Kind kind = Error::Kind::Plain);
 
     QByteArray m_input;
     qsizetype m_at = 0; ///< The input before this position has been read.
@@ -47,7 +47,7 @@ private:
     qsizetype m_argsBytes = 0;
     qint64 m_wordsLeft = 0;
     qint64 m_wordBytes = -1; ///< The announced size of the next word. -1: not read yet.
-    QByteArray m_fault = {};
+    Fault m_fault = {};
     bool m_isBeyondLimit = false;
 };
 

@@ -18,10 +18,10 @@ using KeyHandler = void(const Args &args, KeyContext &keyContext, Reply &reply);
 /// args.
 using SessionHandler = void(Args &args, Session &session);
 
-/// One line of the table of commands.
+/// One line of a table of commands.
 struct Command
 {
-    enum Flag : quint16 {
+    enum Flag : int {
         Writes = 1,
         /// Can take long on a small value. It runs in an update of its own, and not on the node
         /// thread.
@@ -39,8 +39,12 @@ struct Command
         /// A word is the number of the keys that follow it. It is the second, or with Stores the
         /// third.
         Counted = 2048,
-        Stores = 4096,         ///< It writes only its first key, and reads the others.
-        CreatesNothing = 8192, ///< A write that leaves a missing key as it is.
+        Stores = 4096,           ///< It writes only its first key, and reads the others.
+        CreatesNothing = 8192,   ///< A write that leaves a missing key as it is.
+        Deletes = 1 << 14,       ///< It does nothing else.
+        IgnoresValues = 1 << 15, ///< It needs at most to know whether its keys exist.
+        Publishes = 1 << 16,
+        Watches = 1 << 17,
     };
 
     QByteArrayView name = {}; ///< The name in lower case.
@@ -88,6 +92,7 @@ struct Command
     [[nodiscard]] std::size_t keysEnd(const Args &args) const;
 };
 
+// commands/command_table.cpp defines these two, because a script is a command that calls commands.
 /// Returns all commands, sorted by name.
 std::span<const Command> commands();
 /// Returns the command \a name, in upper or lower case, or null.
@@ -104,19 +109,24 @@ inline constexpr char kRedisVersion[] = "7.0.0";
 inline constexpr int kRedisVersionNumber = 0x070000;
 inline constexpr char kSyntaxError[] = "ERR syntax error";
 inline constexpr char kNotAnInteger[] = "ERR value is not an integer or out of range";
-inline constexpr char kValueTooLarge[] =
-    "ERR string exceeds maximum allowed size (--max-value-bytes)";
-inline constexpr char kCollectionTooLarge[] = "ERR the collection would exceed the maximum allowed "
-                                              "size (--max-value-bytes); nothing was changed";
+inline const Error kValueTooLarge(Error::Kind::ValueSize,
+                                  "ERR string exceeds maximum allowed size (--max-value-bytes)");
+inline const Error kCollectionTooLarge = Error::unchanged(
+    Error::Kind::ValueSize,
+    "ERR the collection would exceed the maximum allowed size (--max-value-bytes)");
 inline constexpr char kWrongType[] =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 inline constexpr char kNoSuchKey[] = "ERR no such key";
-inline constexpr char kCrossSlot[] = "CROSSSLOT Keys in request don't hash to the same slot: in "
-                                     "DynaKV, several keys work when all members are upgraded";
-inline constexpr char kReplyTooLarge[] = "ERR the reply would be too large; nothing was changed";
+inline const Error kCrossSlot(Error::Kind::SeveralKeys,
+                              "CROSSSLOT Keys in request don't hash to the same slot: in DynaKV, "
+                              "several keys work when all members are upgraded");
+inline const Error kReplyTooLarge =
+    Error::unchanged(Error::Kind::ReplySize, "ERR the reply would be too large");
+inline const Error kNotInScript(Error::Kind::NotInScript,
+                                "ERR This Redis command is not allowed from script");
 QByteArray wrongArity(QByteArrayView name);
-QByteArray unknownCommand(const Args &args);
+Error unknownCommand(const Args &args);
 /// For the second word of \a args.
-QByteArray unknownSubcommand(const Args &args);
+Error unknownSubcommand(const Args &args);
 
 } // namespace dynakv::redis

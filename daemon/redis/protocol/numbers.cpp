@@ -69,10 +69,12 @@ std::optional<QByteArray> floatSum(long double one, long double other)
     return text == "-0" ? "0" : text;
 }
 
-QByteArray floatSumFault(long double one, long double other)
+Error floatSumFault(long double one, long double other)
 {
-    return QByteArray("ERR increment would produce NaN or Infinity") +
-           (std::isfinite(one + other) ? ": in DynaKV, the sum must fit a double" : "");
+    const QByteArray text = "ERR increment would produce NaN or Infinity";
+    if (std::isfinite(one + other))
+        return {Error::Kind::Other, text + ": in DynaKV, the sum must fit a double"};
+    return text;
 }
 
 std::optional<double> toScore(const QByteArray &text)

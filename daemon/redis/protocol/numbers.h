@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/redis/protocol/error.h"
+
 #include <QByteArray>
 
 #include <optional>
@@ -16,7 +18,7 @@ std::optional<long double> toFloat(const QByteArray &text);
 /// Returns the sum as text, without an exponent. Nothing if it is outside the range of a double.
 std::optional<QByteArray> floatSum(long double one, long double other);
 /// Returns the error for two numbers that have no floatSum().
-QByteArray floatSumFault(long double one, long double other);
+Error floatSumFault(long double one, long double other);
 /// Parses the score of a sorted set. It can be infinite.
 std::optional<double> toScore(const QByteArray &text);
 /// Parses the end of a range of scores. That is less strict: an empty text is 0, and a zero byte

@@ -75,16 +75,11 @@ void appendCommand(QByteArray &wire, const Args &args)
         command.bulk(word);
 }
 
-QByteArray errorReply(QByteArrayView text)
+QByteArray errorReply(const Error &error)
 {
     QByteArray wire;
-    Reply(wire, false).error(text);
+    Reply(wire, false).error(error);
     return wire;
-}
-
-QByteArray causeOf(QByteArray error)
-{
-    return error.replace("; nothing was changed", "");
 }
 
 QByteArray scoreText(double score)
@@ -105,6 +100,13 @@ std::vector<QByteArrayView> elementsOf(QByteArrayView array)
         elements.push_back(rest.chopped(array.size()));
     }
     return elements;
+}
+
+void Reply::error(const Error &error)
+{
+    line('-', error.message());
+    if (m_notes != nullptr)
+        m_notes->add(ErrorNote::of(error));
 }
 
 void Reply::score(double number)

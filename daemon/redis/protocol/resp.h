@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/redis/protocol/error.h"
+
 #include <QByteArray>
 
 #include <optional>
@@ -22,31 +24,28 @@ std::optional<quint64> toCursor(const QByteArray &text);
 qsizetype bytesOf(const Args &args);
 /// Appends \a args as a client sends them.
 void appendCommand(QByteArray &wire, const Args &args);
-/// Returns an error reply. \a text begins with the code, such as `ERR`.
-QByteArray errorReply(QByteArrayView text);
-/// Returns the \a error of one step without its claim that nothing was changed. The claim is not
-/// true for a command whose other steps have written.
-QByteArray causeOf(QByteArray error);
+QByteArray errorReply(const Error &error);
 
 /// Returns \a score as Redis 7.0 prints it.
 QByteArray scoreText(double score);
 /// Returns the elements of the \a array, a reply of RESP2 or RESP3. Empty if it is something else.
 std::vector<QByteArrayView> elementsOf(QByteArrayView array);
 
-/// Appends replies to a buffer, which must outlive it.
+/// Appends replies to a buffer, and the kinds of its errors to \a notes. Both must outlive it.
 class Reply
 {
 public:
-    Reply(QByteArray &wire, bool isResp3)
+    Reply(QByteArray &wire, bool isResp3, ErrorNotes *notes = nullptr)
         : m_wire(wire)
         , m_isResp3(isResp3)
+        , m_notes(notes)
     {
     }
 
     void ok() { m_wire += "+OK\r\n"; }
     /// Line breaks in \a text become spaces, also in error().
     void status(QByteArrayView text) { line('+', text); }
-    void error(QByteArrayView text) { line('-', text); }
+    void error(const Error &error);
     void integer(qint64 number) { head(':', number); }
     void bulk(QByteArrayView bytes);
     /// A text for people. RESP3 has its own type for it, with a \a format of three bytes.
@@ -75,6 +74,7 @@ private:
 
     QByteArray &m_wire;
     bool m_isResp3;
+    ErrorNotes *m_notes;
 };
 
 } // namespace dynakv::redis

@@ -195,8 +195,10 @@ int luaRandom(lua_State *lua)
 int missingGlobal(lua_State *lua)
 {
     const QByteArrayView name = stringArgument(lua, 2);
-    if (name == QByteArrayView("cmsgpack") || name == QByteArrayView("struct"))
+    if (name == QByteArrayView("cmsgpack") || name == QByteArrayView("struct")) {
+        ScriptRun::of(lua).keyContext->notes.add({Error::Kind::Other});
         return luaL_error(lua, "DynaKV lacks the Lua library '%s' of Redis", name.data());
+    }
     return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'",
                       name.data());
 }

@@ -21,15 +21,17 @@ struct ScriptCode
 };
 
 /// Only the flag `no-writes` has an effect. Returns the error for a source that cannot run.
-std::expected<ScriptCode, QByteArray> codeOf(const QByteArray &source)
+std::expected<ScriptCode, Error> codeOf(const QByteArray &source)
 {
     static const QByteArrayList kFlags{"no-writes", "allow-oom", "allow-stale", "no-cluster",
                                        "allow-cross-slot-keys"};
     const auto refusal = [](const char *why, const QByteArray &word = {}) {
-        return std::expected<ScriptCode, QByteArray>(std::unexpect, why + word);
+        return std::expected<ScriptCode, Error>(std::unexpect, why + word);
     };
     if (source.size() > kScriptBytesMax)
-        return refusal("ERR Error compiling script (new function): a script has at most 64 KiB");
+        return std::expected<ScriptCode, Error>(
+            std::unexpect, Error::Kind::ScriptLimit,
+            "ERR Error compiling script (new function): a script has at most 64 KiB");
     if (!source.startsWith("#!"))
         return ScriptCode{source};
     const qsizetype lineBytes = source.indexOf('\n');
@@ -115,7 +117,7 @@ QByteArray shaOf(QByteArrayView source)
     return QCryptographicHash::hash(source, QCryptographicHash::Sha1).toHex();
 }
 
-QByteArray compileFault(const QByteArray &source)
+Fault compileFault(const QByteArray &source)
 {
     const auto script = codeOf(source);
     if (!script)
@@ -123,7 +125,7 @@ QByteArray compileFault(const QByteArray &source)
     ScriptRun run;
     ScriptBudget budget = ScriptBudget::forShortRun();
     LuaSandbox(budget, &run).run(script->code, scriptMain);
-    return run.error.value_or(QByteArray());
+    return run.error;
 }
 
 void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply)
@@ -136,11 +138,15 @@ void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply)
     ScriptRun run{call.keys, call.arguments, &keyContext,
                   script->isReadOnly.value_or(call.isReadOnly), reply.isResp3()};
     const QScopedValueRollback isInScript(keyContext.isInScript, true);
-    if (const char *const why = LuaSandbox(keyContext.budget, &run).run(script->code, scriptMain)) {
-        if (keyContext.fault.isEmpty()) {
+    keyContext.notes.isInScript = true;
+    const char *const why = LuaSandbox(keyContext.budget, &run).run(script->code, scriptMain);
+    keyContext.notes.isInScript = false;
+    if (why != nullptr) {
+        if (!keyContext.fault) {
             keyContext.needsSlowRun = true;
-            keyContext.reachLimit("ERR the script was stopped, because " + QByteArray(why) +
-                                  "; nothing was changed");
+            keyContext.reachLimit(
+                Error::unchanged(Error::Kind::ScriptLimit,
+                                 "ERR the script was stopped, because " + QByteArray(why)));
         }
     } else if (!run.error) {
         reply.encoded(run.result);

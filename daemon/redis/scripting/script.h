@@ -23,7 +23,7 @@ struct ScriptCall
 QByteArray shaOf(QByteArrayView source);
 /// Returns the error for a script that cannot be compiled. Returns nothing if it can be compiled,
 /// or if that takes more than a short run.
-QByteArray compileFault(const QByteArray &source);
+Fault compileFault(const QByteArray &source);
 /// Runs a Lua script with Redis's functions and conversions. As in Redis, changes before an error
 /// of the script stay. If it reaches a limit, KeyContext::fault is set.
 void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply);

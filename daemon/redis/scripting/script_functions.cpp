@@ -37,21 +37,21 @@ const char *readCall(lua_State *lua, ScriptRun &run)
 /// As in Redis, a read-only script may not publish either.
 bool breaksReadOnly(const ScriptRun &run, const Command &command)
 {
-    return run.isReadOnly && (command.has(Command::Writes) || isWord(command.name, "publish"));
+    return run.isReadOnly && (command.has(Command::Writes) || command.has(Command::Publishes));
 }
 
 /// Runs the command on the stack, and puts its reply into ScriptRun::callReply.
 void runCall(lua_State *lua, ScriptRun &run)
 {
     run.callReply.resize(0);
-    Reply reply(run.callReply, run.isResp3);
+    Reply reply(run.callReply, run.isResp3, &run.keyContext->notes);
     if (const char *const error = readCall(lua, run))
         return reply.error(error);
     const Command *const command = findCommand(run.call[0]);
     if (command == nullptr)
         reply.error(unknownCommand(run.call));
     else if (command->has(Command::Script))
-        reply.error("ERR This Redis command is not allowed from script");
+        reply.error(kNotInScript);
     else if (breaksReadOnly(run, *command) && command->fits(run.call))
         reply.error("ERR Write commands are not allowed from read-only scripts.");
     else
@@ -65,8 +65,7 @@ int redisPcall(lua_State *lua)
     if (run.keyContext->hasWorkedTooLong())
         LuaSandbox::of(lua).stop(LuaSandbox::kTooLong);
     runCall(lua, run);
-    run.keyContext->callRefusals.add(run.callReply);
-    if (!run.keyContext->fault.isEmpty())
+    if (run.keyContext->fault)
         LuaSandbox::of(lua).stop("");
     lua_settop(lua, 0);
     QByteArrayView wire = run.callReply;
@@ -90,12 +89,11 @@ int redisAclCheckCmd(lua_State *lua)
     if (command == nullptr)
         return raiseError(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
     const bool isRefusedPublish =
-        isWord(command->name, "publish") && command->fits(run.call) &&
-        !publishFault(run.call, run.keyContext->channelGrant, run.keyContext->valueBytesMax())
-             .isEmpty();
+        command->has(Command::Publishes) && command->fits(run.call) &&
+        publishFault(run.call, run.keyContext->channelGrant, run.keyContext->valueBytesMax());
     const bool isAllowed =
         !breaksReadOnly(run, *command) && !isRefusedPublish &&
-        (!command->fits(run.call) || selectKeys(*command, run.call, *run.keyContext).isEmpty());
+        (!command->fits(run.call) || !selectKeys(*command, run.call, *run.keyContext));
     lua_pushboolean(lua, isAllowed ? 1 : 0);
     return 1;
 }

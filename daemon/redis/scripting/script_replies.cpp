@@ -99,7 +99,7 @@ private:
     void writeTable(int depth)
     {
         if (has("err", LUA_TSTRING))
-            return m_reply.error(errorText(lua_tostring(m_lua, -1)));
+            return m_reply.error(errorText(lua_tostring(m_lua, -1)).toByteArray());
         if (has("ok", LUA_TSTRING))
             return m_reply.status(lua_tostring(m_lua, -1));
         if (has("double", LUA_TNUMBER))

@@ -62,14 +62,17 @@ void CommandLog::arrived(const Command *command, const Args *keyed, const QByteA
         m_activity.addSample(m_caller, {});
 }
 
-void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply)
+void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply,
+                          std::span<const ErrorNote> notes)
 {
     const qint64 tookUs = trace.waitsSinceUs == 0 ? 0 : base::monotonicUs() - trace.waitsSinceUs;
     const bool isError = reply.startsWith('-');
     m_activity.addResponse(server::Port::Second, tookUs, isError);
     if (isError)
-        countError(reply);
-    countRefusalsIn(reply, trace.command, trace.isWrite);
+        countError(notes);
+    if (!notes.empty())
+        countRefusals(notes, {trace.command ? trace.command->name : QByteArrayView(), trace.isWrite,
+                              isError});
     if (!m_accessLog.wants(tookUs))
         return;
     // The name of an unknown command can be anything, such as a password.
@@ -78,13 +81,15 @@ void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply)
                     base::monotonicMs());
 }
 
-void CommandLog::countError(QByteArrayView reply)
+void CommandLog::countError(std::span<const ErrorNote> notes)
 {
+    const auto own = std::ranges::find(notes, false, &ErrorNote::isOfCall);
+    m_lastError = own != notes.end() ? *own : ErrorNote();
     ++m_context.errors;
-    if (reply.startsWith("-TRYAGAIN") || reply.startsWith("-OOM"))
-        ++m_context.refusals;
-    else if (reply.startsWith("-ERR outcome unknown"))
+    if (m_lastError.isUnknown)
         ++m_context.unknownOutcomes;
+    else if (m_lastError.isOfCluster())
+        ++m_context.refusals;
 }
 
 } // namespace dynakv::redis

@@ -34,16 +34,20 @@ public:
     /// null. \a prefix is that of the selected database.
     void arrived(const Command *command, const Args *keyed, const QByteArray &prefix,
                  CommandTrace &trace);
-    /// Gets the whole \a reply of each command.
-    void answered(const CommandTrace &trace, QByteArrayView reply);
+    /// Gets the whole \a reply of each command, with its \a notes.
+    void answered(const CommandTrace &trace, QByteArrayView reply,
+                  std::span<const ErrorNote> notes);
+    /// Returns the note of the last reply that was an error.
+    [[nodiscard]] const ErrorNote &lastError() const { return m_lastError; }
 
 private:
-    void countError(QByteArrayView reply);
+    void countError(std::span<const ErrorNote> notes);
 
     Context &m_context;
     server::Activity &m_activity;
     server::AccessLog &m_accessLog;
     const server::CallerPtr &m_caller;
+    ErrorNote m_lastError = {};
 };
 
 } // namespace dynakv::redis

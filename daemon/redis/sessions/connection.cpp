@@ -14,7 +14,8 @@ constexpr int kCommandsPerCheck = 4;
 
 constexpr char kNeedsTls[] = "-ERR this cluster is protected: use TLS (rediss://), and a token as "
                              "the password\r\n";
-constexpr char kTooManyClients[] = "ERR max number of clients reached; raise --max-connections";
+const Error kTooManyClients =
+    Error(Error::Kind::Connections, "ERR max number of clients reached; raise --max-connections");
 
 /// Returns whether \a args are the first line of an HTTP request, and no valid command.
 bool isRequestLine(const Args &args)
@@ -184,14 +185,16 @@ bool Connection::takeCommands()
         if (m_rights && m_reader.isBeyondLimit())
             base::WritesBeyondLimit::ofProcess().add(
                 "a command of a Redis client, because it has more than 16 MiB");
-        if (!m_reader.fault().isEmpty())
+        if (m_reader.fault())
             session.end(m_reader.fault());
         else if (args && isRequestLine(*args))
             refuseHttp();
         else if (args && m_rights && !authenticate())
             session.end(kTooManyClients);
         else if (args && isAbandoned(*args))
-            session.end("TRYAGAIN the client closed the connection while the command waited");
+            session.end(
+                Error(Error::Kind::Unavailable,
+                      "TRYAGAIN the client closed the connection while the command waited"));
         else if (args)
             session.take(*std::move(args));
     }
@@ -382,13 +385,13 @@ bool Connection::authenticate()
     return true;
 }
 
-QByteArray Connection::logIn(const QByteArray &token)
+Fault Connection::logIn(const QByteArray &token)
 {
     const auto granted = m_worker.config().rightsOf(token);
     if (!granted) {
         const server::TokenFault fault = m_worker.config().faultOf(token);
         if (fault == server::TokenFault::InDoubt)
-            return "TRYAGAIN this node cannot check the token now";
+            return Error(Error::Kind::Unavailable, "TRYAGAIN this node cannot check the token now");
         logRefusal("WRONGPASS");
         // Some clients compare the first sentence.
         return QByteArray("WRONGPASS invalid username-password pair or user is disabled. ") +

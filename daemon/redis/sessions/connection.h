@@ -32,7 +32,7 @@ public:
 private:
     [[nodiscard]] bool isProtected() const override;
     [[nodiscard]] const security::Rights *rights() const override { return m_rights.get(); }
-    QByteArray logIn(const QByteArray &token) override;
+    Fault logIn(const QByteArray &token) override;
     void logOut() override;
     [[nodiscard]] qsizetype sendMessages(QByteArrayView messages) override;
     void logRefusal(const QByteArray &code) override;

@@ -120,38 +120,44 @@ void Pipeline::start()
 }
 
 /// Ends the run, and gives each of its tasks the \a error.
-void Pipeline::fail(const QByteArray &error)
+void Pipeline::fail(const Error &error)
 {
     if (!Store::isWorthRepeating(error, m_tasks.front().longWaits)) {
         for (std::size_t i = 0; i < m_run.tasks; ++i)
-            fillFirst(errorReply(error));
+            failFirst(error);
     }
     endRun();
 }
 
 /// Ends the first tasks with the \a replies of their program.
-void Pipeline::fill(QByteArrayView replies)
+void Pipeline::fill(QByteArrayView replies, const ErrorNotes &notes)
 {
     std::vector<QByteArrayView> parts = splitReplies(replies);
     std::vector<Publication> messages = takePublications(parts);
     if (parts.empty() || parts.size() > m_run.tasks) {
         for (std::size_t i = 0; i < m_run.tasks; ++i)
-            fillFirst(errorReply("ERR outcome unknown: a member's reply is invalid"));
+            failFirst(Error::unknown("a member's reply is invalid"));
         return;
     }
     // Only a script or a transaction publishes, and those share no program.
     for (Publication &message : messages)
         keep(*m_tasks.front().answer, std::move(message));
-    for (const QByteArrayView part : parts)
-        fillFirst(part.toByteArray());
+    for (std::size_t i = 0; i < parts.size(); ++i)
+        fillFirst(parts[i].toByteArray(), notes.of(i));
 }
 
-void Pipeline::fillFirst(QByteArray reply)
+void Pipeline::failFirst(const Error &error)
+{
+    fillFirst(errorReply(error), {ErrorNote::of(error)});
+}
+
+void Pipeline::fillFirst(QByteArray reply, std::vector<ErrorNote> notes)
 {
     const Waiting &task = m_tasks.front();
     m_commandBytes -= task.bytes;
     m_replyBytes += reply.size();
     task.answer->reply = std::move(reply);
+    task.answer->notes = std::move(notes);
     task.answer->isMissing = false;
     m_tasks.pop_front();
 }
@@ -214,11 +220,13 @@ void Pipeline::abandon()
     for (Answer &answer : m_answers) {
         if (answer.isMissing || !answer.messages.empty()) {
             m_replyBytes -= answer.reply.size();
-            answer.reply = errorReply(
+            const Error error =
                 answer.hasWrite || !answer.messages.empty()
-                    ? "ERR outcome unknown: the command may still take effect; this node reaches "
-                      "no majority"
-                    : kNoMajority);
+                    ? Error::unknown(
+                          "the command may still take effect; this node reaches no majority")
+                    : kNoMajority;
+            answer.reply = errorReply(error);
+            answer.notes = {ErrorNote::of(error)};
             m_replyBytes += answer.reply.size();
         }
         answer.isMissing = false;
@@ -237,7 +245,7 @@ void Pipeline::sendFinished()
         m_replyBytes -= answer.reply.size();
         m_output += answer.reply;
         if (answer.trace)
-            m_log.answered(*answer.trace, answer.reply);
+            m_log.answered(*answer.trace, answer.reply, answer.notes);
     }
 }
 

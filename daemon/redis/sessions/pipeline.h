@@ -9,10 +9,12 @@
 
 namespace dynakv::redis {
 
-inline constexpr char kStopping[] = "TRYAGAIN this node is stopping; nothing was changed";
-inline constexpr char kNoMajority[] = "TRYAGAIN this node reaches no majority";
-inline constexpr char kNoSpace[] =
-    "TRYAGAIN too many large commands and replies are under way; nothing was changed";
+inline const Error kStopping =
+    Error::unchanged(Error::Kind::Unavailable, "TRYAGAIN this node is stopping");
+inline const Error kNoMajority =
+    Error(Error::Kind::Unavailable, "TRYAGAIN this node reaches no majority");
+inline const Error kNoSpace = Error::unchanged(
+    Error::Kind::Unavailable, "TRYAGAIN too many large commands and replies are under way");
 
 /// What a pipeline needs from its connection.
 class PipelineHost
@@ -77,6 +79,7 @@ private:
         bool isMissing = false;                 ///< Its task has not ended.
         bool hasWrite = false;
         std::vector<Publication> messages = {}; ///< They have to leave before the reply.
+        std::vector<ErrorNote> notes = {};
     };
     struct Waiting : Task
     {
@@ -106,15 +109,16 @@ private:
     bool put();
     void beginOnKey();
     void transact();
-    void transacted(const Store::Transacted &got, const QByteArray &error);
-    void finishOnKey(const std::optional<Replies> &got, const QByteArray &error);
+    void transacted(const Store::Transacted &got, const Fault &error);
+    void finishOnKey(const std::optional<Replies> &got, const Fault &error);
     void repeatAsTransaction(const std::vector<QByteArray> &otherKeys);
     void repeatWith(qsizetype neededBytes);
 
     // pipeline.cpp
-    void fail(const QByteArray &error);
-    void fill(QByteArrayView replies);
-    void fillFirst(QByteArray reply);
+    void fail(const Error &error);
+    void fill(QByteArrayView replies, const ErrorNotes &notes);
+    void fillFirst(QByteArray reply, std::vector<ErrorNote> notes);
+    void failFirst(const Error &error);
     void endRun();
     void keep(Answer &answer, Publication message);
     void sendMessages();

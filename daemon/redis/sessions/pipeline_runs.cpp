@@ -156,18 +156,18 @@ bool Pipeline::put()
     if (writes.empty())
         return false;
     m_store.write(std::move(writes),
-                  [this, replies = std::move(replies)](const std::vector<QByteArray> &errors) {
+                  [this, replies = std::move(replies)](const std::vector<Fault> &errors) {
                       if (m_isAbandoned)
                           return;
-                      if (errors.size() == 1 && !errors.front().isEmpty())
-                          return fail(errors.front());
+                      if (errors.size() == 1 && errors.front())
+                          return fail(*errors.front());
                       for (std::size_t i = 0; i < replies.size(); ++i) {
                           if (errors.empty())
                               m_tasks[i].sharesNoCommit = true;
-                          else if (errors[i].isEmpty())
-                              fill(replies[i]);
+                          else if (!errors[i])
+                              fill(replies[i], {});
                           else
-                              fillFirst(errorReply(errors[i]));
+                              failFirst(*errors[i]);
                       }
                       endRun();
                   });
@@ -185,19 +185,19 @@ void Pipeline::beginOnKey()
         return m_store.update(program, [this](auto &got, auto &error) { finishOnKey(got, error); });
     }
     m_store.read(program.key, [this, program](const Store::Found &found, auto &error) {
-        finishOnKey(error.isEmpty() ? runAsRead(program, found.live(), found.wallMs, found.tagClock)
-                                    : std::nullopt,
+        finishOnKey(!error ? runAsRead(program, found.live(), found.wallMs, found.tagClock)
+                           : std::nullopt,
                     error);
     });
 }
 
 /// Without \a got, a read was too long for the thread of the connection.
-void Pipeline::finishOnKey(const std::optional<Replies> &got, const QByteArray &error)
+void Pipeline::finishOnKey(const std::optional<Replies> &got, const Fault &error)
 {
     if (m_isAbandoned)
         return;
-    if (!error.isEmpty())
-        return fail(error);
+    if (error)
+        return fail(*error);
     Waiting &first = m_tasks.front();
     if (!got) {
         // The home has a thread for long programs, and it takes only updates.
@@ -208,7 +208,7 @@ void Pipeline::finishOnKey(const std::optional<Replies> &got, const QByteArray &
     } else if (got->neededBytes > 0) {
         repeatWith(got->neededBytes);
     } else if (first.isWrite || m_host.reserveReplies(m_replyBytes + got->replies.size())) {
-        fill(got->replies);
+        fill(got->replies, got->notes);
     } else {
         repeatWith(got->replies.size());
     }
@@ -266,7 +266,7 @@ void Pipeline::transact()
                      [this](auto &got, auto &error) { transacted(got, error); });
 }
 
-void Pipeline::transacted(const Store::Transacted &got, const QByteArray &error)
+void Pipeline::transacted(const Store::Transacted &got, const Fault &error)
 {
     if (m_isAbandoned)
         return;
@@ -274,11 +274,11 @@ void Pipeline::transacted(const Store::Transacted &got, const QByteArray &error)
     for (const TransactionProgram::Done &step : got.steps)
         bytes += step.replies.size();
     const bool lacksSpace =
-        error.isEmpty() && !m_tasks.front().isWrite && !m_host.reserveReplies(m_replyBytes + bytes);
+        !error && !m_tasks.front().isWrite && !m_host.reserveReplies(m_replyBytes + bytes);
     if (m_run.tasks > 1 && (got.isRefused || lacksSpace)) {
         m_stepsMax = m_run.tasks / 4; // So at last each task runs alone, and gets its own error.
-    } else if (!error.isEmpty()) {
-        return fail(error);
+    } else if (error) {
+        return fail(*error);
     } else if (got.steps.empty() || lacksSpace) {
         repeatWith(std::max(got.neededBytes, bytes));
     } else {
@@ -288,9 +288,7 @@ void Pipeline::transacted(const Store::Transacted &got, const QByteArray &error)
             const Waiting &task = m_tasks.front();
             if (task.wide && task.wide->script != 0)
                 m_store.wideScripts().note(task.wide->script, step.hasOtherKeys);
-            if (!step.refusals.isEmpty())
-                step.refusals.countHidden(splitReplies(step.replies), task.program.isTransaction);
-            fill(step.replies);
+            fill(step.replies, step.notes);
         }
     }
     endRun();

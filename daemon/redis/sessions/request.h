@@ -10,9 +10,12 @@ namespace dynakv::redis {
 
 struct RequestOutcome
 {
-    /// If this error of Redis is set, there are no replies. Nothing was changed, unless it begins
-    /// with `ERR outcome unknown`.
+    static RequestOutcome of(const Error &error) { return {error.message(), ErrorNote::of(error)}; }
+
+    /// If this error of Redis is set, there are no replies. Nothing was changed, unless its cause
+    /// says that the outcome is unknown.
     QByteArray error = {};
+    ErrorNote cause = {};
     bool hasFailedCondition = false;
     std::optional<core::Version> tag = {};          ///< The ETag that has failed the condition.
     QByteArray replies = {};                        ///< An array of RESP2, one for each command.

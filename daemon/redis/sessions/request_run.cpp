@@ -10,16 +10,11 @@ namespace {
 
 constexpr int kConditionAttemptsMax = 8;
 
-QByteArray errorIn(const QByteArray &reply)
+/// Whether an error comes from the token or from the cluster, and not from the command.
+bool isAboutRequest(const ErrorNote &note)
 {
-    return reply.startsWith('-') ? reply.sliced(1).trimmed() : QByteArray();
-}
-
-/// Whether \a error comes from the token or from the cluster, and not from the command.
-bool isAboutRequest(const QByteArray &error)
-{
-    return error.startsWith("NOPERM") || error.startsWith("TRYAGAIN") || error.startsWith("OOM") ||
-           error.startsWith("ERR outcome unknown");
+    return note.kind == Error::Kind::MayNotRead || note.kind == Error::Kind::MayNotWrite ||
+           note.isOfCluster();
 }
 
 } // namespace
@@ -53,7 +48,7 @@ void RequestRun::logOperation(const QByteArray &command, const QByteArray &resul
 }
 
 /// Returns the error for a command that only a connection may send, or nothing.
-QByteArray RequestRun::refusal() const
+Fault RequestRun::refusal() const
 {
     for (const Args &args : m_request.commands) {
         const Command *const command = findCommand(args[0]);
@@ -93,25 +88,27 @@ void RequestRun::proceed()
 /// Takes the \a reply to the last command, and sends the next one or returns the outcome.
 std::optional<RequestOutcome> RequestRun::takeStep(QByteArray reply)
 {
-    const QByteArray error = m_step == Step::Begin ? refusal() : errorIn(reply);
     if (m_session.hasEnded())
-        return RequestOutcome{kNoMajority};
-    if (!error.isEmpty() && (m_step != Step::Alone || isAboutRequest(error)))
-        return RequestOutcome{error};
+        return RequestOutcome::of(kNoMajority);
+    if (const Fault refused = m_step == Step::Begin ? refusal() : Fault())
+        return RequestOutcome::of(*refused);
+    if (reply.startsWith('-') && (m_step != Step::Alone || isAboutRequest(m_session.lastError())))
+        return RequestOutcome{reply.sliced(1).trimmed(), m_session.lastError()};
     if (m_step == Step::Alone)
         return RequestOutcome{.replies = std::move(reply.prepend("*1\r\n"))};
     if (m_step == Step::Exec && !reply.startsWith("*-1"))
         return RequestOutcome{.replies = std::move(reply)};
     // A late write could replace one that the client has sent to another node since.
     if (m_client.hasLeft())
-        return RequestOutcome{"TRYAGAIN the client has left"};
+        return RequestOutcome::of(Error(Error::Kind::Unavailable, "TRYAGAIN the client has left"));
 
     if (!needsTransaction()) {
         send(Step::Alone, m_request.commands[0]);
     } else if (m_step != Step::Queue) {
         // EXEC also fails for a new expiry, which keeps the ETag. So the next check decides.
         if (++m_attempts > kConditionAttemptsMax)
-            return RequestOutcome{"TRYAGAIN the key changes too often; nothing was changed"};
+            return RequestOutcome::of(
+                Error::unchanged(Error::Kind::Unavailable, "TRYAGAIN the key changes too often"));
         m_queued = 0;
         send(Step::Queue, {"multi"});
     } else if (m_queued < m_request.commands.size()) {
@@ -133,8 +130,8 @@ void RequestRun::checkCondition()
     m_step = Step::Check;
     const QByteArray key = m_session.state.transaction->task.program.key;
     m_session.store.readQuorum(key, [this, key](const Store::Found &found, const auto &error) {
-        if (!error.isEmpty())
-            return finish({error});
+        if (error)
+            return finish(RequestOutcome::of(*error));
         const auto tag = found.record ? std::optional(tagOf(*found.record)) : std::nullopt;
         if (!m_request.ifMatch->contains(tag))
             return finish({.hasFailedCondition = true, .tag = tag});

@@ -6,7 +6,7 @@
 
 #include <QHostAddress>
 
-namespace dynakv::http {
+namespace dynakv::server {
 class Worker;
 }
 
@@ -38,7 +38,7 @@ private:
 
     [[nodiscard]] bool isProtected() const override { return true; }
     [[nodiscard]] const security::Rights *rights() const override { return m_request.rights.get(); }
-    QByteArray logIn(const QByteArray &) override { return "ERR a request has its own token"; }
+    Fault logIn(const QByteArray &) override { return "ERR a request has its own token"; }
     void logOut() override {}
     [[nodiscard]] qsizetype sendMessages(QByteArrayView) override { return 0; } // It has none.
     void logRefusal(const QByteArray &) override {} // The HTTP server logs the status 403.
@@ -47,7 +47,7 @@ private:
     [[nodiscard]] bool hasUnsentReplies() const override { return false; }
     void progressed() override;
 
-    [[nodiscard]] QByteArray refusal() const;
+    [[nodiscard]] Fault refusal() const;
     [[nodiscard]] bool needsTransaction() const;
     void proceed();
     [[nodiscard]] std::optional<RequestOutcome> takeStep(QByteArray reply);

@@ -2,7 +2,6 @@
 #include "daemon/redis/sessions/session.h"
 
 #include "daemon/redis/channels/channel_names.h"
-#include "daemon/redis/commands/handlers.h"
 #include "daemon/redis/programs/key_context.h"
 #include "daemon/redis/protocol/refusals.h"
 #include "daemon/redis/sessions/upgrade.h"
@@ -12,6 +11,27 @@ namespace {
 
 constexpr qsizetype kWatchBytes = Task::kBytes + base::limits::kKeyBytesMax;
 constexpr qsizetype kKeptReplyBytes = 4096;
+
+/// Answers \a command if a subscription changes its reply, as in RESP2. Returns whether it did.
+bool answerSubscriber(const Command &command, const Args &args, Session &session)
+{
+    const QByteArray name = command.name.toByteArray();
+    if (session.state.isResp3 || name.endsWith("subscribe") || name == "quit" || name == "reset")
+        return false;
+    Reply reply = session.reply();
+    if (name != "ping") {
+        reply.error("ERR Can't execute '" + name +
+                    "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
+                    "in this context");
+    } else if (args.size() > 2) {
+        reply.error(wrongArity(name));
+    } else {
+        reply.array(2);
+        reply.bulk("pong");
+        reply.bulk(args.size() == 2 ? args[1] : QByteArray(""));
+    }
+    return true;
+}
 
 } // namespace
 
@@ -73,7 +93,7 @@ void Session::takeMessages()
     if (!state.subscriber)
         return;
     if (!state.subscriber->takeTurn() && !m_hasEnded) {
-        countRefusalsIn("-ERR the subscriber has missed a message", findCommand("subscribe"));
+        countRefusal({Error::Kind::MissedMessage, {}}, {"subscribe"});
         end();
     }
     writeMessages();
@@ -126,7 +146,7 @@ bool Session::reserveFor(const Command &command, const Args &args)
     m_lastBytes = bytesOf(args);
     const qsizetype tasks = command.keyStep > 0 ? std::ssize(args) / command.keyStep : 1;
     const qsizetype copies = state.transaction ? Task::kTransactionCopies : 1;
-    const qsizetype eachBytes = command.onSession == handlers::watch ? kWatchBytes : Task::kBytes;
+    const qsizetype eachBytes = command.has(Command::Watches) ? kWatchBytes : Task::kBytes;
     // EXEC and DISCARD give memory back, so they must not wait for any.
     return (command.has(Command::NotQueued) && args.size() == 1) ||
            m_memory.reserve(commandBytes() + copies * m_lastBytes + tasks * eachBytes);
@@ -147,7 +167,9 @@ void Session::sweep(qint64 nowMs, qint64 msMax)
     open.largeSinceMs = open.largeSinceMs.value_or(nowMs);
     if (nowMs - *open.largeSinceMs < msMax)
         return;
-    open = {.fault = "EXECABORT Transaction discarded because it has held memory for too long."};
+    open = {.fault =
+                Error(Error::Kind::TransactionLimit,
+                      "EXECABORT Transaction discarded because it has held memory for too long.")};
     releaseMemory();
 }
 
@@ -195,7 +217,7 @@ void Session::take(Args args)
 /// Checks the number of words, the token and the keys. Answers if it returns false.
 bool Session::admits(const Command &command, const Args &args)
 {
-    QByteArray error;
+    Fault error;
     if (!command.fits(args) && command.name == "exec") {
         state.transaction.reset();
         state.watches.clear();
@@ -206,17 +228,18 @@ bool Session::admits(const Command &command, const Args &args)
         host.logRefusal("NOAUTH");
         error = "NOAUTH Authentication required. The password is a token of DynaKV.";
     } else if (state.transaction && !command.onKey && !command.has(Command::NotQueued)) {
-        error = "ERR Command not allowed inside a transaction";
+        error =
+            Error(Error::Kind::NotInTransaction, "ERR Command not allowed inside a transaction");
     } else if (const auto *const older =
                    command.has(Command::Recent) ? olderMemberIn(store.view()) : nullptr) {
         error = needsUpgrade(command.name, *older);
-    } else if (command.onKey == handlers::publishLater) {
+    } else if (command.has(Command::Publishes)) {
         error = publishFault(args, channelGrant(), context.valueBytesMax);
-        if (error.startsWith("NOPERM"))
+        if (error && error->isForbidden())
             host.logRefusal("NOPERM");
     }
-    if (!error.isEmpty()) {
-        reject(error);
+    if (error) {
+        reject(*error);
         return false;
     }
     return command.allKeys(args, [&](const QByteArray &name) {
@@ -225,11 +248,11 @@ bool Session::admits(const Command &command, const Args &args)
             return true;
         error = keyFaultOf(state.prefix + name, command.writes(args, name), *host.rights(),
                            store.view().history);
-        if (error.startsWith("NOPERM"))
+        if (error && error->isForbidden())
             host.logRefusal("NOPERM");
-        if (!error.isEmpty())
-            reject(error);
-        return error.isEmpty();
+        if (error)
+            reject(*error);
+        return !error;
     });
 }
 
@@ -270,7 +293,7 @@ Task Session::taskFor(const QByteArray &key, const Command &command, const Args 
     Task task = taskFor(key, command.has(Command::Writes));
     task.createsKey = task.isWrite && !command.has(Command::CreatesNothing);
     task.returnsValue = command.returnsValue(args);
-    task.isDeletion = command.onKey == handlers::del;
+    task.isDeletion = command.has(Command::Deletes);
     if (command.has(Command::Heavy))
         task.program.effort = core::Effort::Short;
     if (command.has(Command::Script))
@@ -306,13 +329,12 @@ Task Session::wideTaskFor(const Command &command, const Args &args) const
     return task;
 }
 
-bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key,
-                        QByteArray &replies)
+bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key)
 {
     bool isDone = false;
     const auto read = [&](const core::Record *live) {
         KeyContext keyContext(key, live, store.wallMs(), context.valueBytesMax);
-        Reply writer(replies, state.isResp3);
+        Reply writer = reply();
         keyContext.run(command, args, writer);
         isDone = !keyContext.needsMoreEffort;
     };
@@ -331,9 +353,10 @@ void Session::runOnKey(const Command &command, const Args &args)
         return run(wideTaskFor(command, args));
     const QByteArray key = command.firstKey > 0 ? state.prefix + args[1] : QByteArray(kNoKey);
     if (!command.has(Command::Writes) && !command.has(Command::Heavy)) {
-        if (readAlone(command, args, key, m_reply) && hasSpaceFor(m_reply.size()))
+        if (readAlone(command, args, key) && hasSpaceFor(m_reply.size()))
             return;
         m_reply.clear(); // The command waits in the pipeline.
+        m_notes = {};
     }
     run(taskFor(key, command, args));
 }
@@ -343,7 +366,8 @@ void Session::queue(const Command &command, const Args &args)
     Transaction &transaction = *state.transaction;
     Program &program = transaction.task.program;
     if (transaction.bytes + bytesOf(args) > base::limits::kValueBytesMax)
-        return reject("ERR a transaction has at most 16 MiB of commands");
+        return reject(Error(Error::Kind::TransactionLimit,
+                            "ERR a transaction has at most 16 MiB of commands"));
     transaction.bytes += bytesOf(args);
     transaction.task.isWrite |= command.has(Command::Writes);
     command.allKeys(args, [&](const QByteArray &name) {
@@ -355,14 +379,14 @@ void Session::queue(const Command &command, const Args &args)
     });
     for (QByteArray &key : command.furtherKeys(args, state.prefix))
         transaction.furtherKeys.insert(std::move(key));
-    if (transaction.fault == nullptr)
+    if (!transaction.fault)
         appendCommand(program.commands, args);
     reply().status("QUEUED");
 }
 
-void Session::reject(const QByteArray &error)
+void Session::reject(const Error &error)
 {
-    if (state.transaction && state.transaction->fault == nullptr)
+    if (state.transaction && !state.transaction->fault)
         state.transaction->fault = "EXECABORT Transaction discarded because of previous errors.";
     reply().error(error);
 }
@@ -380,12 +404,12 @@ void Session::resume()
     host.progressed();
 }
 
-void Session::end(const QByteArray &error)
+void Session::end(const Fault &error)
 {
-    const QByteArray last = error.isEmpty() ? QByteArray() : errorReply(error);
-    countRefusalsIn(last, nullptr);
-    if (!hasDueMessages())
-        m_pipeline.answer(last);
+    if (error)
+        countRefusal(*error);
+    if (error && !hasDueMessages())
+        m_pipeline.answer(errorReply(*error));
     m_hasEnded = true;
 }
 
@@ -400,7 +424,9 @@ void Session::abandon()
 void Session::sendReply()
 {
     if (!m_reply.isEmpty())
-        m_log.answered(m_trace, m_reply);
+        m_log.answered(m_trace, m_reply, m_notes.all());
+    if (!m_notes.all().empty())
+        m_notes = {};
     // Messages that were published before a command come before its reply, as in Redis.
     const bool isBehind = state.subscriber && !std::exchange(isReplyFirst, false) &&
                           !m_reply.isEmpty() && !m_hasEnded && m_pipeline.isIdle();

@@ -18,8 +18,8 @@ public:
     [[nodiscard]] virtual bool isProtected() const = 0;
     /// Returns what the client may do, or null if it has sent no valid token.
     [[nodiscard]] virtual const security::Rights *rights() const = 0;
-    /// Gives the client the rights of \a token. Returns an error of Redis, or nothing.
-    virtual QByteArray logIn(const QByteArray &token) = 0;
+    /// Gives the client the rights of \a token.
+    virtual Fault logIn(const QByteArray &token) = 0;
     virtual void logOut() = 0;
     /// Sends the start of \a messages, keeps no copy of the rest, and returns how many bytes have
     /// left. The host calls Session::proceed() when more can leave. No reply may be unsent.
@@ -45,7 +45,7 @@ public:
         Task task = {};      ///< Its key is empty until a command has named one.
         qsizetype bytes = 0; ///< The memory of the commands, see bytesOf().
         std::optional<qint64> largeSinceMs = {}; ///< See sweep().
-        const char *fault = nullptr;             ///< If set, EXEC answers with this error.
+        Fault fault = {};                        ///< If set, EXEC answers with this error.
         std::map<QByteArray, bool> keys = {};    ///< Each with whether a command can create it.
         std::set<QByteArray> furtherKeys = {};   ///< See Command::furtherKeys().
     };
@@ -90,9 +90,8 @@ public:
     void take(Args args);
     /// Refuses each command that has not begun, also later ones, because the node stops.
     void stop() { m_pipeline.stop(); }
-    /// Ends the session after the replies that are due. Sends \a error after them, unless it is
-    /// empty.
-    void end(const QByteArray &error = {});
+    /// Ends the session after the replies that are due. Sends \a error after them.
+    void end(const Fault &error = {});
     /// Ends the session now, because the node has lost its majority. See Pipeline::abandon().
     void abandon();
     [[nodiscard]] bool hasEnded() const { return m_hasEnded; }
@@ -112,12 +111,13 @@ public:
         return m_pipeline.waitsForSpace() || (hasDueMessages() && mayWriteMessages());
     }
     [[nodiscard]] qsizetype replyBytes() const { return m_pipeline.replyBytes(); }
+    [[nodiscard]] const ErrorNote &lastError() const { return m_log.lastError(); }
 
     // For handlers.
     /// Returns a writer for the reply of the current command.
-    [[nodiscard]] Reply reply() { return {m_reply, state.isResp3}; }
+    [[nodiscard]] Reply reply() { return {m_reply, state.isResp3, &m_notes}; }
     /// Answers with \a error, which also makes an open transaction fail.
-    void reject(const QByteArray &error);
+    void reject(const Error &error);
     /// Returns whether the token allows all keys of \a prefix. Otherwise it answers with an error.
     bool allows(const QByteArray &prefix, bool isWrite);
     /// Returns a task without commands, for the stored \a key.
@@ -129,11 +129,6 @@ public:
     [[nodiscard]] Task wideTaskFor(const Command &command, const Args &args) const;
     /// Whether a read need not wait for earlier commands.
     [[nodiscard]] bool mayReadNow() const { return !m_pipeline.hasTasks(); }
-    /// Runs a \a command that only reads the stored \a key, and appends its reply to \a replies.
-    /// Returns false if it has to wait for earlier commands, other members or another thread. Then
-    /// the caller has to discard \a replies.
-    bool readAlone(const Command &command, const Args &args, const QByteArray &key,
-                   QByteArray &replies);
     /// Reserves the memory for a reply of \a bytes. Returns false if there is none.
     [[nodiscard]] bool hasSpaceFor(qsizetype bytes)
     {
@@ -169,6 +164,9 @@ private:
     void followToken();
     void dispatch(const Command &command, Args &args);
     bool admits(const Command &command, const Args &args);
+    /// Answers a \a command that only reads the stored \a key. Returns false if it has to wait for
+    /// earlier commands, other members or another thread. Then the caller has to discard the reply.
+    bool readAlone(const Command &command, const Args &args, const QByteArray &key);
     void queue(const Command &command, const Args &args);
     void sendReply();
     [[nodiscard]] bool hasDueMessages() const
@@ -184,14 +182,12 @@ private:
     Pipeline m_pipeline;
     base::Reservation &m_memory; ///< The reservation for commandBytes().
     QByteArray m_reply = {};
+    ErrorNotes m_notes = {}; ///< Those of m_reply.
     Args m_held = {}; ///< A command that waits until the pipeline is idle.
     /// The memory of the last command. Its handler keeps it during a pause.
     qsizetype m_lastBytes = 0;
     bool m_isPaused = false;
     bool m_hasEnded = false;
 };
-
-/// Answers \a command if a subscription changes its reply, as in RESP2. Returns whether it did.
-bool answerSubscriber(const Command &command, const Args &args, Session &session);
 
 } // namespace dynakv::redis

@@ -66,31 +66,34 @@ void Store::submit(Request request, auto then)
     m_line->context.coordinator.submit(std::move(request), std::move(done));
 }
 
-QByteArray Store::refusal(const QByteArray &why) const
+Error Store::refusal(const QByteArray &why, bool isBehindLongLock) const
 {
     const bool isReady = m_view->readiness == core::Readiness::Ready;
-    return "TRYAGAIN " + (!why.isEmpty() ? why : isReady ? "this node is busy" : m_view->detail);
+    return {isBehindLongLock ? Error::Kind::LongLock : Error::Kind::Unavailable,
+            "TRYAGAIN " + (!why.isEmpty() ? why
+                           : isReady      ? "this node is busy"
+                                          : m_view->detail)};
 }
 
-QByteArray Store::errorOf(const core::WriteOutcome &outcome) const
+Fault Store::errorOf(const core::WriteOutcome &outcome) const
 {
     using Status = core::WriteOutcome::Status;
     switch (outcome.status) {
     case Status::Done:
         return {};
     case Status::NoSpace:
-        return "OOM command not allowed: " + outcome.detail;
+        return Error(Error::Kind::NoSpace, "OOM command not allowed: " + outcome.detail);
     case Status::NotReady:
     case Status::Overloaded:
     case Status::ClockOff:
     case Status::ConditionFailed:
     case Status::Rejected:
-        return refusal(outcome.detail);
+        return refusal(outcome.detail, outcome.isBehindLongLock);
     case Status::TooFewReplicas:
     case Status::Failed:
         break;
     }
-    return "ERR outcome unknown: the command may still take effect; " + outcome.detail;
+    return Error::unknown("the command may still take effect; " + outcome.detail);
 }
 
 bool Store::readAlone(const QByteArray &key,
@@ -188,10 +191,9 @@ void Store::readFromMembers(core::ReadRequest request, Then<Found> then)
     submit(std::move(request), [this, key, memory,
                                 then = std::move(then)](core::ReadOutcome &outcome) {
         if (outcome.status != core::ReadOutcome::Status::Done || outcome.isStale)
-            return then({},
-                        refusal(outcome.isStale && !outcome.detail.endsWith(core::kLongTransaction)
-                                    ? kStale
-                                    : outcome.detail));
+            return then(
+                {}, refusal(outcome.isStale && !outcome.isBehindLongLock ? kStale : outcome.detail,
+                            outcome.isBehindLongLock));
         found(key, std::move(outcome.record), m_line->context.wallMs(), then);
     });
 }
@@ -213,7 +215,9 @@ void Store::found(const QByteArray &key, std::optional<core::Record> record, qin
 void Store::update(const Program &program, Then<Replies> then)
 {
     if (program.commands.size() + program.channelGrant.size() > base::limits::kValueBytesMax)
-        return later([then] { then({}, "ERR the command has more than 16 MiB"); });
+        return later([then] {
+            then({}, Error(Error::Kind::RequestSize, "ERR the command has more than 16 MiB"));
+        });
     core::WriteRequest write = toUpdate(program);
     write.author = author;
     write.client = m_client;
@@ -223,14 +227,15 @@ void Store::update(const Program &program, Then<Replies> then)
                                   : Replies();
         if (needs.neededBytes > 0 || !needs.otherKeys.empty())
             return then(needs, {});
-        then({outcome.reply}, errorOf(outcome));
+        then({.replies = outcome.reply, .notes = ErrorNotes::fromBytes(outcome.notes)},
+             errorOf(outcome));
     });
 }
 
-bool Store::isWorthRepeating(const QByteArray &error, int &waits)
+bool Store::isWorthRepeating(const Fault &error, int &waits)
 {
     namespace limits = base::limits;
-    return error.endsWith(core::kLongTransaction) &&
+    return error && error->kind == Error::Kind::LongLock &&
            ++waits <= limits::kRequestTimeoutMsMax / limits::kRequestTimeoutMsDefault;
 }
 
@@ -238,7 +243,8 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
                      Then<Transacted> then)
 {
     if (const auto *const older = olderMemberIn(*m_view))
-        return later([then, error = kCrossSlot + ("; upgrade " + older->address)] {
+        return later([then, error = Error(kCrossSlot.kind,
+                                          kCrossSlot.text + "; upgrade " + older->address)] {
             then({{}, true}, error);
         });
     program.memory = m_line->context.memory;
@@ -250,7 +256,7 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
     };
     for (auto *const keys : {&request.keys, &request.likelyKeys}) {
         std::erase_if(*keys, [&](const QByteArray &key) {
-            return key == kNoKey || !program.faultOf(key, false).isEmpty();
+            return key == kNoKey || program.faultOf(key, false);
         });
     }
     for (const TransactionProgram::Step &step : program.steps) {
@@ -271,7 +277,7 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
         using Status = core::WriteOutcome::Status;
         const core::WriteOutcome &written = outcome.written;
         if (outcome.isBeyondLimit)
-            return then({{}, true}, "ERR " + written.detail);
+            return then({{}, true}, Error(Error::Kind::TransactionLimit, "ERR " + written.detail));
         if (written.status == Status::Done)
             return give(std::any_cast<TransactionProgram::Run>(std::move(outcome.reply)));
         then({{}, core::isRefusal(written.status)}, errorOf(written));
@@ -332,8 +338,7 @@ Store::transactAlone(const core::TransactionRequest &request) const
 void Store::cut(Then<quint64> then)
 {
     submit(core::CutRequest{}, [this, then = std::move(then)](const core::CutOutcome &cut) {
-        then(cut.clock,
-             cut.hasMajority ? QByteArray() : refusal(cut.clock != 0 ? kStale : cut.detail));
+        then(cut.clock, cut.hasMajority ? Fault() : refusal(cut.clock != 0 ? kStale : cut.detail));
     });
 }
 
@@ -368,7 +373,7 @@ void Store::listFromMembers(core::ListingRequest request, Then<core::ListedPage>
 }
 
 void Store::write(std::vector<core::WriteRequest> writes,
-                  std::function<void(const std::vector<QByteArray> &errors)> then)
+                  std::function<void(const std::vector<Fault> &errors)> then)
 {
     for (core::WriteRequest &write : writes) {
         write.author = author;
@@ -384,7 +389,7 @@ void Store::write(std::vector<core::WriteRequest> writes,
            [this, then = std::move(then)](const auto &outcomes) {
                if (outcomes.front().status == core::WriteOutcome::Status::Rejected)
                    return then({});
-               std::vector<QByteArray> errors;
+               std::vector<Fault> errors;
                errors.reserve(outcomes.size());
                for (const core::WriteOutcome &outcome : outcomes)
                    errors.push_back(errorOf(outcome));

@@ -18,7 +18,7 @@ class Store
 {
 public:
     template <typename Value>
-    using Then = std::function<void(const Value &value, const QByteArray &error)>;
+    using Then = std::function<void(const Value &value, const Fault &error)>;
     /// Posts a task to the connection's thread. Any thread calls it, also after the store's end.
     using Post = std::function<void(std::function<void()> task)>;
 
@@ -85,7 +85,7 @@ public:
                   Then<Transacted> then);
     /// Whether a command with this \a error should be sent again: it has waited for a large or slow
     /// transaction, as it would in Redis, and not for a minute yet. Counts that in \a waits.
-    static bool isWorthRepeating(const QByteArray &error, int &waits);
+    static bool isWorthRepeating(const Fault &error, int &waits);
     [[nodiscard]] WideScripts &wideScripts() const { return m_line->context.wideScripts; }
     /// Gives the clock for a core::PrefixDeletion.
     void cut(Then<quint64> then);
@@ -95,7 +95,7 @@ public:
     /// Stores plain writes together. There must be at least one. Gives the error of each, or
     /// none at all if they cannot keep their order, see core::WriteRequest::isInOrder.
     void write(std::vector<core::WriteRequest> writes,
-               std::function<void(const std::vector<QByteArray> &errors)> then);
+               std::function<void(const std::vector<Fault> &errors)> then);
     /// Gives the number of receivers of each message.
     void publish(std::span<const Publication> messages, Channels::Counts then);
     /// Returns a function that any thread may call with a value, so that \a then gets it.
@@ -135,8 +135,8 @@ private:
     void found(const QByteArray &key, std::optional<core::Record> record, qint64 wallMs,
                const Then<Found> &then) const;
     void listFromMembers(core::ListingRequest request, Then<core::ListedPage> then);
-    [[nodiscard]] QByteArray refusal(const QByteArray &why) const;
-    [[nodiscard]] QByteArray errorOf(const core::WriteOutcome &outcome) const;
+    [[nodiscard]] Error refusal(const QByteArray &why, bool isBehindLongLock = false) const;
+    [[nodiscard]] Fault errorOf(const core::WriteOutcome &outcome) const;
 
     std::shared_ptr<Line> m_line;
     std::shared_ptr<const core::ClusterView> m_view;

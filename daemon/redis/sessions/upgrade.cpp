@@ -17,10 +17,11 @@ const core::MemberView *olderMemberIn(const core::ClusterView &view)
     return older != view.members.end() ? &*older : nullptr;
 }
 
-QByteArray needsUpgrade(QByteArrayView name, const core::MemberView &older)
+Error needsUpgrade(QByteArrayView name, const core::MemberView &older)
 {
-    return "ERR " + name.toByteArray().toUpper() +
-           " works when all members are upgraded; upgrade " + older.address;
+    return {Error::Kind::OlderMember, "ERR " + name.toByteArray().toUpper() +
+                                          " works when all members are upgraded; upgrade " +
+                                          older.address};
 }
 
 } // namespace dynakv::redis

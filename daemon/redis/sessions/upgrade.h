@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/cluster_view.h"
+#include "daemon/redis/protocol/error.h"
 
 namespace dynakv::redis {
 
@@ -9,6 +10,6 @@ namespace dynakv::redis {
 /// which can be any member. So nothing is sent that such a member would not understand.
 const core::MemberView *olderMemberIn(const core::ClusterView &view);
 /// Returns the error for the command \a name, which the member \a older lacks.
-QByteArray needsUpgrade(QByteArrayView name, const core::MemberView &older);
+Error needsUpgrade(QByteArrayView name, const core::MemberView &older);
 
 } // namespace dynakv::redis

@@ -211,8 +211,8 @@ std::optional<HttpResponse> Batch::failure(const std::vector<core::WriteOutcome>
                                ? failureOf(*outcome, core::Readiness::Ready)
                                : row.line.fault;
         if (fault) {
-            const QByteArray end =
-                fault->detail.contains("nothing was changed") ? "" : " Nothing was changed.";
+            // The detail of a write says what it has changed.
+            const QByteArray end = outcome ? "" : " Nothing was changed.";
             return problemResponse(fault->status, fault->code,
                                    "Line " + QByteArray::number(number) + ": " + fault->detail +
                                        end,

@@ -26,26 +26,26 @@ std::optional<HttpResponse> refusedRedisBody(const HttpRequest &request)
     return response;
 }
 
-HttpResponse redisErrorResponse(const QByteArray &error, bool isReadOnly)
+HttpResponse redisErrorResponse(const QByteArray &error, const redis::ErrorNote &cause,
+                                bool isReadOnly)
 {
-    if (error.startsWith("NOPERM") && isReadOnly && !error.contains("must allow reading"))
+    using Kind = redis::Error::Kind;
+    if (cause.kind == Kind::MayNotWrite && isReadOnly)
         return problemResponse(403, "read_only",
                                "The request is read only, and a command could change something.");
-    if (error.startsWith("NOPERM"))
+    if (cause.kind == Kind::MayNotWrite || cause.kind == Kind::MayNotRead)
         return problemResponse(403, "forbidden", error);
-    if (error.startsWith("TRYAGAIN"))
-        return unavailableResponse("unavailable", error);
-    if (error.startsWith("OOM"))
-        return unavailableResponse("full", error);
-    if (error.startsWith("ERR outcome unknown"))
+    if (cause.isUnknown)
         return http::unknownOutcomeResponse("no_answer", error);
+    if (cause.isOfCluster())
+        return unavailableResponse(cause.kind == Kind::NoSpace ? "full" : "unavailable", error);
     return problemResponse(400, "bad_command", error);
 }
 
 HttpResponse redisResponse(const redis::RequestOutcome &outcome, bool isReadOnly, bool isWeak)
 {
     if (!outcome.error.isEmpty())
-        return redisErrorResponse(outcome.error, isReadOnly);
+        return redisErrorResponse(outcome.error, outcome.cause, isReadOnly);
     if (outcome.hasFailedCondition) {
         return conditionFailedResponse(
             outcome.tag,

@@ -152,6 +152,8 @@ core::WriteOutcome RandomMessages::outcome()
     result.replicas = m_random.bounded(100);
     result.detail = coin() ? "the disk is full" : "";
     result.reply = bytes(0, 30);
+    result.notes = bytes(0, 30);
+    result.isBehindLongLock = coin();
     if (coin())
         result.records = {record()};
     return result;

@@ -74,7 +74,7 @@ public:
 
     [[nodiscard]] bool isProtected() const override { return false; }
     [[nodiscard]] const security::Rights *rights() const override { return &granted; }
-    QByteArray logIn(const QByteArray &) override { return {}; }
+    redis::Fault logIn(const QByteArray &) override { return {}; }
     void logOut() override {}
     [[nodiscard]] qsizetype sendMessages(QByteArrayView messages) override
     {

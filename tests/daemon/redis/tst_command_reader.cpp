@@ -62,7 +62,8 @@ void TestCommandReader::badInputIsAFault()
     QFETCH(QByteArray, fault);
     CommandReader reader(wire);
     QVERIFY(!reader.next());
-    QVERIFY2(reader.fault().startsWith("ERR Protocol error: " + fault), reader.fault().constData());
+    const QByteArray text = reader.fault().value_or("").text;
+    QVERIFY2(text.startsWith("ERR Protocol error: " + fault), text.constData());
     reader.append("\r\nping\r\n");
     QVERIFY(!reader.next());
 }
@@ -81,7 +82,8 @@ void TestCommandReader::noCommandFollowsControlBytes()
                 while (const auto args = reader.next())
                     QVERIFY2(args->empty(), head.toHex().constData());
             }
-            QCOMPARE(reader.fault(), "ERR Protocol error: control byte in inline request");
+            QCOMPARE(reader.fault().value_or("").text,
+                     "ERR Protocol error: control byte in inline request");
         }
     }
 }
@@ -99,7 +101,7 @@ void TestCommandReader::wordsOfOneCommandShareTheLimit()
     QVERIFY(CommandReader("*1\r\n" + word).next(CommandReader::kUnauthenticatedBytesMax));
     CommandReader reader("*2\r\n" + word + "$9000\r\n");
     QVERIFY(!reader.next(CommandReader::kUnauthenticatedBytesMax));
-    QVERIFY(!reader.fault().isEmpty());
+    QVERIFY(reader.fault());
 }
 
 void TestCommandReader::globWithManyStarsEnds()

@@ -121,8 +121,10 @@ void TestPipelineOrder::commandWaitsForALongTransaction()
 {
     SteppedNode node;
     SteppedClient client(node);
-    node.transactionFailure = core::TransactionOutcome{
-        {.status = core::WriteOutcome::Status::Overloaded, .detail = core::kLongTransaction}};
+    node.transactionFailure =
+        core::TransactionOutcome{{.status = core::WriteOutcome::Status::Overloaded,
+                                  .detail = core::kLongTransaction,
+                                  .isBehindLongLock = true}};
     QVERIFY(client.send("mset a 1 b 1\n").startsWith("-TRYAGAIN a large or slow"));
     QCOMPARE(node.transactions, 21); // Each has three seconds.
 }

@@ -389,7 +389,7 @@ void TestRedisConnection::stopRepliesToTheWholePipeline()
         fixture.node.finish();
     QVERIFY(isIdleClosed);
     for (int i = 0; i < kCommands; ++i)
-        QCOMPARE(busy.line(), i < kBegun ? ":1" : '-' + QByteArray(redis::kStopping));
+        QCOMPARE(busy.line(), i < kBegun ? ":1" : '-' + redis::kStopping.message());
     QVERIFY(busy.isClosed());
     QCOMPARE(fixture.node.table.liveCount(), kBegun);
 }

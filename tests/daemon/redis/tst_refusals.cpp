@@ -57,6 +57,8 @@ private Q_SLOTS:
         const std::pair<QByteArray, QByteArray> rows[] = {
             {"hunter2\nclient hunter2\nget\nset a x\nincr a\nhget a f\nexec", ""},
             {script("return redis.error_reply('ERR mine')"), ""},
+            {script("return redis.error_reply('OOM like DynaKV')"), ""},
+            {script("return cmsgpack"), "other=1"},
             {"XADD s * a 1\njson.get a\nclient list", "CLIENT LIST=1 JSON.*=1 XADD=1"},
             {"msetnx a 1 b 2\nsort a store b\nmulti\nget a\nget b\nexec", "several_keys=1"},
             {"set a " + large + "\nrpush a " + large, "value_size=2"},
@@ -121,7 +123,7 @@ private Q_SLOTS:
     {
         for (const QByteArray &name : redis::unsupportedSubcommands()) {
             const redis::Args words{name.split('|').first(), name.split('|').last()};
-            redis::countRefusalsIn(redis::errorReply(redis::unknownSubcommand(words)), nullptr);
+            redis::countRefusal(redis::unknownSubcommand(words));
         }
         const auto sumOf = [](const base::api::RedisRefusals &all) {
             return std::accumulate(all.begin(), all.end(), qint64{0},

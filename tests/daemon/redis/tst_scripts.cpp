@@ -32,7 +32,7 @@ QByteArray replyWithoutClock(const QByteArray &source, core::Effort effort = cor
     redis::Reply reply(output, false);
     const redis::Args keys{"a"};
     redis::runScript({source, keys}, keyContext, reply);
-    return output + keyContext.fault;
+    return output + (keyContext.fault ? keyContext.fault->message() : QByteArray());
 }
 
 QByteArray largeScript(int number)

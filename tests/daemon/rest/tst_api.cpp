@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/router.h"
-#include "shared/base/api/cluster_status.h"
+#include "shared/text/report_readers.h"
 #include "tests/daemon/rest/api_test.h"
 
 #include <QJsonArray>
@@ -96,7 +96,7 @@ void TestApi::layoutIsInStatusAndMetrics()
     store("k", "1");
     QVERIFY(!objectOf(get("/v1/cluster")).contains(QLatin1String("groups")));
     const QJsonObject body = objectOf(get("/v1/cluster?placement"));
-    const auto status = base::api::clusterStatusFromJson(body);
+    const auto status = text::clusterStatusFromJson(get("/v1/cluster?placement").body);
     QVERIFY(status);
     // 30 keys in 192 partitions.
     const base::api::PlacementStatus expected{3,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "shared/base/api/key_usage.h"
+#include "shared/text/report_readers.h"
 #include "tests/daemon/rest/api_test.h"
 
 #include <QTest>
@@ -20,8 +20,7 @@ private:
         m_pages = 0;
         do {
             const QByteArray after = usage.next.isEmpty() ? QByteArray() : "&after=" + usage.next;
-            usage.addPage(
-                *base::api::keyUsageFromJson(test::objectOf(get("/v1/usage?" + query + after))));
+            usage.addPage(*text::keyUsageFromJson(get("/v1/usage?" + query + after)).body);
             ++m_pages;
         } while (!usage.next.isEmpty());
         return usage;
@@ -38,7 +37,7 @@ private Q_SLOTS:
             activity.addSample(caller, key);
         activity.tick(1000);
         http::HttpRequest top = request(http::Method::Get, "/v1/top");
-        const auto all = base::api::loadReportFromJson(test::objectOf(response(top)));
+        const auto all = text::loadReportFromJson(response(top).body);
         QCOMPARE(all->keys.size(), 2);
         QCOMPARE(all->keys[0], (base::api::BusyRow{"session/secret", *caller, 2}));
         QVERIFY(!all->mayHideKeys);
@@ -46,7 +45,7 @@ private Q_SLOTS:
         top.rights = std::make_shared<security::Rights>(
             security::Rights{.canMonitor = true, .readPrefixes = {"config/"}});
         QVERIFY(!response(top).body.contains("secret"));
-        const auto some = base::api::loadReportFromJson(test::objectOf(response(top)));
+        const auto some = text::loadReportFromJson(response(top).body);
         QCOMPARE(some->keys.size(), 1);
         QCOMPARE(some->keys[0].key, "config/\xff");
         QVERIFY(some->mayHideKeys);

@@ -3,12 +3,14 @@
 #include "shared/base/api/json_writer.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/limits.h"
+#include "shared/text/report_readers.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QTest>
 
 using namespace dynakv::base::api;
+using dynakv::text::clusterStatusFromJson;
 
 namespace {
 
@@ -84,7 +86,7 @@ private Q_SLOTS:
 
 void ApiValuesTest::clusterStatusRoundTrips()
 {
-    const auto read = clusterStatusFromJson(objectOf(exampleStatus()));
+    const auto read = clusterStatusFromJson(toJson(exampleStatus()));
     QVERIFY(read.ok());
     QCOMPARE(*read, exampleStatus());
 }
@@ -106,25 +108,29 @@ void ApiValuesTest::additionalFieldIsIgnored()
 {
     QJsonObject object = objectOf(exampleStatus());
     object.insert(QLatin1String("epoch"), 7);
-    QVERIFY(clusterStatusFromJson(object).ok());
+    QVERIFY(clusterStatusFromJson(QJsonDocument(object).toJson()).ok());
 }
 
 void ApiValuesTest::invalidClusterStatusIsRefused_data()
 {
     QTest::addColumn<QByteArray>("json");
     const QByteArray head = R"({"cluster_id":"","node_id":"",)"
-                            R"("time":"2024-01-01T00:00:00.000Z","state":"ready")";
+                            R"("time":"2024-01-01T00:00:00.000Z","state":"ready",)"
+                            R"("placement":{"copies":1,"step":0,"moving":0,"full":0,)"
+                            R"("copies_up":1,"keys":0,"bytes":0})";
     QTest::newRow("empty") << QByteArray("{}");
     QTest::newRow("no members") << head + "}";
     QTest::newRow("members of another type") << head + R"(,"members":{}})";
     QTest::newRow("a member that is no object") << head + R"(,"members":[1]})";
-    const QByteArray member = R"("id":"a","address":"a:1","cluster_address":"a:2","state":"alive")";
+    const QByteArray member = R"("id":"a","address":"a:1","cluster_address":"a:2","state":"alive",)"
+                              R"("partitions":0)";
     const auto wrap = [&head](const QByteArray &fields) {
         return head + R"(,"members":[{)" + fields + "}]}";
     };
     QTest::newRow("no time") << wrap(member);
     QTest::newRow("a time that is a number") << wrap(member + R"(,"since":1)");
     const QByteArray timed = member + R"(,"since":"2024-01-01T00:00:00.000Z")";
+    QVERIFY(clusterStatusFromJson(wrap(timed)));
     QTest::newRow("negative keys") << wrap(timed + R"(,"keys":-1)");
     QTest::newRow("fractional keys") << wrap(timed + R"(,"keys":1.5)");
     QTest::newRow("keys as text") << wrap(timed + R"(,"keys":"1")");
@@ -138,7 +144,7 @@ void ApiValuesTest::invalidClusterStatusIsRefused()
     QFETCH(QByteArray, json);
     const QJsonDocument document = QJsonDocument::fromJson(json);
     QVERIFY(document.isObject());
-    const auto read = clusterStatusFromJson(document.object());
+    const auto read = clusterStatusFromJson(json);
     QVERIFY(!read.ok());
     QVERIFY(!read.error().message.isEmpty());
 }
@@ -147,7 +153,7 @@ void ApiValuesTest::tooManyMembersAreRefused()
 {
     ClusterStatus status = exampleStatus();
     status.members.assign(dynakv::base::limits::kMembersMax + 1, status.members.front());
-    QVERIFY(!clusterStatusFromJson(objectOf(status)).ok());
+    QVERIFY(!clusterStatusFromJson(toJson(status)).ok());
 }
 
 void ApiValuesTest::problemIsRead()

@@ -267,9 +267,8 @@ private Q_SLOTS:
         const std::size_t asked = bench.transact(0, slow);
         bench.run(200);
         const std::size_t behind = bench.transact(1, settingAll(twoKeys(), "2"));
-        QVERIFY(
-            outcomeOf(bench, bench.write(2, additionOf("p/a"))).detail.endsWith(kLongTransaction));
-        QVERIFY(bench.ended(behind).written.detail.endsWith(kLongTransaction));
+        QVERIFY(outcomeOf(bench, bench.write(2, additionOf("p/a"))).isBehindLongLock);
+        QVERIFY(bench.ended(behind).written.isBehindLongLock);
         QCOMPARE(bench.ended(asked).written.status, WriteStatus::Done);
         QCOMPARE(runs, 1);
         QCOMPARE(bench.pairAt(1), "11");

@@ -116,6 +116,7 @@ void ReadCoordinator::settleAtHome(Job<ReadRequest>::Answer answer, Found found,
         if (!isDecided && !m_node.placement.isStrong(found.read.concern, outcome.replicas)) {
             outcome.isStale = true;
             outcome.detail = verdict.detail;
+            outcome.isBehindLongLock = verdict.isBehindLongLock;
             return answer(outcome, later);
         }
         const qsizetype countedBytes = std::exchange(outcome.record, {})->value.size();
@@ -128,6 +129,7 @@ void ReadCoordinator::settleAtHome(Job<ReadRequest>::Answer answer, Found found,
         if (!isDecided) {
             outcome.status = ReadOutcome::Status::TooFewReplicas;
             outcome.detail = verdict.detail;
+            outcome.isBehindLongLock = verdict.isBehindLongLock;
         } else if (isTooOld) {
             outcome.status = ReadOutcome::Status::TooOld;
             outcome.detail = "no majority has that version";

@@ -103,8 +103,8 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedGro
         for (WriteOutcome &outcome : outcomes) {
             if (!outcome.detail.isEmpty() && outcome.status != Status::Rejected)
                 outcome.detail.prepend(m_node.members.self().api.toString() + " says: ");
-            replyBytes +=
-                outcome.reply.size() + outcome.detail.size() + waitingBytesOf(outcome.records);
+            replyBytes += outcome.reply.size() + outcome.notes.size() + outcome.detail.size() +
+                          waitingBytesOf(outcome.records);
         }
         m_outcomes.add(link, {id, std::move(outcomes)}, replyBytes);
     };

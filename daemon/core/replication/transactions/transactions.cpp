@@ -113,12 +113,14 @@ void Transactions::timeOut(const Transaction &open, const Turn &turn)
     const Obstacle obstacle =
         open->obstacle == Obstacle::Transactions || open->leftFor == Obstacle::Load ? open->obstacle
                                                                                     : open->leftFor;
-    const QByteArray why = isAnyLong && obstacle == Obstacle::Transactions
-                               ? QByteArray(kLongTransaction)
-                               : "the transaction has timed out, because " +
-                                     QByteArray(kCauses[std::to_underlying(obstacle)]) +
-                                     "; nothing was changed, try again";
-    end(open, overloadOf(open->what, why), turn);
+    const bool isLong = isAnyLong && obstacle == Obstacle::Transactions;
+    const QByteArray why = isLong ? QByteArray(kLongTransaction)
+                                  : "the transaction has timed out, because " +
+                                        QByteArray(kCauses[std::to_underlying(obstacle)]) +
+                                        "; nothing was changed, try again";
+    TransactionOutcome outcome = overloadOf(open->what, why);
+    outcome.written.isBehindLongLock = isLong;
+    end(open, std::move(outcome), turn);
 }
 
 /// The members of an attempt have the same concern and durability.

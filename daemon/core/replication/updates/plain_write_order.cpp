@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/updates/plain_write_order.h"
 
-#include "daemon/core/data/transaction.h"
 
 #include <algorithm>
 #include <utility>
@@ -48,7 +47,7 @@ void PlainWriteOrder::followUpdates(Job<WriteGroup> job, Origin origin, const Tu
         }
         // A stream of writes that replace its locks would keep a long transaction from ending.
         if (!hasTime || !isRefusal(outcome.status) ||
-            (update.is<OrderedWrite>() && outcome.detail.endsWith(kLongTransaction)))
+            (update.is<OrderedWrite>() && outcome.isBehindLongLock))
             return job.answer({std::move(outcome)}, later);
         job.what.writes.front().timeoutMs = static_cast<int>(deadlineMs - later.now.monoMs);
         m_writes.write(std::move(job), later);

@@ -232,9 +232,10 @@ void UpdateJudge::tick(const Turn &turn)
         std::erase_if(queue.parked, [&](const Update &each) {
             if (nowMs < each.deadlineMs && m_homes.isHome(queue.partition))
                 return false;
-            late.emplace_back(each.answer,
-                              refusalOf(each.what, queue.longLock == queue.lock ? kLongTransaction
-                                                                                : kStillLocked));
+            const bool isLong = queue.longLock == queue.lock;
+            WriteOutcome refused = refusalOf(each.what, isLong ? kLongTransaction : kStillLocked);
+            refused.isBehindLongLock = isLong;
+            late.emplace_back(each.answer, std::move(refused));
             return true;
         });
         const bool isParked = queue.state == Queue::State::Parked;

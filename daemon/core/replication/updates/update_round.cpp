@@ -103,6 +103,7 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
     if (change.value.size() > kShortBytesMax && write.effort < Effort::Long)
         return {.needs = Effort::Long};
     outcome.reply = std::move(change.reply);
+    outcome.notes = std::move(change.notes);
     if (change.kind == Change::Kind::Rejected) {
         outcome.status = Status::Rejected;
         outcome.detail = std::move(change.detail);
