@@ -19,13 +19,16 @@ namespace dynakv::core {
 /// | folder       | begin with       | work                                                |
 /// |--------------|------------------|-----------------------------------------------------|
 /// | routing      | Router           | which node does the work for a write                |
-/// | writes       | WriteCoordinator | plain writes, their hints and their history         |
-/// | updates      | UpdateJudge      | writes that depend on the old value                 |
-/// | reads        | ReadCoordinator  | reads that ask others, and the leases that avoid it |
-/// | lists        | ListCoordinator  | pages of keys from other members                    |
-/// | snapshots    | SnapshotOpener   | views of all partitions at one moment               |
 /// | transactions | Transactions     | changes of several keys, made of updates and reads  |
+/// | snapshots    | SnapshotOpener   | views of all partitions at one moment               |
+/// | lists        | ListCoordinator  | pages of keys from other members                    |
+/// | updates      | UpdateJudge      | writes that depend on the old value                 |
+/// | reads        | ReadCoordinator  | reads that ask others                               |
+/// | writes       | WriteCoordinator | plain writes, their hints and their history         |
 /// | replica      | Acceptor         | what this node does for the requests of others      |
+/// | voting       | Voters           | who counts for a key, its home, and the leases      |
+///
+/// A folder uses only those below it. It reaches the Router as a WriteRoute.
 class ClientRequests final : Part
 {
 public:

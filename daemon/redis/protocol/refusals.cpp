@@ -84,10 +84,10 @@ struct RefusalCounts
     }
 };
 
-/// \a subject says what was refused, for people.
-void addRefusals(const RefusalKind &kind, qint64 count, const QByteArray &subject, bool isWrite)
+/// \a subject says what was refused, for people. \a writes of these refusals were those of writes.
+void addRefusals(const RefusalKind &kind, qint64 count, const QByteArray &subject, qint64 writes)
 {
-    if (isWrite && kind.isLimit)
+    for (qint64 i = 0; kind.isLimit && i < writes; ++i)
         base::WritesBeyondLimit::ofProcess().add(subject + " of a Redis client, because " +
                                                  kind.reason);
     RefusalCounts &counts = RefusalCounts::ofProcess();
@@ -113,11 +113,13 @@ void countRefusals(std::span<const ErrorNote> notes, const RefusedCommand &comma
             continue;
         if (note.isOfCall && !command.hasFailed) // Only a write can make a value too large.
             addRefusals(kind, note.count, "a command in a script",
-                        note.kind == Error::Kind::ValueSize);
+                        note.kind == Error::Kind::ValueSize ? 1 : 0);
         else
             addRefusals(kind, note.count,
                         command.name.isEmpty() ? "a command" : command.name.toByteArray().toUpper(),
-                        command.isWrite);
+                        !command.isWrite ? 0
+                        : note.isOfCall  ? 1
+                                         : note.count);
     }
 }
 

@@ -22,6 +22,12 @@ WriteOutcome withCopies(WriteOutcome outcome, const WriteOutcome &stored)
     return outcome;
 }
 
+/// A transaction was checked for space before its commit, and must then be able to end.
+bool needsNoSpace(const WriteRequest &write, const UpdateRound::Step &step)
+{
+    return step.keepsValue || isFinishStep(write);
+}
+
 /// Runs \a writes for as long as there is time. Unless \a keepsEachValue, a large value is dropped
 /// when the next one exists. So a round takes any number of updates in the memory of two values.
 void runSteps(UpdateRound round, const std::vector<WriteRequest> &writes,
@@ -209,19 +215,9 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
     DYNAKV_INVARIANT(queue.state == Queue::State::InRound && queue.proposed.empty());
     DYNAKV_INVARIANT(found.outcome.status == ReadOutcome::Status::Done &&
                      found.outcome.required >= majorityOf(found.outcome.replicas));
-    const auto &old = found.outcome.record;
-    const Version oldVersion = old ? old->version : Version{};
-    const bool mayPropose = found.promised && oldVersion.clock < found.promised->clock;
-    const WriteOutcome settled{.durability = m_node.config.durability,
-                               .acked = found.outcome.required,
-                               .required = found.outcome.required,
-                               .replicas = found.outcome.replicas};
-    bool keepsValue = !round.hasChanged();
-    const bool hasHistory = m_replicator.history().follows(at->first);
-    std::vector<Revision> revisions;
+    Proposal proposal{found, round, !round.hasChanged(), m_replicator.history().follows(at->first)};
     bool hasParked = false;
-    bool hasOwnValue = true; // Whether the round can be proposed as it is.
-    while (!queue.waiting.empty() && (mayPropose || queue.proposed.empty())) {
+    while (!queue.waiting.empty() && (proposal.hasBallot() || queue.proposed.empty())) {
         Update &update = queue.waiting.front();
         auto step = nextStep(update);
         if (step && step->needs) {
@@ -231,72 +227,101 @@ bool UpdateJudge::runRound(Queues::iterator at, UpdateRound &round, const NextSt
         if (!step || step->needs)
             break;
         if (step->isBlocked) {
-            queue.lock = round.lock().value();
-            queue.lockVersion =
-                round.hasChanged() ? found.promised.value_or(oldVersion) : oldVersion;
-            update.wasParked = hasParked = true;
-            queue.parked.splice(queue.parked.end(), queue.waiting, queue.waiting.begin());
+            parkFirst(queue, proposal);
+            hasParked = true;
             continue;
         }
         // The lock is gone, and the parked updates come first.
         if (!queue.parked.empty() && !round.lock() && !endsLock(update.what))
             break;
-        // These are answered only when the members with a lease have the record or its successor.
-        const bool mustSpread =
-            (update.what.stampedVersion() || waitsForLeases(update.what)) && old;
-        // A transaction was checked for space before its commit, and must then be able to end.
-        const bool needsNoSpace = step->keepsValue || isFinishStep(update.what);
-        if (!step->next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {
-            answerFirst(queue, queue.waiting, withCopies(std::move(step->outcome), settled), turn);
-        } else if (oldVersion.clock >= HybridClock::kFollowedMax) {
-            answerFirst(
-                queue, queue.waiting,
-                {.status = Status::ClockOff,
-                 .detail = "this key was written by a broken clock; write it without a condition"},
-                turn);
-        } else if (turn.now.monoMs >= update.deadlineMs) {
-            answerFirst(queue, queue.waiting, undecided(at->first), turn);
-        } else if (auto refused = step->next
-                                      ? refusalToStore(update.what, *step->next, needsNoSpace, turn)
-                                      : std::nullopt) {
-            answerFirst(queue, queue.waiting, *std::move(refused), turn);
-        } else {
-            update.outcome = std::move(step->outcome);
-            update.outcome.existed |= update.wasParked && isLockStep(update.what);
-            update.isChange = step->next.has_value();
-            keepsValue &= !step->next || needsNoSpace;
-            if (hasHistory && step->next && !step->keepsValue &&
-                (update.outcome.existed || step->next->kind == RecordKind::Value))
-                revisions.push_back({*step->next, update.what.author});
-            if (step->next) {
-                // The history can have been turned on since the round was computed.
-                hasOwnValue = !step->isSuperseded && (hasOwnValue || !hasHistory);
-                round.apply(*std::move(step->next));
-            }
-            queue.proposed.splice(queue.proposed.end(), queue.waiting, queue.waiting.begin());
-        }
+        if (auto outcome = answerWithoutProposal(update, *step, proposal, turn))
+            answerFirst(queue, queue.waiting, *std::move(outcome), turn);
+        else
+            proposeFirst(queue, *step, proposal);
     }
     queue.wakes |= !queue.parked.empty() && round.lock() != queue.lock;
     if (hasParked && queue.proposed.empty())
         queue.rounds = 0;
-    if (!hasOwnValue)
+    if (!proposal.hasOwnValue)
         putBack(queue);
-    if (queue.proposed.empty())
-        return false;
+    return !queue.proposed.empty() && propose(at, proposal, turn);
+}
 
-    Record record = round.proposal();
+/// Lets the first update wait for the lock that its round has met.
+void UpdateJudge::parkFirst(Queue &queue, const Proposal &proposal)
+{
+    const Version old = proposal.oldVersion();
+    queue.lock = proposal.round.lock().value();
+    queue.lockVersion = proposal.round.hasChanged() ? proposal.found.promised.value_or(old) : old;
+    queue.waiting.front().wasParked = true;
+    queue.parked.splice(queue.parked.end(), queue.waiting, queue.waiting.begin());
+}
+
+/// Returns the answer of an update that needs no proposal, or may enter none.
+std::optional<WriteOutcome> UpdateJudge::answerWithoutProposal(const Update &update,
+                                                               UpdateRound::Step &step,
+                                                               const Proposal &proposal,
+                                                               const Turn &turn) const
+{
+    const ReadOutcome &read = proposal.found.outcome;
+    // These are answered only when the members with a lease have the record or its successor.
+    const bool mustSpread =
+        (update.what.stampedVersion() || waitsForLeases(update.what)) && read.record;
+    if (!step.next && read.isSettled && !proposal.round.hasChanged() && !mustSpread) {
+        return withCopies(std::move(step.outcome), {.durability = m_node.config.durability,
+                                                    .acked = read.required,
+                                                    .required = read.required,
+                                                    .replicas = read.replicas});
+    }
+    if (proposal.oldVersion().clock >= HybridClock::kFollowedMax) {
+        return WriteOutcome{
+            .status = Status::ClockOff,
+            .detail = "this key was written by a broken clock; write it without a condition"};
+    }
+    if (turn.now.monoMs >= update.deadlineMs)
+        return undecided(update.what.key);
+    if (!step.next)
+        return std::nullopt;
+    return refusalToStore(update.what, *step.next, needsNoSpace(update.what, step), turn);
+}
+
+/// Lets the first update, whose result is \a step, enter the proposal.
+void UpdateJudge::proposeFirst(Queue &queue, UpdateRound::Step &step, Proposal &proposal)
+{
+    Update &update = queue.waiting.front();
+    update.outcome = std::move(step.outcome);
+    update.outcome.existed |= update.wasParked && isLockStep(update.what);
+    update.isChange = step.next.has_value();
+    if (step.next) {
+        proposal.keepsValue &= needsNoSpace(update.what, step);
+        if (proposal.hasHistory && !step.keepsValue &&
+            (update.outcome.existed || step.next->kind == RecordKind::Value))
+            proposal.revisions.push_back({*step.next, update.what.author});
+        // The history can have been turned on since the round was computed.
+        proposal.hasOwnValue = !step.isSuperseded && (proposal.hasOwnValue || !proposal.hasHistory);
+        proposal.round.apply(*std::move(step.next));
+    }
+    queue.proposed.splice(queue.proposed.end(), queue.waiting, queue.waiting.begin());
+}
+
+/// Sends the last state of the round to the members. Otherwise its updates wait for the next one.
+bool UpdateJudge::propose(Queues::iterator at, const Proposal &proposal, const Turn &turn)
+{
+    Queue &queue = at->second;
+    Record record = proposal.round.proposal();
     WriteRequest options = optionsOf(queue.proposed, turn);
     if (std::ranges::none_of(queue.proposed, &Update::isChange)) {
-        const auto refused = refusalToStore(options, record, keepsValue, turn);
+        const auto refused = refusalToStore(options, record, proposal.keepsValue, turn);
         while (refused && !queue.proposed.empty())
             answerFirst(queue, queue.proposed, *refused, turn);
     }
     const auto then = [this, at](const WriteOutcome &stored, const Turn &later) {
         finishRound(at, stored, later);
     };
-    if (mayPropose && !queue.proposed.empty() &&
-        m_replicator.propose({std::move(options), then}, std::move(record), old, keepsValue,
-                             revisions, turn))
+    if (proposal.hasBallot() && !queue.proposed.empty() &&
+        m_replicator.propose({std::move(options), then}, std::move(record),
+                             proposal.found.outcome.record, proposal.keepsValue, proposal.revisions,
+                             turn))
         return true;
     putBack(queue);
     return false;

@@ -126,6 +126,25 @@ private:
         /// The results, in the same order. The other thread fills them, until Computed arrives.
         std::shared_ptr<std::deque<UpdateRound::Step>> steps = {};
     };
+    /// What runRound() collects for the proposal of a round.
+    struct Proposal
+    {
+        const Found &found;
+        UpdateRound &round;
+        bool keepsValue = true;
+        bool hasHistory = false;
+        bool hasOwnValue = true; ///< Whether the round can be proposed as it is.
+        std::vector<Revision> revisions = {};
+
+        [[nodiscard]] Version oldVersion() const
+        {
+            return found.outcome.record ? found.outcome.record->version : Version{};
+        }
+        [[nodiscard]] bool hasBallot() const
+        {
+            return found.promised && oldVersion().clock < found.promised->clock;
+        }
+    };
     /// Returns the result of the first update that waits, or nothing if the round has to end.
     using NextStep = std::function<std::optional<UpdateRound::Step>(const Update &first)>;
 
@@ -147,6 +166,13 @@ private:
     void compute(Queues::iterator at, std::size_t size, const Found &found, const Turn &turn);
     bool runRound(Queues::iterator at, UpdateRound &round, const NextStep &nextStep,
                   const Found &found, const Turn &turn);
+    static void parkFirst(Queue &queue, const Proposal &proposal);
+    [[nodiscard]] std::optional<WriteOutcome> answerWithoutProposal(const Update &update,
+                                                                    UpdateRound::Step &step,
+                                                                    const Proposal &proposal,
+                                                                    const Turn &turn) const;
+    static void proposeFirst(Queue &queue, UpdateRound::Step &step, Proposal &proposal);
+    bool propose(Queues::iterator at, const Proposal &proposal, const Turn &turn);
     [[nodiscard]] std::optional<WriteOutcome> refusalToStore(const WriteRequest &options,
                                                              const Record &next, bool keepsValue,
                                                              const Turn &turn) const;

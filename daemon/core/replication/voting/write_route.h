@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/state/node_context.h"
+#include "daemon/core/data/turn.h"
 
 namespace dynakv::core {
 
