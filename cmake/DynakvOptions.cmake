@@ -19,9 +19,13 @@ else()
         -Wno-cpp # Debian's Abseil includes <ciso646>, which has a #warning.
         $<$<BOOL:${DYNAKV_WARNINGS_AS_ERRORS}>:-Werror>)
     target_compile_definitions(dynakv_options INTERFACE _GLIBCXX_ASSERTIONS)
+    if(APPLE)
+        target_compile_definitions(dynakv_options INTERFACE _LIBCPP_HARDENING_MODE=_LIBCPP_HARDENING_MODE_FAST)
+    endif()
     if(MINGW)
         # With MinGW the stack protector is a separate library. This option links it.
         target_link_options(dynakv_options INTERFACE -fstack-protector-strong)
+        target_link_libraries(dynakv_options INTERFACE stdc++exp) # For std::print.
     endif()
     # Release builds use the same hardening options as Debian packages.
     if(NOT DYNAKV_SANITIZE AND UNIX AND NOT APPLE)

@@ -37,7 +37,7 @@ QByteArray idOf(const client::HistoryEntry &entry)
 base::Result<client::HistoryPage> historyIn(const client::Response &response)
 {
     if (response.status != 200)
-        return {base::ErrorCode::Unavailable, response.failure.message};
+        return base::Error{base::ErrorCode::Unavailable, response.failure.message};
     return client::readHistoryPage(response);
 }
 

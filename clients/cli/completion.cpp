@@ -128,7 +128,7 @@ Command completionCommand()
     const auto parseShell = [](const QByteArray &text) -> Result<QByteArray> {
         if (text == "bash" || text == "zsh" || text == "fish")
             return text;
-        return {base::ErrorCode::Invalid, "the shell is bash, zsh or fish"};
+        return base::Error{base::ErrorCode::Invalid, "the shell is bash, zsh or fish"};
     };
     return {.name = "completion",
             .topic = Topic::Program,

@@ -38,7 +38,8 @@ Result<Target> readSaved(const console::Environment &environment, const QString 
         if (exists(status))
             return text.error();
         if (!status_known(status) && isNeeded)
-            return {text.error().code, text.error().message + "; name a node with --node"};
+            return base::Error{text.error().code,
+                               text.error().message + "; name a node with --node"};
         return saved;
     }
     std::vector<Option> options = targetOptions(saved);
@@ -64,7 +65,7 @@ Result<void> useOwnNode(Target &target, const console::Environment &environment)
         return isSet ? found->second : absent;
     };
     if (const auto added = addNodes(target.nodes, variable("DYNAKV_LISTEN", "127.0.0.1")); !added)
-        return {added.error().code, "DYNAKV_LISTEN: " + added.error().message};
+        return base::Error{added.error().code, "DYNAKV_LISTEN: " + added.error().message};
     const QByteArray packaged = base::platform::serviceDirectory().toUtf8() + "/cluster.secret";
     const QByteArray secret = variable("DYNAKV_CLUSTER_SECRET_FILE", packaged);
     if (target.accessFile.isEmpty() && environment.readFile(secret))
@@ -81,7 +82,7 @@ Result<void> addNodes(std::vector<Endpoint> &nodes, const QByteArray &list)
         if (!node)
             return node.error();
         if (nodes.size() >= base::limits::kMembersMax)
-            return {ErrorCode::Invalid, "more than 1024 nodes"};
+            return base::Error{ErrorCode::Invalid, "more than 1024 nodes"};
         if (std::ranges::find(nodes, *node) == nodes.end())
             nodes.push_back(*node);
     }
@@ -171,8 +172,8 @@ Result<void> saveTarget(const QString &path, const Target &target)
 {
     if (target.accessFile.contains(QLatin1Char('"')) ||
         target.accessFile.contains(QLatin1Char('\n')))
-        return {ErrorCode::Invalid,
-                "the name of the access file must not have quotes or line breaks"};
+        return base::Error{ErrorCode::Invalid,
+                           "the name of the access file must not have quotes or line breaks"};
     QByteArray text = "# Written by `dynakv use`.\n";
     for (const Endpoint &node : target.nodes)
         text += "node = " + node.toString() + '\n';

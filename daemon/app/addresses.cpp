@@ -79,9 +79,9 @@ base::Result<Endpoint> resolveListen(const Endpoint &listen)
     const QHostInfo info = QHostInfo::fromName(QString::fromLatin1(listen.host));
     const QList<QHostAddress> addresses = info.addresses();
     if (addresses.isEmpty()) {
-        return {base::ErrorCode::NotFound,
-                "cannot listen on " + listen.toString() + ": the name " + listen.host +
-                    " has no address; use an IP address of this machine"};
+        return base::Error{base::ErrorCode::NotFound,
+                           "cannot listen on " + listen.toString() + ": the name " + listen.host +
+                               " has no address; use an IP address of this machine"};
     }
     // Debian lists a machine's own name with 127.0.1.1, sometimes beside its real address.
     const auto rank = [](const QHostAddress &each) {

@@ -103,7 +103,7 @@ LogLevel logLevelOf(QtMsgType type)
 base::Result<LogRules> LogRules::parse(QByteArrayView text)
 {
     if (text.size() > kRulesBytesMax)
-        return {base::ErrorCode::Invalid, "the log rules are longer than 1024 bytes"};
+        return base::Error{base::ErrorCode::Invalid, "the log rules are longer than 1024 bytes"};
     LogLevel ownFrom = LogLevel::Info;
     LogRules rules;
     rules.m_text.clear();

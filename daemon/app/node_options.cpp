@@ -58,8 +58,8 @@ Result<Endpoint> parseAdvertise(const QByteArray &text)
     if (!endpoint)
         return endpoint;
     if (endpoint->isWildcard()) {
-        return {ErrorCode::Invalid,
-                "other machines cannot connect to '" + text + "'; use an address of this machine"};
+        return base::Error{ErrorCode::Invalid, "other machines cannot connect to '" + text +
+                                                   "'; use an address of this machine"};
     }
     if (!hasPort(text))
         endpoint->port = 0;
@@ -70,7 +70,8 @@ Result<QByteArray> parseAllowedHost(const QByteArray &text)
 {
     const auto endpoint = base::parseEndpoint(text, 1);
     if (!endpoint || hasPort(text))
-        return {ErrorCode::Invalid, "'" + text + "' is not a host name; write it without a port"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text + "' is not a host name; write it without a port"};
     return endpoint->host;
 }
 
@@ -81,9 +82,10 @@ Result<QByteArray> parseAllowedOrigin(const QByteArray &text)
     const bool isHttps = origin.startsWith("https://");
     if ((!isHttps && !origin.startsWith("http://")) || origin.endsWith(':') ||
         !http::parseAuthority(QByteArrayView(origin).sliced(origin.indexOf("//") + 2))) {
-        return {ErrorCode::Invalid,
-                "'" + text +
-                    "' is not an origin such as https://app.example.org; write it without a path"};
+        return base::Error{
+            ErrorCode::Invalid,
+            "'" + text +
+                "' is not an origin such as https://app.example.org; write it without a path"};
     }
     return origin.endsWith(isHttps ? ":443" : ":80") ? origin.left(origin.lastIndexOf(':'))
                                                      : origin;
@@ -94,9 +96,9 @@ Result<QByteArray> parseZone(const QByteArray &text)
     const auto isPrintable = [](char c) { return c >= ' ' && c <= '~'; };
     if (text.size() <= base::limits::kZoneBytesMax && std::ranges::all_of(text, isPrintable))
         return text;
-    return {ErrorCode::Invalid, "'" + text + "' is not a zone; use at most " +
-                                    QByteArray::number(base::limits::kZoneBytesMax) +
-                                    " printable ASCII characters"};
+    return base::Error{ErrorCode::Invalid, "'" + text + "' is not a zone; use at most " +
+                                               QByteArray::number(base::limits::kZoneBytesMax) +
+                                               " printable ASCII characters"};
 }
 
 Result<QByteArray> parseRedisService(const QByteArray &text)
@@ -104,9 +106,10 @@ Result<QByteArray> parseRedisService(const QByteArray &text)
     const auto isVisible = [](char c) { return c > ' ' && c <= '~'; };
     if (!text.isEmpty() && text.size() <= 128 && std::ranges::all_of(text, isVisible))
         return text;
-    return {ErrorCode::Invalid, "'" + text +
-                                    "' is not a service name; use at most 128 printable ASCII "
-                                    "characters without spaces"};
+    return base::Error{ErrorCode::Invalid,
+                       "'" + text +
+                           "' is not a service name; use at most 128 printable ASCII "
+                           "characters without spaces"};
 }
 
 /// Returns a parser for numbers from \a least to \a most. \a what completes "is not a ...".
@@ -116,9 +119,9 @@ auto number(int least, int most, const char *what = "number")
         bool isNumber = false;
         const int value = text.toInt(&isNumber);
         if (!isNumber || value < least || value > most) {
-            return {ErrorCode::Invalid, "'" + text + "' is not a " + what + " from " +
-                                            QByteArray::number(least) + " to " +
-                                            QByteArray::number(most)};
+            return base::Error{ErrorCode::Invalid, "'" + text + "' is not a " + what + " from " +
+                                                       QByteArray::number(least) + " to " +
+                                                       QByteArray::number(most)};
         }
         return value;
     };
@@ -139,7 +142,8 @@ Result<qsizetype> parseValueBytes(const QByteArray &text)
 {
     const qint64 bytes = sizeFrom(text.toUpper());
     if (bytes < 1 || bytes > base::limits::kValueBytesMax) {
-        return {ErrorCode::Invalid, "'" + text + "' is not a size from 1 to 16M, such as 512K"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text + "' is not a size from 1 to 16M, such as 512K"};
     }
     return static_cast<qsizetype>(bytes);
 }
@@ -155,9 +159,10 @@ Result<MemoryLimit> parseMemory(const QByteArray &text)
     } else if (const qint64 bytes = sizeFrom(text.toUpper()); bytes >= bytesMin) {
         return MemoryLimit{bytes, 0};
     }
-    return {ErrorCode::Invalid, "'" + text +
-                                    "' is not an amount of memory; use a size of at least 1M, for "
-                                    "example 512M or 4G, or a share from 1% to 100%"};
+    return base::Error{ErrorCode::Invalid,
+                       "'" + text +
+                           "' is not an amount of memory; use a size of at least 1M, for "
+                           "example 512M or 4G, or a share from 1% to 100%"};
 }
 
 /// Returns a parser for numbers of replicas that uses \a parse.
@@ -166,9 +171,10 @@ auto replicas(std::optional<core::WriteConcern> (*parse)(QByteArrayView))
     return [parse](const QByteArray &text) -> Result<core::WriteConcern> {
         const auto concern = parse(text);
         if (!concern || concern->count > base::limits::kMembersMax) {
-            return {ErrorCode::Invalid, "'" + text +
-                                            "' is not a number of replicas; use quorum, all or a "
-                                            "number from 1"};
+            return base::Error{ErrorCode::Invalid,
+                               "'" + text +
+                                   "' is not a number of replicas; use quorum, all or a "
+                                   "number from 1"};
         }
         return *concern;
     };
@@ -178,14 +184,15 @@ Result<core::Durability> parseDurability(const QByteArray &text)
 {
     if (const auto durability = core::parseDurability(text))
         return *durability;
-    return {ErrorCode::Invalid,
-            "'" + text + "' is not a durability; use sync, interval, os or memory"};
+    return base::Error{ErrorCode::Invalid,
+                       "'" + text + "' is not a durability; use sync, interval, os or memory"};
 }
 
 Result<LogFormat> parseLogFormat(const QByteArray &text)
 {
     if (text != "text" && text != "json")
-        return {ErrorCode::Invalid, "'" + text + "' is not a log format; use text or json"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text + "' is not a log format; use text or json"};
     return text == "json" ? LogFormat::Json : LogFormat::Text;
 }
 
@@ -196,7 +203,7 @@ Result<bool> parseSwitch(const QByteArray &text)
         return true;
     if (lower == "false" || lower == "no" || lower == "off" || lower == "0")
         return false;
-    return {ErrorCode::Invalid, "'" + text + "' is neither true nor false"};
+    return base::Error{ErrorCode::Invalid, "'" + text + "' is neither true nor false"};
 }
 
 Option row(const char *name, Option::Form form, const char *value, Option::Store store,

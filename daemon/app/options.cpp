@@ -23,7 +23,7 @@ using console::Settings;
 Result<QByteArray> parsePrefix(const QByteArray &text)
 {
     if (text.size() > base::limits::kKeyBytesMax)
-        return {ErrorCode::Invalid, "no key is longer than 1024 bytes"};
+        return base::Error{ErrorCode::Invalid, "no key is longer than 1024 bytes"};
     return text;
 }
 
@@ -31,8 +31,8 @@ Result<QByteArray> parsePrefix(const QByteArray &text)
 Result<QString> parseDataFile(const QByteArray &text)
 {
     if (text == "-")
-        return {ErrorCode::Invalid,
-                "this command cannot use standard input or output; name a file"};
+        return base::Error{ErrorCode::Invalid,
+                           "this command cannot use standard input or output; name a file"};
     return asPath(text);
 }
 
@@ -79,9 +79,9 @@ Result<void> completeNode(const Command &node, const Environment &environment,
     if (options.clusterPort == 0)
         options.clusterPort = base::defaultClusterPort(options.listen.port);
     if (options.clusterPort == options.listen.port)
-        return {ErrorCode::Invalid, "--cluster-port: the API already uses port " +
-                                        QByteArray::number(options.clusterPort) +
-                                        "; choose another"};
+        return base::Error{ErrorCode::Invalid, "--cluster-port: the API already uses port " +
+                                                   QByteArray::number(options.clusterPort) +
+                                                   "; choose another"};
     return {};
 }
 
@@ -153,11 +153,12 @@ Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
         tasks, [&verb](const Task &each) { return each.command.name == "dynakvd " + verb; });
     const bool isNode = named == tasks.end();
     if (isNode && isWord(verb) && verb != "help") {
-        return {ErrorCode::Invalid,
-                "'" + verb +
-                    "' is neither HOST:PORT to listen on nor a command of dynakvd; to use a "
-                    "running cluster, write: dynakv " +
-                    console::quoted(arguments)};
+        return base::Error{
+            ErrorCode::Invalid,
+            "'" + verb +
+                "' is neither HOST:PORT to listen on nor a command of dynakvd; to use a "
+                "running cluster, write: dynakv " +
+                console::quoted(arguments)};
     }
     const Task &task = isNode ? tasks.front() : *named;
     const Action action = task.action;
@@ -178,9 +179,10 @@ Result<Options> parseOptions(const std::vector<QByteArray> &arguments,
     if (!completed)
         return completed.error();
     if (options.action == Action::Recover && line->has("prefix") == line->has("salvage")) {
-        return {ErrorCode::Invalid,
-                "recover needs exactly one of --prefix (keeps what is before the damage) and "
-                "--salvage (keeps everything that is intact)"};
+        return base::Error{
+            ErrorCode::Invalid,
+            "recover needs exactly one of --prefix (keeps what is before the damage) and "
+            "--salvage (keeps everything that is intact)"};
     }
     return options;
 }

@@ -14,7 +14,8 @@ Site::make(server::Worker &worker, const HttpConfig &config, std::shared_ptr<Ser
 {
     auto router = Router::make(service->rules());
     if (!router)
-        return {base::ErrorCode::Io, "cannot open a socket; raise the limit on open files"};
+        return base::Error{base::ErrorCode::Io,
+                           "cannot open a socket; raise the limit on open files"};
     return std::make_unique<Site>(worker, config, std::move(service), std::move(router));
 }
 

@@ -48,7 +48,7 @@ struct ProcessHooks
     /// Sets the log rules; an empty text changes nothing. Returns Invalid for malformed rules.
     std::function<base::Result<LogRulesChange>(const QByteArray &rules)> changeLogRules =
         [](const QByteArray &) -> base::Result<LogRulesChange> {
-        return {base::ErrorCode::Unsupported, "this process has no log"};
+        return base::Error{base::ErrorCode::Unsupported, "this process has no log"};
     };
     qint64 memoryBytesMax = 0; ///< Memory limit of the table; 0: no limit.
     std::function<RedisStats()> redisStats = [] { return RedisStats{}; };

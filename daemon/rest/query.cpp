@@ -22,12 +22,13 @@ base::Result<Query> Query::parse(QByteArrayView text)
         auto value =
             base::api::percentDecoded(equals < 0 ? QByteArrayView("") : part.sliced(equals + 1));
         if (!name || !value) {
-            return {base::ErrorCode::Invalid,
-                    "In the query " + (name ? value.error() : name.error()).message + "."};
+            return base::Error{base::ErrorCode::Invalid,
+                               "In the query " + (name ? value.error() : name.error()).message +
+                                   "."};
         }
         if (std::ranges::any_of(query.m_parameters,
                                 [&name](const auto &each) { return each.first == *name; }))
-            return {base::ErrorCode::Invalid, "A query parameter appears twice."};
+            return base::Error{base::ErrorCode::Invalid, "A query parameter appears twice."};
         query.m_parameters.emplace_back(*std::move(name), *std::move(value));
     }
     return query;
@@ -60,8 +61,8 @@ base::Result<bool> Query::flag(const char *name) const
         return false;
     if (text->isEmpty() || *text == "true" || *text == "1")
         return true;
-    return {base::ErrorCode::Invalid,
-            QByteArray("The parameter '") + name + "' must be true or false."};
+    return base::Error{base::ErrorCode::Invalid,
+                       QByteArray("The parameter '") + name + "' must be true or false."};
 }
 
 base::Result<qint64> Query::number(const char *name, qint64 absent, qint64 least, qint64 most) const
@@ -71,9 +72,9 @@ base::Result<qint64> Query::number(const char *name, qint64 absent, qint64 least
         return absent;
     const auto number = text::decimalFrom(*text);
     if (!number || *number < least || *number > most) {
-        return {base::ErrorCode::Invalid,
-                QByteArray("The parameter '") + name + "' must be a number from " +
-                    QByteArray::number(least) + " to " + QByteArray::number(most) + "."};
+        return base::Error{base::ErrorCode::Invalid,
+                           QByteArray("The parameter '") + name + "' must be a number from " +
+                               QByteArray::number(least) + " to " + QByteArray::number(most) + "."};
     }
     return *number;
 }

@@ -164,12 +164,14 @@ checkedConcern(const std::optional<core::WriteConcern> &concern, const QByteArra
                const core::ClusterView &view)
 {
     if (!concern || concern->count > limits::kMembersMax)
-        return {base::ErrorCode::Invalid, "must be " + words + " or a number of replicas from 1."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "must be " + words + " or a number of replicas from 1."};
     const qsizetype replicas = view.copies();
     // Before this node has joined, the coordinator refuses the write with a better reason.
     if (replicas > 0 && concern->count > replicas) {
-        return {base::ErrorCode::Invalid,
-                "asks for more replicas than the " + QByteArray::number(replicas) + " there are."};
+        return base::Error{base::ErrorCode::Invalid, "asks for more replicas than the " +
+                                                         QByteArray::number(replicas) +
+                                                         " there are."};
     }
     return *concern;
 }
@@ -182,7 +184,7 @@ base::Result<core::ReadConcern> readConcernOf(const Query &query, const ApiConte
     const auto concern = checkedConcern(core::parseReadConcern(*text), "quorum, all",
                                         *context.coordinator.clusterView());
     if (!concern)
-        return {concern.error().code, "The parameter 'r' " + concern.error().message};
+        return base::Error{concern.error().code, "The parameter 'r' " + concern.error().message};
     return concern;
 }
 
@@ -222,9 +224,9 @@ base::Result<qint64> ttlMsFrom(QByteArrayView text)
     constexpr qint64 secondsMax = limits::kTtlMsMax / 1000;
     const auto seconds = text::decimalFrom(text);
     if (!seconds || *seconds < secondsMin || *seconds > secondsMax)
-        return {base::ErrorCode::Invalid, "'ttl' must be a whole number of seconds from 1 to " +
-                                              QByteArray::number(secondsMax) +
-                                              ", which is ten years."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'ttl' must be a whole number of seconds from 1 to " +
+                               QByteArray::number(secondsMax) + ", which is ten years."};
     return *seconds * 1000;
 }
 
@@ -232,7 +234,7 @@ base::Result<qint64> expiresAtMsFrom(QByteArrayView text, bool hasTtl)
 {
     const auto time = base::api::timestampFromText(text);
     if (!time || *time <= 0 || hasTtl)
-        return {
+        return base::Error{
             base::ErrorCode::Invalid,
             "'expires_at' must be a time such as 2030-01-31T12:00:00Z, and goes without 'ttl'."};
     return time;
@@ -251,8 +253,8 @@ base::Result<void> normalizeCollection(QByteArray &value, QByteArray &contentTyp
         return {};
     const auto collection = text::Collection::normalizedJson(*kind, value);
     if (!collection)
-        return {base::ErrorCode::Invalid,
-                "The value does not fit its type: " + collection.error().message + '.'};
+        return base::Error{base::ErrorCode::Invalid,
+                           "The value does not fit its type: " + collection.error().message + '.'};
     value = *collection;
     contentType = text::contentTypeOf(*kind);
     return {};
@@ -352,12 +354,13 @@ base::Result<updates::Addition> additionFrom(const char *amountName, QByteArrayV
             continue;
         const auto parsed = text::integerFrom(given);
         if (!parsed)
-            return {base::ErrorCode::Invalid,
-                    '\'' + QByteArray(name) + "' must be an integer of 64 bits, such as 1 or -5."};
+            return base::Error{base::ErrorCode::Invalid,
+                               '\'' + QByteArray(name) +
+                                   "' must be an integer of 64 bits, such as 1 or -5."};
         *number = *parsed;
     }
     if (addition.min > addition.max)
-        return {base::ErrorCode::Invalid, "'min' is greater than 'max'."};
+        return base::Error{base::ErrorCode::Invalid, "'min' is greater than 'max'."};
     return addition;
 }
 

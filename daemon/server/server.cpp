@@ -65,7 +65,8 @@ base::Result<quint16> Server::Thread::start(Server &server, const QHostAddress &
     mailbox.moveToThread(&thread);
     thread.start();
     if (!thread.isRunning())
-        return {base::ErrorCode::Io, "cannot start a thread; raise the limit on processes"};
+        return base::Error{base::ErrorCode::Io,
+                           "cannot start a thread; raise the limit on processes"};
     std::promise<base::Result<quint16>> opened;
     mailbox.post([&] {
         auto bound = open(server, address, port);

@@ -154,8 +154,9 @@ base::Result<void> DiskReserve::checkCopy() const
     const qint64 needed = liveBytes() + spareOn(*space) / 2;
     if (space->free >= needed)
         return {};
-    return {base::ErrorCode::NoSpace, "the disk has space for " + base::api::sizeText(space->free) +
-                                          ", this needs about " + base::api::sizeText(needed)};
+    return base::Error{base::ErrorCode::NoSpace,
+                       "the disk has space for " + base::api::sizeText(space->free) +
+                           ", this needs about " + base::api::sizeText(needed)};
 }
 
 } // namespace dynakv::storage

@@ -38,9 +38,10 @@ base::Result<OpenReport> StorageEngine::open(const QString &directory, const Fil
                            "choose a directory that this user can write to");
     auto lock = lockDataDirectory(m_files, m_paths);
     if (!lock && lock.error().code == base::ErrorCode::Busy)
-        return {base::ErrorCode::Busy, "data directory " + directory.toUtf8() +
-                                           " is in use by another dynakvd; stop that one or "
-                                           "choose another directory with --data-dir"};
+        return base::Error{base::ErrorCode::Busy,
+                           "data directory " + directory.toUtf8() +
+                               " is in use by another dynakvd; stop that one or "
+                               "choose another directory with --data-dir"};
     if (!lock)
         return inDirectory(lock.error(), directory,
                            "choose a directory that this user can write to");
@@ -75,7 +76,7 @@ void StorageEngine::close()
     const auto step = [](const base::Result<void> &done) {
         if (!done)
             qCWarning(lcEngine, "while closing storage.db: %s", done.error().message.constData());
-        return done.ok();
+        return done.has_value();
     };
     if (m_isSealed && !hasUnsynced())
         return;
@@ -136,10 +137,10 @@ base::Result<bool> StorageEngine::hasFile()
     }
     // The directory once had a storage.db that is now missing. Starting empty would hide the loss.
     if (!fileExists && !leftover.isEmpty())
-        return {base::ErrorCode::Corrupt,
-                "data directory " + m_paths.directory.toUtf8() + " has " + leftover +
-                    " but no storage.db; put storage.db back, or move " + leftover +
-                    " out of the directory to start without its data"};
+        return base::Error{base::ErrorCode::Corrupt,
+                           "data directory " + m_paths.directory.toUtf8() + " has " + leftover +
+                               " but no storage.db; put storage.db back, or move " + leftover +
+                               " out of the directory to start without its data"};
     return fileExists;
 }
 
@@ -212,7 +213,7 @@ void StorageEngine::commitFrame(std::span<CommitRequest> requests, const Done &d
         hasAcked = true;
     }
     wakes.flush(); // The disk may hang, and the other threads must not wait for it.
-    const bool isFirstGroupDone = written.ok();
+    const bool isFirstGroupDone = written.has_value();
     if (hasAcked)
         m_ackedEnd = m_dataEnd;
     // Sync even if no frame was written: a record that was already in the table may have been
@@ -361,14 +362,16 @@ base::Result<void> StorageEngine::checkPath()
     if (!m_open.file || m_open.file->isAt(m_paths.file))
         return {};
     if (!m_open.file->isDeleted())
-        return {base::ErrorCode::Conflict,
-                m_paths.file.toUtf8() + " was moved, or its volume was unmounted; put it back, and "
-                                        "restart the node if that is not enough"};
+        return base::Error{base::ErrorCode::Conflict,
+                           m_paths.file.toUtf8() +
+                               " was moved, or its volume was unmounted; put it back, and "
+                               "restart the node if that is not enough"};
     const auto other = m_files.open(m_paths.file, base::FileSystem::OpenMode::Read);
     if (!other && other.error().code == base::ErrorCode::NotFound)
         return {};
-    return {base::ErrorCode::Conflict, "another file has replaced " + m_paths.file.toUtf8() +
-                                           "; if no other node uses that file, move it away"};
+    return base::Error{base::ErrorCode::Conflict,
+                       "another file has replaced " + m_paths.file.toUtf8() +
+                           "; if no other node uses that file, move it away"};
 }
 
 base::Error StorageEngine::whyDeleted()
@@ -461,7 +464,7 @@ SnapshotWriter::Source StorageEngine::source() const
 base::Result<std::unique_ptr<SnapshotWriter>> StorageEngine::beginRewrite()
 {
     if (m_open.identity.fileId.isEmpty())
-        return {base::ErrorCode::Unavailable, "there is no storage.db"};
+        return base::Error{base::ErrorCode::Unavailable, "there is no storage.db"};
     if (const auto checked = checkPath(); !checked)
         return checked.error();
     m_writerEpoch = m_epoch;
@@ -479,7 +482,8 @@ void StorageEngine::abandonRewrite()
 base::Result<void> StorageEngine::finishRewrite(SnapshotWriter &writer)
 {
     if (m_writerEpoch != m_epoch)
-        return {base::ErrorCode::Conflict, "storage.db broke or was replaced during the rewrite"};
+        return base::Error{base::ErrorCode::Conflict,
+                           "storage.db broke or was replaced during the rewrite"};
     // Unsynced commits of the old file are copied as well; the whole new file is synced later.
     if (!m_broken) {
         if (const auto copied = writer.copyLog(m_open.chain.offset); !copied)

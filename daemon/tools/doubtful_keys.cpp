@@ -35,19 +35,19 @@ base::Result<qint64> copyDoubtfulKeys(const QString &path, base::File &to,
 {
     QFile from(path);
     if (!from.open(QIODevice::ReadOnly))
-        return {base::ErrorCode::Io, from.errorString().toUtf8()};
+        return base::Error{base::ErrorCode::Io, from.errorString().toUtf8()};
     qint64 bytes = 0;
     for (qint64 number = 1; !from.atEnd(); ++number) {
         const QByteArray read = from.readLine();
         if (from.error() != QFileDevice::NoError)
-            return {base::ErrorCode::Io, from.errorString().toUtf8()};
+            return base::Error{base::ErrorCode::Io, from.errorString().toUtf8()};
         QByteArray line = read.trimmed();
         const auto parsed = transfer::parseExportLine(line);
         const auto *const record = parsed ? std::get_if<transfer::ExportRecord>(&*parsed) : nullptr;
         // The message of the parser could quote a value.
         if (record == nullptr && !line.isEmpty() && read.endsWith('\n'))
-            return {base::ErrorCode::Corrupt,
-                    "line " + QByteArray::number(number) + " is not a record"};
+            return base::Error{base::ErrorCode::Corrupt,
+                               "line " + QByteArray::number(number) + " is not a record"};
         if (record == nullptr || isRemoved(*record))
             continue;
         line += '\n';
@@ -91,7 +91,7 @@ base::Result<void> removeDoubtfulKeys(base::FileSystem &files, const QString &di
 {
     const QString path = doubtfulKeysPath(directory);
     const QString unfinished = path + QStringLiteral(".new");
-    (void)files.remove(unfinished).ok(); // A crash may have left it, with such records.
+    (void)files.remove(unfinished).has_value(); // A crash may have left it, with such records.
     if (!QFile::exists(path))
         return {};
     auto file = files.open(unfinished, base::FileSystem::OpenMode::New);
@@ -101,7 +101,7 @@ base::Result<void> removeDoubtfulKeys(base::FileSystem &files, const QString &di
     if (bytes && *bytes > 0)
         return base::publish(files, *std::move(file), unfinished, path);
     file->reset();
-    (void)files.remove(unfinished).ok();
+    (void)files.remove(unfinished).has_value();
     const auto removed = bytes ? files.remove(path) : bytes.error();
     return removed ? files.syncDirectory(QDir(directory).absolutePath()) : removed;
 }

@@ -217,15 +217,16 @@ base::Result<QString> newNameFor(const storage::Metas &metas)
 {
     const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
     if (stored == metas.end())
-        return {base::ErrorCode::Conflict, "this file was never used by a node"};
+        return base::Error{base::ErrorCode::Conflict, "this file was never used by a node"};
     const auto state = cluster::decodeState(stored->second);
     if (!state)
         return state.error();
     if (!state->isOut()) {
-        return {base::ErrorCode::Conflict,
-                "as far as this directory knows, node " + core::toHex16(state->node) +
-                    " is a member of its cluster. If it was forgotten while it was down, start "
-                    "it once, so that it learns this from the other members"};
+        return base::Error{
+            base::ErrorCode::Conflict,
+            "as far as this directory knows, node " + core::toHex16(state->node) +
+                " is a member of its cluster. If it was forgotten while it was down, start "
+                "it once, so that it learns this from the other members"};
     }
     return QStringLiteral("set-aside-") + QString::fromLatin1(core::toHex16(state->node));
 }
@@ -250,8 +251,8 @@ base::Result<std::unique_ptr<transfer::ImportSource>> openBackup(const QString &
         QByteArray piece(bytesMax, Qt::Uninitialized);
         const qint64 count = console::readInput(piece.data(), static_cast<unsigned>(bytesMax));
         if (count < 0)
-            return {base::ErrorCode::Io,
-                    "cannot read standard input: " + qt_error_string(errno).toUtf8()};
+            return base::Error{base::ErrorCode::Io,
+                               "cannot read standard input: " + qt_error_string(errno).toUtf8()};
         return piece.first(count);
     };
     return std::make_unique<transfer::ImportSource>(read, kFormat);

@@ -33,13 +33,14 @@ base::Result<QStringList> pathsToExport(const FileOptions &options)
             named.isDir() ? QDir(input).entryInfoList({QStringLiteral("*.db")}, QDir::Files)
                           : QFileInfoList{named};
         if (files.isEmpty())
-            return {base::ErrorCode::Invalid, input.toUtf8() + " has no file that ends with .db"};
+            return base::Error{base::ErrorCode::Invalid,
+                               input.toUtf8() + " has no file that ends with .db"};
         for (const QFileInfo &file : files) {
             paths += QDir::cleanPath(file.absoluteFilePath());
             if (!options.output.isEmpty() && file.canonicalFilePath() == options.output)
-                return {base::ErrorCode::Denied, "the export would replace " +
-                                                     paths.last().toUtf8() +
-                                                     "; choose another file name"};
+                return base::Error{base::ErrorCode::Denied, "the export would replace " +
+                                                                paths.last().toUtf8() +
+                                                                "; choose another file name"};
         }
     }
     return paths;
@@ -58,10 +59,11 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
     for (const core::PersistedState &other : states) {
         if (other.clusterId != state->clusterId || other.node == state->node || other.isOut() ||
             state->isOut())
-            return {base::ErrorCode::Invalid,
-                    path.toUtf8() +
-                        " does not go with the files before it. They must be from different "
-                        "members of one cluster; export other files one by one"};
+            return base::Error{
+                base::ErrorCode::Invalid,
+                path.toUtf8() +
+                    " does not go with the files before it. They must be from different "
+                    "members of one cluster; export other files one by one"};
     }
     states.push_back(*state);
     // A forgotten node may have writes that it could not hand over.
@@ -186,9 +188,10 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
     const auto warnings = checkCoverage(states, timesMs);
     const base::Result<void> whole = warnings ? base::Result<void>() : warnings.error();
     if (!whole && !options.allowsPartial && !states.front().isOut())
-        return {whole.error().code,
-                whole.error().message +
-                    "; name the files of more members, or add --partial to export what there is"};
+        return base::Error{
+            whole.error().code,
+            whole.error().message +
+                "; name the files of more members, or add --partial to export what there is"};
     if (!whole)
         console::print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
     for (const QByteArray &warning : warnings ? *warnings : QByteArrayList())
@@ -219,15 +222,17 @@ base::Result<QByteArrayList> checkCoverage(const States &states, const std::vect
             files[i] += held[i] ? 1U : 0U;
     }
     if (const auto missing = std::ranges::count(files, 0U); missing > 0)
-        return {base::ErrorCode::Invalid,
-                QByteArray::number(missing) +
-                    " of 256 partitions are in none of the files, or only in those of nodes that "
-                    "were joining or being repaired"};
+        return base::Error{
+            base::ErrorCode::Invalid,
+            QByteArray::number(missing) +
+                " of 256 partitions are in none of the files, or only in those of nodes that "
+                "were joining or being repaired"};
     const auto [oldest, newest] = std::ranges::minmax_element(
         states, {}, [](const auto &state) { return state.layout.step; });
     if (newest->layout.step - oldest->layout.step > 1)
-        return {base::ErrorCode::Invalid,
-                "partitions have moved between the times of the files, so writes may be missing"};
+        return base::Error{
+            base::ErrorCode::Invalid,
+            "partitions have moved between the times of the files, so writes may be missing"};
     int thin = 0;
     for (std::size_t i = 0; i < files.size(); ++i) {
         // Fewer files can all be from outside of the majority that has a write.

@@ -192,7 +192,7 @@ base::Result<void> KeyImport::write(std::vector<core::WriteRequest> writes, Coun
         if (!writes.empty() && tries % kTriesPerWarning == 20)
             qCWarning(lcImport, "the import of this node's keys waits: %s", why.constData());
         if (!writes.empty() && !pause())
-            return {base::ErrorCode::Busy, "the node stops"};
+            return base::Error{base::ErrorCode::Busy, "the node stops"};
     }
     return {};
 }

@@ -160,7 +160,7 @@ Result<void> syncFileSystem([[maybe_unused]] const QString &directory)
     ::close(handle);
     return result == 0 ? Result<void>() : systemError(number, "sync", directory);
 #else
-    return {ErrorCode::Unsupported, "this system syncs only single files"};
+    return Error{ErrorCode::Unsupported, "this system syncs only single files"};
 #endif
 }
 

@@ -125,7 +125,7 @@ bool canSyncFileSystem()
 
 Result<void> syncFileSystem(const QString & /*directory*/)
 {
-    return {ErrorCode::Unsupported, "this system syncs only single files"};
+    return Error{ErrorCode::Unsupported, "this system syncs only single files"};
 }
 
 bool canReplaceOpenFiles()

@@ -132,7 +132,8 @@ public:
         if (!(inherits ? file->open(flags) : file->open(flags, kOwnerFile)))
             return fileError(*file, "open");
         if (file->isSequential()) // Qt also says so if fstat() fails.
-            return {ErrorCode::Io, path.toUtf8() + " is not a regular file, or its disk fails"};
+            return Error{ErrorCode::Io,
+                         path.toUtf8() + " is not a regular file, or its disk fails"};
         return std::unique_ptr<File>(std::make_unique<QtFile>(std::move(file)));
     }
 
@@ -140,11 +141,11 @@ public:
     {
         const QFileInfo info(directory);
         if (!info.exists())
-            return {ErrorCode::NotFound, directory.toUtf8() + " does not exist"};
+            return Error{ErrorCode::NotFound, directory.toUtf8() + " does not exist"};
         if (!info.isDir())
-            return {ErrorCode::Denied, directory.toUtf8() + " is not a directory"};
+            return Error{ErrorCode::Denied, directory.toUtf8() + " is not a directory"};
         if (!info.isReadable() || !info.isExecutable())
-            return {ErrorCode::Denied, "cannot read " + directory.toUtf8()};
+            return Error{ErrorCode::Denied, "cannot read " + directory.toUtf8()};
         // After any error, QDir would return an empty list, and a start would make a new data file.
         std::vector<QString> names;
         std::error_code error;
@@ -152,8 +153,8 @@ public:
              !error && entry != end; entry.increment(error))
             names.push_back(QFileInfo(entry->path()).fileName());
         if (error)
-            return {ErrorCode::Io,
-                    "cannot read " + directory.toUtf8() + ": " + error.message().c_str()};
+            return Error{ErrorCode::Io,
+                         "cannot read " + directory.toUtf8() + ": " + error.message().c_str()};
         return names;
     }
 
@@ -167,8 +168,8 @@ public:
             return {};
         const ErrorCode code = platform::lastErrorCode();
         const bool hasParent = QFileInfo(directory).dir().exists();
-        return {code, "cannot create the directory " + directory.toUtf8() +
-                          (hasParent ? "" : ": the directory above it does not exist")};
+        return Error{code, "cannot create the directory " + directory.toUtf8() +
+                               (hasParent ? "" : ": the directory above it does not exist")};
     }
 
     Result<void> rename(const QString &from, const QString &to) override
@@ -201,7 +202,7 @@ public:
     {
         const QStorageInfo volume(directory);
         if (!volume.isValid())
-            return {ErrorCode::Io, "cannot determine the free space of " + directory.toUtf8()};
+            return Error{ErrorCode::Io, "cannot determine the free space of " + directory.toUtf8()};
         return DiskSpace{volume.bytesAvailable(), volume.bytesTotal()};
     }
 };

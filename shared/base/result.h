@@ -3,9 +3,7 @@
 
 #include <QByteArray>
 
-#include <cstdlib>
-#include <utility>
-#include <variant>
+#include <expected>
 
 namespace dynakv::base {
 
@@ -30,69 +28,16 @@ struct Error
     ErrorCode code = ErrorCode::Invalid;
     QByteArray message = {};
     bool operator==(const Error &) const = default;
+
+    /// Lets a function return an error as a Result of any type.
+    template <typename T>
+    operator std::expected<T, Error>() const
+    {
+        return std::expected<T, Error>(std::unexpect, *this);
+    }
 };
 
-/// Either a value or an error. Reading the absent one aborts: the caller forgot to check ok().
 template <typename T>
-class [[nodiscard]] Result
-{
-public:
-    Result(T value)
-        : m_state(std::in_place_index<0>, std::move(value))
-    {
-    }
-    Result(Error error)
-        : m_state(std::in_place_index<1>, std::move(error))
-    {
-    }
-    Result(ErrorCode code, QByteArray message)
-        : Result(Error{code, std::move(message)})
-    {
-    }
-
-    [[nodiscard]] bool ok() const noexcept { return m_state.index() == 0; }
-    explicit operator bool() const noexcept { return ok(); }
-
-    const T &value() const &
-    {
-        if (!ok())
-            std::abort();
-        return *std::get_if<0>(&m_state);
-    }
-    T &value() &
-    {
-        if (!ok())
-            std::abort();
-        return *std::get_if<0>(&m_state);
-    }
-    T &&value() && { return std::move(value()); }
-    const T &operator*() const & { return value(); }
-    T &operator*() & { return value(); }
-    T &&operator*() && { return std::move(value()); }
-    const T *operator->() const { return &value(); }
-    T *operator->() { return &value(); }
-
-    [[nodiscard]] const Error &error() const
-    {
-        if (ok())
-            std::abort();
-        return *std::get_if<1>(&m_state);
-    }
-
-private:
-    std::variant<T, Error> m_state;
-};
-
-/// Either success without a value, or an error.
-template <>
-class [[nodiscard]] Result<void> : public Result<std::monostate>
-{
-public:
-    using Result<std::monostate>::Result;
-    Result()
-        : Result<std::monostate>(std::monostate())
-    {
-    }
-};
+using Result = std::expected<T, Error>;
 
 } // namespace dynakv::base

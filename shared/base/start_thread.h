@@ -16,7 +16,7 @@ Result<std::thread> startThread(Function function)
     try {
         return std::thread(std::move(function));
     } catch (const std::system_error &) {
-        return {ErrorCode::Io, "cannot start a thread; raise the limit on processes"};
+        return Error{ErrorCode::Io, "cannot start a thread; raise the limit on processes"};
     }
 }
 

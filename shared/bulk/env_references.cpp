@@ -96,7 +96,7 @@ base::Result<QString> EnvReferences::resolve(QStringView reference, int depth)
                             "is never read");
     m_repeated += found->second.text.size();
     if (m_repeated > base::limits::kValueBytesMax)
-        return {base::ErrorCode::Invalid, "${...} repeats more than 16 MiB"};
+        return base::Error{base::ErrorCode::Invalid, "${...} repeats more than 16 MiB"};
     return found->second.text;
 }
 

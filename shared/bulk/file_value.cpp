@@ -36,8 +36,8 @@ base::Result<QByteArray> readValueFile(const QString &path)
                                                   base::FileSystem::OpenMode::Read);
     const auto size = file ? (*file)->size() : file.error();
     if (size && *size > base::limits::kValueBytesMax)
-        return {base::ErrorCode::Invalid,
-                path.toUtf8() + " has more than 16 MiB, the largest possible value"};
+        return base::Error{base::ErrorCode::Invalid,
+                           path.toUtf8() + " has more than 16 MiB, the largest possible value"};
     return size ? (*file)->readAt(0, *size) : size.error();
 }
 

@@ -42,10 +42,10 @@ base::Result<void> FolderWalk::checkLink(const QFileInfo &file) const
     const bool isInside = target == root || target.startsWith(root + u'/');
     if (isInside && !target.sliced(root.size()).contains(hidden))
         return {};
-    return {ErrorCode::Invalid,
-            file.filePath().toUtf8() + " is a link " +
-                (isInside ? "to a hidden file" : "that leads out of the folder") +
-                "; add --follow-links if you trust it, or list it in .dynakvignore"};
+    return base::Error{ErrorCode::Invalid,
+                       file.filePath().toUtf8() + " is a link " +
+                           (isInside ? "to a hidden file" : "that leads out of the folder") +
+                           "; add --follow-links if you trust it, or list it in .dynakvignore"};
 }
 
 base::Result<void> FolderWalk::addIgnoreFile(const QString &start)
@@ -54,13 +54,14 @@ base::Result<void> FolderWalk::addIgnoreFile(const QString &start)
     if (const auto checked = checkLink(file); !checked)
         return checked;
     if (!file.isFile())
-        return {ErrorCode::Invalid, file.filePath().toUtf8() + " is not a file"};
+        return base::Error{ErrorCode::Invalid, file.filePath().toUtf8() + " is not a file"};
     const auto bytes = readValueFile(file.filePath());
     if (!bytes)
         return bytes.error();
     const QByteArray lines = base::decodedText(*bytes);
     if (!lines.isValidUtf8() || lines.contains('\0'))
-        return {ErrorCode::Invalid, file.filePath().toUtf8() + " is not text; save it as UTF-8"};
+        return base::Error{ErrorCode::Invalid,
+                           file.filePath().toUtf8() + " is not text; save it as UTF-8"};
     listing.ignored.add(start, QString::fromUtf8(lines));
     return {};
 }
@@ -70,8 +71,8 @@ base::Result<void> FolderWalk::addFolder(const QString &start)
 {
     const QFileInfo folder(QDir::cleanPath(listing.folder + u'/' + start));
     if (parents.contains(folder.canonicalFilePath()))
-        return {ErrorCode::Invalid,
-                folder.filePath().toUtf8() + " is a link to a folder that contains it"};
+        return base::Error{ErrorCode::Invalid,
+                           folder.filePath().toUtf8() + " is a link to a folder that contains it"};
     parents += folder.canonicalFilePath();
     auto names = base::realFileSystem().list(folder.absoluteFilePath());
     if (!names)
@@ -90,8 +91,9 @@ base::Result<void> FolderWalk::addFolder(const QString &start)
         if (file.isFile())
             listing.files.push_back(start + name);
         else if (!file.isDir())
-            return {ErrorCode::Invalid, file.filePath().toUtf8() +
-                                            " is neither a file nor a folder, nor a link to one"};
+            return base::Error{ErrorCode::Invalid,
+                               file.filePath().toUtf8() +
+                                   " is neither a file nor a folder, nor a link to one"};
         else if (auto added = addFolder(start + name + u'/'); !added)
             return added;
     }
@@ -115,8 +117,9 @@ base::Result<client::Value> checkedValue(const QByteArray &path, const QByteArra
             report(path + " keeps its bytes, and is no JSON value for clients. " + toText(strict));
     }
     if (fault)
-        return {ErrorCode::Invalid,
-                path + " is not valid " + (isJson ? "JSON" : "YAML") + ". " + toText(*fault)};
+        return base::Error{ErrorCode::Invalid, path + " is not valid " +
+                                                   (isJson ? "JSON" : "YAML") + ". " +
+                                                   toText(*fault)};
     return valueOfFile(bytes);
 }
 
@@ -130,7 +133,8 @@ bool isHiddenPath(const QByteArray &path)
 base::Result<FolderListing> listFolder(const QString &folder, bool followsAllLinks)
 {
     if (!QFileInfo(folder).isDir())
-        return {ErrorCode::NotFound, folder.toUtf8() + " is neither a folder nor a file"};
+        return base::Error{ErrorCode::NotFound,
+                           folder.toUtf8() + " is neither a folder nor a file"};
     FolderWalk walk{{QDir::cleanPath(folder)}, followsAllLinks};
     if (const auto added = walk.addFolder({}); !added)
         return added.error();

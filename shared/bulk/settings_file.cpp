@@ -19,14 +19,15 @@ base::Result<void> addLeaves(const text::JsonMember &object, const QByteArray &s
     for (const text::JsonMember &member : object.parts) {
         const QByteArray name = QByteArray(start).append(QByteArrayView(member.name));
         if (name.size() > base::limits::kKeyBytesMax)
-            return {base::ErrorCode::Invalid,
-                    "the name " + name.first(64) + "... has more than 1024 bytes"};
+            return base::Error{base::ErrorCode::Invalid,
+                               "the name " + name.first(64) + "... has more than 1024 bytes"};
         if (!member.parts.empty()) {
             if (auto added = addLeaves(member, name + '/', settings); !added)
                 return added;
         } else if (!settings.values.emplace(name, client::Value{text::compactJson(member.text)})
                         .second) {
-            return {base::ErrorCode::Invalid, "two settings would both be the key " + name};
+            return base::Error{base::ErrorCode::Invalid,
+                               "two settings would both be the key " + name};
         }
     }
     return {};
@@ -35,7 +36,8 @@ base::Result<void> addLeaves(const text::JsonMember &object, const QByteArray &s
 base::Result<void> addJson(const QByteArray &json, Settings &settings)
 {
     if (!json.trimmed().startsWith('{'))
-        return {base::ErrorCode::Invalid, "it must have names with values at its top level"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "it must have names with values at its top level"};
     const auto object = text::parseJsonMembers(json, text::kJsonDepthMax);
     return object ? addLeaves(*object, {}, settings) : object.error();
 }
@@ -45,7 +47,7 @@ base::Result<void> addAssignments(const base::Result<Assignments> &assignments, 
     if (!assignments)
         return assignments.error();
     if (assignments->size() > kSettingsMax)
-        return {base::ErrorCode::Invalid, "it has more than 100,000 settings"};
+        return base::Error{base::ErrorCode::Invalid, "it has more than 100,000 settings"};
     for (const auto &[name, value] : *assignments) {
         const QByteArray bytes = value.text.toUtf8();
         const bool isText = value.isQuoted || bytes != bytes.trimmed();
@@ -62,7 +64,7 @@ base::Result<void> addSettings(const QByteArray &lines, SettingsFormat format, S
     switch (format) {
     case SettingsFormat::Json:
         if (const auto fault = text::findJsonFault(lines))
-            return {base::ErrorCode::Invalid, toText(*fault)};
+            return base::Error{base::ErrorCode::Invalid, toText(*fault)};
         return addJson(lines, settings);
     case SettingsFormat::Yaml: {
         const auto json = jsonOfYaml(lines, settings.remarks);
@@ -101,15 +103,16 @@ base::Result<SettingsFormat> chooseSettingsFormat(const QString &name,
     if (format && (suffix != u"toml" || format != SettingsFormat::Properties))
         return *format;
     if (suffix == u"toml" || suffix == u"ini")
-        return {base::ErrorCode::Invalid,
-                name.toUtf8() + ": DynaKV does not read the settings of " +
-                    suffix.toUpper().toUtf8() +
-                    "; convert the file to JSON or YAML, or store it whole with `dynakv put KEY "
-                    "--file FILE`"};
-    return {base::ErrorCode::Invalid,
-            "the name of " + name.toUtf8() +
-                " does not tell its format; if it is json, yaml, env or Java's properties, say so "
-                "with --format"};
+        return base::Error{
+            base::ErrorCode::Invalid,
+            name.toUtf8() + ": DynaKV does not read the settings of " + suffix.toUpper().toUtf8() +
+                "; convert the file to JSON or YAML, or store it whole with `dynakv put KEY "
+                "--file FILE`"};
+    return base::Error{
+        base::ErrorCode::Invalid,
+        "the name of " + name.toUtf8() +
+            " does not tell its format; if it is json, yaml, env or Java's properties, say so "
+            "with --format"};
 }
 
 base::Result<Settings> readSettings(const QByteArray &bytes, SettingsFormat format)
@@ -120,8 +123,9 @@ base::Result<Settings> readSettings(const QByteArray &bytes, SettingsFormat form
         const auto all = lines.split('\n');
         const auto bad = std::ranges::find_if(
             all, [](const QByteArray &line) { return !line.isValidUtf8() || line.contains('\0'); });
-        return {base::ErrorCode::Invalid, "Line " + QByteArray::number(bad - all.begin() + 1) +
-                                              ": this is not UTF-8; save the file as UTF-8"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "Line " + QByteArray::number(bad - all.begin() + 1) +
+                               ": this is not UTF-8; save the file as UTF-8"};
     }
     Settings settings;
     if (const auto added = addSettings(lines, format, settings); !added)

@@ -56,8 +56,9 @@ base::Result<QString> withoutEnvEscapes(QStringView value, QChar quote)
     for (qsizetype i = 0; i < value.size(); ++i) {
         const QChar next = value[i] == u'\\' && i + 1 < value.size() ? value[i + 1] : QChar(u' ');
         if (quote == u'"' && QStringView(u"abfv0").contains(next))
-            return {base::ErrorCode::Invalid,
-                    R"(programs differ on \a, \b, \f, \v and \0; a backslash is written \\)"};
+            return base::Error{
+                base::ErrorCode::Invalid,
+                R"(programs differ on \a, \b, \f, \v and \0; a backslash is written \\)"};
         if (next == u'$' && quote == u'"')
             result += u'$';
         result += escapes.contains(next) ? unescaped(value[++i]) : value[i];
@@ -140,8 +141,9 @@ base::Result<QString> EnvReader::readUnquoted(const QString &name)
     const qsizetype comment = line.indexOf(u" #");
     const QStringView value = comment < 0 ? line : line.first(comment);
     if (value.contains(u"\t#"))
-        return {base::ErrorCode::Invalid, "programs differ on # after a tab; put a space before a "
-                                          "comment, or the value in quotes"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "programs differ on # after a tab; put a space before a "
+                           "comment, or the value in quotes"};
     // Compose documents this as a comment, and the shell reads it so.
     if (comment >= 0 && value.trimmed().isEmpty())
         m_remarks += name.toUtf8() + R"( is empty, but Compose would take its comment as the )"
@@ -157,10 +159,11 @@ base::Result<QString> EnvReader::readQuoted()
     while (close < m_text.size() && m_text[close] != quote)
         close += m_text[close] == u'\\' ? 2 : 1;
     if (close >= m_text.size())
-        return {base::ErrorCode::Invalid, "the quotation mark is not closed"};
+        return base::Error{base::ErrorCode::Invalid, "the quotation mark is not closed"};
     m_at = close + 1;
     if (const QStringView rest = takeLine().trimmed(); !rest.isEmpty() && !rest.startsWith(u'#'))
-        return {base::ErrorCode::Invalid, "there is text after the closing quotation mark"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "there is text after the closing quotation mark"};
     const auto text = withoutEnvEscapes(m_text.first(close).sliced(open + 1), quote);
     return text && quote == u'"' ? m_references.expand(*text) : text;
 }

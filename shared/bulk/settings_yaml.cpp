@@ -187,11 +187,11 @@ QByteArray YamlConverter::addToMapping(YamlNode &mapping, const YamlNode &node)
 base::Result<QByteArray> jsonOfYaml(const QByteArray &text, QByteArrayList &remarks)
 {
     if (const auto fault = findYamlMisreading(text))
-        return {base::ErrorCode::Invalid, toText(*fault)};
+        return base::Error{base::ErrorCode::Invalid, toText(*fault)};
     YamlConverter converter(remarks);
     if (const auto fault =
             readYaml(text, [&converter](const YamlEvent &event) { return converter.take(event); }))
-        return {base::ErrorCode::Invalid, toText(*fault)};
+        return base::Error{base::ErrorCode::Invalid, toText(*fault)};
     return converter.json();
 }
 

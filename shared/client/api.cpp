@@ -79,7 +79,7 @@ base::Result<std::vector<KeyRead>> readKeyReads(const Response &response)
         const text::JsonMember *const status =
             members ? text::findMember(*members, "status") : nullptr;
         if (!status)
-            return {base::ErrorCode::Invalid, "a line of the batch has no status"};
+            return base::Error{base::ErrorCode::Invalid, "a line of the batch has no status"};
         KeyRead &read = reads.emplace_back(KeyRead{status->text.toByteArray().toInt()});
         if (read.status == 200) {
             auto value = storedValueFrom(*members);

@@ -16,7 +16,7 @@ base::Result<std::vector<Event>> EventReader::read(const QByteArray &piece)
     }
     m_rest.remove(0, begin);
     if (m_rest.size() + m_event.data.size() > eventBytesMax)
-        return {base::ErrorCode::Invalid, "an event has more than 1 MiB"};
+        return base::Error{base::ErrorCode::Invalid, "an event has more than 1 MiB"};
     return events;
 }
 

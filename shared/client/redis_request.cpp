@@ -80,7 +80,7 @@ base::Result<RedisReplies> readRedisReplies(const Response &response)
     const text::JsonMember *const list = members ? text::findMember(*members, "replies") : nullptr;
     auto replies = list ? redisReplyFrom(*list) : std::nullopt;
     if (!replies || replies->type != RedisReply::Type::Array)
-        return {base::ErrorCode::Invalid, "the answer is not a list of Redis replies"};
+        return base::Error{base::ErrorCode::Invalid, "the answer is not a list of Redis replies"};
     return std::move(replies->elements);
 }
 

@@ -131,7 +131,7 @@ base::Result<KeyPage> keyPageFrom(const base::Result<std::vector<text::JsonMembe
     if (std::ssize(page.keys) + std::ssize(page.prefixes) > base::limits::kPageKeysMax)
         reader.fail("it has too many rows");
     if (!reader.ok())
-        return {base::ErrorCode::Invalid, "key page: " + reader.error().message};
+        return base::Error{base::ErrorCode::Invalid, "key page: " + reader.error().message};
     return page;
 }
 

@@ -28,12 +28,14 @@ QByteArray portAlone(const QByteArray &text)
 Result<void> checkAddress(const QByteArray &text)
 {
     if (const QByteArray port = portAlone(text); !port.isEmpty())
-        return {ErrorCode::Invalid, "'" + text + "' has no host; write 127.0.0.1:" + port +
-                                        " to be reached from this machine only, or 0.0.0.0:" +
-                                        port + " to be reached from others"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text + "' has no host; write 127.0.0.1:" + port +
+                               " to be reached from this machine only, or 0.0.0.0:" + port +
+                               " to be reached from others"};
     if (text.contains("://"))
-        return {ErrorCode::Invalid,
-                "'" + text + "' is a URL; write only its HOST:PORT, for example 127.0.0.1:6660"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text +
+                               "' is a URL; write only its HOST:PORT, for example 127.0.0.1:6660"};
     return {};
 }
 
@@ -42,7 +44,7 @@ Result<void> makeCanonical(QByteArray &host)
     const bool isIpv6 = host.contains(':');
     const QHostAddress address(QString::fromLatin1(host));
     if (isIpv6 && address.isNull())
-        return {ErrorCode::Invalid, "'[" + host + "]' is not an IPv6 address"};
+        return base::Error{ErrorCode::Invalid, "'[" + host + "]' is not an IPv6 address"};
     if (isIpv6 || (host.count('.') == 3 && !address.isNull()))
         host = address.toString().toLatin1().toLower();
     return {};

@@ -105,7 +105,8 @@ Result<void> addWords(const Command &command, const std::vector<QByteArray> &wor
                    (each.form == Option::Word && !has(settings, each.name));
         });
         if (option == command.options.end())
-            return {ErrorCode::Invalid, "unexpected argument '" + word + "'" + exampleOf(command)};
+            return base::Error{ErrorCode::Invalid,
+                               "unexpected argument '" + word + "'" + exampleOf(command)};
         settings.push_back({&*option, word, shownName(*option)});
     }
     return {};
@@ -116,7 +117,7 @@ Result<Setting> readOption(const Command &command, const QByteArray &argument,
                            std::span<const QByteArray> &rest)
 {
     const auto wrong = [](const QByteArray &message) {
-        return Result<Setting>(ErrorCode::Invalid, message);
+        return Result<Setting>(std::unexpect, ErrorCode::Invalid, message);
     };
     const QByteArray seeHelp = " (see " + command.name + " --help)";
     const qsizetype equals = argument.indexOf('=');
@@ -166,7 +167,8 @@ QByteArray nearestName(const std::vector<QByteArray> &names, QByteArrayView type
 Result<QString> asPath(const QByteArray &text)
 {
     if (!text.isValidUtf8())
-        return {ErrorCode::Invalid, "the name of the file is not UTF-8; use another name"};
+        return base::Error{ErrorCode::Invalid,
+                           "the name of the file is not UTF-8; use another name"};
     return QString::fromUtf8(text.startsWith(':') ? "./" + text : text); // Not a resource of Qt.
 }
 
@@ -176,18 +178,21 @@ Result<QString> parseNewFile(const QByteArray &text)
     if (!path)
         return path;
     if (text == "-")
-        return {ErrorCode::Invalid, "this command does not write to standard output; name a file"};
+        return base::Error{ErrorCode::Invalid,
+                           "this command does not write to standard output; name a file"};
     const QFileInfo file(*path);
     if (file.exists() && !file.isFile())
-        return {ErrorCode::Invalid, text + " is not a regular file"};
+        return base::Error{ErrorCode::Invalid, text + " is not a regular file"};
     if (!file.exists() && file.isSymbolicLink())
-        return {ErrorCode::Invalid,
-                text + " is a link to " + file.symLinkTarget().toUtf8() + ", which does not exist"};
+        return base::Error{ErrorCode::Invalid, text + " is a link to " +
+                                                   file.symLinkTarget().toUtf8() +
+                                                   ", which does not exist"};
     if (!file.exists())
         return file.absoluteFilePath();
     const QString real = file.canonicalFilePath();
     if (real.endsWith(u"/storage.db") && QFileInfo::exists(real + QLatin1String(".lock")))
-        return {ErrorCode::Invalid, text + " is the data file of a node; name another file"};
+        return base::Error{ErrorCode::Invalid,
+                           text + " is the data file of a node; name another file"};
     return real;
 }
 
@@ -258,14 +263,15 @@ Result<CommandLine> readArguments(const Command &command, std::span<const QByteA
         const Option &option = *setting->option;
         if (!command.isConfigurable && !isList(option) && option.form != Option::Switch &&
             line.has(option.name))
-            return {ErrorCode::Invalid, setting->origin + " is given twice; remove one"};
+            return base::Error{ErrorCode::Invalid, setting->origin + " is given twice; remove one"};
         line.settings.push_back(std::move(*setting));
     }
     if (auto added = addWords(command, words, beforeDashes, line.settings); !added)
         return added.error();
     for (const Option &option : command.options) {
         if (option.isRequired && !line.has(option.name))
-            return {ErrorCode::Invalid, shownName(option) + " is missing" + exampleOf(command)};
+            return base::Error{ErrorCode::Invalid,
+                               shownName(option) + " is missing" + exampleOf(command)};
     }
     return line;
 }
@@ -311,13 +317,14 @@ Result<Settings> readConfig(std::span<const Option> options, const QByteArray &p
         const Option *const option = findOption(options, name);
         if (!option) {
             const auto show = [](const Option &each) { return each.name; };
-            return {ErrorCode::Invalid,
-                    place + "unknown name '" + name + "'" + suggestion(options, name, show)};
+            return base::Error{ErrorCode::Invalid, place + "unknown name '" + name + "'" +
+                                                       suggestion(options, name, show)};
         }
         const auto [first, isFirst] = lines.emplace(name, line);
         if (!isFirst && !isList(*option))
-            return {ErrorCode::Invalid, place + "'" + name + "' is set already in line " +
-                                            QByteArray::number(first->second)};
+            return base::Error{ErrorCode::Invalid, place + "'" + name +
+                                                       "' is set already in line " +
+                                                       QByteArray::number(first->second)};
         settings.push_back({option, value, place + name});
     }
     return settings;
@@ -341,11 +348,11 @@ Result<void> applySettings(const Settings &settings, std::vector<const Option *>
             continue;
         const auto stored =
             setting.value.isEmpty() && !setting.option->canBeEmpty
-                ? Result<void>(ErrorCode::Invalid,
+                ? Result<void>(std::unexpect, ErrorCode::Invalid,
                                "the value is empty; is a variable in a script not set?")
                 : setting.option->store(setting.value);
         if (!stored)
-            return {stored.error().code, setting.origin + ": " + stored.error().message};
+            return base::Error{stored.error().code, setting.origin + ": " + stored.error().message};
         known.push_back(setting.option);
     }
     decided = std::move(known);

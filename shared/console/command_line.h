@@ -72,7 +72,7 @@ Option::Store into(std::vector<Entry> &list, Parse parse)
         if (!parsed)
             return parsed.error();
         if (list.size() >= entriesMax)
-            return {base::ErrorCode::Invalid, "more than 64 values; remove some"};
+            return base::Error{base::ErrorCode::Invalid, "more than 64 values; remove some"};
         list.push_back(*parsed);
         return {};
     };

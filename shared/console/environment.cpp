@@ -27,10 +27,10 @@ Environment realEnvironment()
             return name.error();
         QFile file(*name);
         if (!file.open(QIODevice::ReadOnly))
-            return {ErrorCode::NotFound, path + ": " + file.errorString().toUtf8()};
+            return base::Error{ErrorCode::NotFound, path + ": " + file.errorString().toUtf8()};
         QByteArray text = file.read(kConfigBytesMax + 1);
         if (file.error() != QFileDevice::NoError)
-            return {ErrorCode::Io, path + ": " + file.errorString().toUtf8()};
+            return base::Error{ErrorCode::Io, path + ": " + file.errorString().toUtf8()};
         return text;
     };
     return environment;

@@ -53,13 +53,13 @@ ClusterSecret ClusterSecret::generate()
 Result<ClusterSecret> ClusterSecret::parse(QByteArrayView text)
 {
     if (!text.startsWith(kPrefix))
-        return {ErrorCode::Invalid,
-                "it does not begin with dks1_; make a secret with: dynakv secret FILE"};
+        return base::Error{ErrorCode::Invalid,
+                           "it does not begin with dks1_; make a secret with: dynakv secret FILE"};
     const QByteArray bytes =
         QByteArray::fromBase64(text.sliced(kPrefix.size()).toByteArray(), kEncoding);
     ClusterSecret secret(bytes.first(std::min(bytes.size(), kBitsBytes)));
     if (secret.toText() != text) // The checksum or the length is wrong.
-        return {ErrorCode::Invalid, "it is incomplete or was changed; copy it again"};
+        return base::Error{ErrorCode::Invalid, "it is incomplete or was changed; copy it again"};
     return secret;
 }
 
@@ -98,9 +98,10 @@ Result<ClusterSecrets> parseSecrets(const QByteArray &text)
         secrets.push_back(*std::move(secret));
     }
     if (secrets.empty())
-        return {ErrorCode::Invalid, "it is empty; make a secret with: dynakv secret FILE"};
+        return base::Error{ErrorCode::Invalid,
+                           "it is empty; make a secret with: dynakv secret FILE"};
     if (secrets.size() > kSecretsMax)
-        return {ErrorCode::Invalid, "it has more than two secrets"};
+        return base::Error{ErrorCode::Invalid, "it has more than two secrets"};
     return secrets;
 }
 
@@ -108,16 +109,16 @@ Result<ClusterSecrets> readSecrets(const QString &path)
 {
     if (!QFileInfo::exists(path) && !isSecretText(path)) {
         const QByteArray name = path.toUtf8();
-        return {ErrorCode::NotFound,
-                "there is no " + name + "; make a secret with: dynakv secret " + name};
+        return base::Error{ErrorCode::NotFound,
+                           "there is no " + name + "; make a secret with: dynakv secret " + name};
     }
     const auto text = readPrivateFile(path);
     if (!text)
         return text.error();
     auto secrets = parseSecrets(*text);
     if (!secrets)
-        return {secrets.error().code, "the cluster secret " + path.toUtf8() +
-                                          " is not valid: " + secrets.error().message};
+        return base::Error{secrets.error().code, "the cluster secret " + path.toUtf8() +
+                                                     " is not valid: " + secrets.error().message};
     return secrets;
 }
 
@@ -126,7 +127,8 @@ Result<QByteArray> readSmallFile(const QString &path)
     QFile file(path);
     const bool isOpen = file.open(QIODevice::ReadOnly);
     if (!isOpen && isSecretText(path))
-        return {ErrorCode::Invalid, "give the name of a file, not the secret or token itself"};
+        return base::Error{ErrorCode::Invalid,
+                           "give the name of a file, not the secret or token itself"};
     QByteArray text;
     while (isOpen && text.size() < kFileBytesMax) { // A pipe gives one piece after another.
         const QByteArray piece = file.read(kFileBytesMax - text.size());
@@ -135,7 +137,8 @@ Result<QByteArray> readSmallFile(const QString &path)
         text += piece;
     }
     if (!isOpen || file.error() != QFileDevice::NoError)
-        return {ErrorCode::Io, path.toUtf8() + " cannot be read: " + file.errorString().toUtf8()};
+        return base::Error{ErrorCode::Io,
+                           path.toUtf8() + " cannot be read: " + file.errorString().toUtf8()};
     return base::decodedText(text);
 }
 
@@ -147,9 +150,9 @@ Result<QByteArray> readPrivateFile(const QString &path)
     if ((file.permission(QFileDevice::ReadOther) || file.permission(QFileDevice::WriteOther)) &&
         !file.absoluteFilePath().startsWith(QLatin1String("/run/secrets/"))) {
         const QByteArray name = path.toUtf8();
-        return {ErrorCode::Denied,
-                name +
-                    " can be read or changed by every user of this machine; run: chmod o= " + name};
+        return base::Error{
+            ErrorCode::Denied,
+            name + " can be read or changed by every user of this machine; run: chmod o= " + name};
     }
 #endif
     return readSmallFile(path);

@@ -85,8 +85,8 @@ base::Result<QByteArray> mergePatch(QByteArrayView target, QByteArrayView patch,
     appendMerged(merged, &*old, *changes, bytesMax);
     if (merged.size() <= bytesMax)
         return merged;
-    return {base::ErrorCode::Invalid,
-            "the result would have more than " + QByteArray::number(bytesMax) + " bytes"};
+    return base::Error{base::ErrorCode::Invalid, "the result would have more than " +
+                                                     QByteArray::number(bytesMax) + " bytes"};
 }
 
 } // namespace dynakv::text

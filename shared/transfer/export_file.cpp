@@ -36,7 +36,8 @@ Result<void> ExportFile::lock()
         return {};
     auto lock = m_files.lock(lockPath());
     if (!lock && lock.error().code == ErrorCode::Busy)
-        return {ErrorCode::Busy, "another backup or export is writing to " + m_path.toUtf8()};
+        return base::Error{ErrorCode::Busy,
+                           "another backup or export is writing to " + m_path.toUtf8()};
     if (!lock)
         return lock.error();
     m_lock = std::move(*lock);
@@ -55,7 +56,7 @@ Result<void> ExportFile::create(const ExportHeader &header)
         m_file = std::move(*opened);
     } else if (!m_stdout.isOpen() &&
                !m_stdout.open(kStandardOutput, QIODevice::WriteOnly | QIODevice::Unbuffered)) {
-        return {ErrorCode::Io, "cannot write to standard output"};
+        return base::Error{ErrorCode::Io, "cannot write to standard output"};
     }
     m_size = 0;
     m_pending.clear();
@@ -83,7 +84,7 @@ Result<void> ExportFile::resume(const ExportHeader &header)
     while (true) {
         const auto line = reader.next();
         if (!line)
-            return {line.error().code, name + ": " + line.error().message};
+            return base::Error{line.error().code, name + ": " + line.error().message};
         if (!*line || !(*line)->isWhole)
             break;
         // The export was complete except for its name. Remove the trailer: there may be more keys
@@ -91,20 +92,22 @@ Result<void> ExportFile::resume(const ExportHeader &header)
         if ((*line)->text.startsWith("{\"count\":"))
             break;
         if (const auto taken = m_sequence->take((*line)->text); !taken)
-            return {taken.error().code,
-                    name + ": " + taken.error().message + "; remove it and start again"};
+            return base::Error{taken.error().code,
+                               name + ": " + taken.error().message + "; remove it and start again"};
         m_size = reader.offset();
     }
     if (!m_sequence->hasHeader())
-        return {ErrorCode::Invalid, name + " has no header; remove it and start again"};
+        return base::Error{ErrorCode::Invalid, name + " has no header; remove it and start again"};
     const ExportHeader &found = m_sequence->header();
     if (found.clusterId != header.clusterId)
-        return {ErrorCode::Conflict, name + " is an export of cluster " + found.clusterId +
-                                         ", but the node belongs to cluster " + header.clusterId};
+        return base::Error{ErrorCode::Conflict,
+                           name + " is an export of cluster " + found.clusterId +
+                               ", but the node belongs to cluster " + header.clusterId};
     if (found.prefix != header.prefix)
-        return {ErrorCode::Conflict, name + " is an export of the prefix '" +
-                                         found.prefix.toPercentEncoding() + "', not of '" +
-                                         header.prefix.toPercentEncoding() + "'"};
+        return base::Error{ErrorCode::Conflict, name + " is an export of the prefix '" +
+                                                    found.prefix.toPercentEncoding() +
+                                                    "', not of '" +
+                                                    header.prefix.toPercentEncoding() + "'"};
     return m_file->truncate(m_size);
 }
 
@@ -114,7 +117,8 @@ Result<void> ExportFile::addLine(const ExportLine &line)
     // Check each line as import does: no file is better than one that import refuses.
     const auto taken = m_sequence->take(QByteArrayView(text).chopped(1));
     if (!taken)
-        return {taken.error().code, "the node sent an invalid record: " + taken.error().message};
+        return base::Error{taken.error().code,
+                           "the node sent an invalid record: " + taken.error().message};
     m_pending += text;
     return {};
 }
@@ -131,8 +135,8 @@ Result<void> ExportFile::writeOut(QByteArrayView bytes)
     while (!bytes.isEmpty()) {
         const qint64 part = m_stdout.write(bytes.data(), bytes.size());
         if (part <= 0)
-            return {ErrorCode::Io,
-                    "cannot write to standard output: " + m_stdout.errorString().toUtf8()};
+            return base::Error{ErrorCode::Io, "cannot write to standard output: " +
+                                                  m_stdout.errorString().toUtf8()};
         m_size += part;
         bytes = bytes.sliced(part);
     }

@@ -28,9 +28,9 @@ base::Result<std::optional<LineReader::Line>> LineReader::next()
         const qsizetype end = m_buffer.indexOf('\n', searched);
         const qsizetype length = (end < 0 ? m_buffer.size() : end) - m_begin;
         if (length > m_lineBytesMax)
-            return {base::ErrorCode::Invalid, "line " + QByteArray::number(m_lines + 1) +
-                                                  ": it has more than " +
-                                                  QByteArray::number(m_lineBytesMax) + " bytes"};
+            return base::Error{base::ErrorCode::Invalid,
+                               "line " + QByteArray::number(m_lines + 1) + ": it has more than " +
+                                   QByteArray::number(m_lineBytesMax) + " bytes"};
         if (end >= 0)
             return take(end, true);
         if (m_isOver)
@@ -64,11 +64,12 @@ base::Result<void> ExportSequence::check(const ExportLine &line) const
     if (const auto *told = std::get_if<ExportTrailer>(&line)) {
         const ExportTrailer counted = trailer();
         if (told->count != counted.count)
-            return {base::ErrorCode::Corrupt, "it promises " + QByteArray::number(told->count) +
-                                                  " records, but there are " +
-                                                  QByteArray::number(counted.count)};
+            return base::Error{base::ErrorCode::Corrupt,
+                               "it promises " + QByteArray::number(told->count) +
+                                   " records, but there are " + QByteArray::number(counted.count)};
         if (told->sha256 != counted.sha256)
-            return {base::ErrorCode::Corrupt, "its SHA-256 does not match the lines before it"};
+            return base::Error{base::ErrorCode::Corrupt,
+                               "its SHA-256 does not match the lines before it"};
     }
     return {};
 }
@@ -80,9 +81,9 @@ base::Result<ExportLine> ExportSequence::take(QByteArrayView line)
     };
     auto parsed = parseExportLine(line);
     if (!parsed)
-        return {parsed.error().code, place() + parsed.error().message};
+        return base::Error{parsed.error().code, place() + parsed.error().message};
     if (const auto checked = check(*parsed); !checked)
-        return {checked.error().code, place() + checked.error().message};
+        return base::Error{checked.error().code, place() + checked.error().message};
     if (const auto *header = std::get_if<ExportHeader>(&*parsed)) {
         m_header = *header;
     } else if (const auto *record = std::get_if<ExportRecord>(&*parsed)) {

@@ -80,7 +80,7 @@ JsonObjects::Source refusingSnapshots(JsonObjects::Source source)
                 return start;
         }
         if (const char *const advice = snapshotAdvice(start.left(kStartBytes)))
-            return {base::ErrorCode::Unsupported, advice};
+            return base::Error{base::ErrorCode::Unsupported, advice};
         return start;
     };
 }

@@ -51,7 +51,7 @@ base::Result<QByteArray> GzipReader::read(qint64 bytesMax)
     if (!std::exchange(m_isFirst, false) || !piece || !piece->startsWith(kGzipMagic.front()))
         return piece;
     if (inflateInit2(&m_stream, kGzipOnly) != Z_OK)
-        return {base::ErrorCode::NoSpace, "there is not enough memory to decompress it"};
+        return base::Error{base::ErrorCode::NoSpace, "there is not enough memory to decompress it"};
     m_isGzip = true;
     setInput(*std::move(piece));
     return inflateSome(bytesMax);
@@ -75,9 +75,9 @@ base::Result<QByteArray> GzipReader::inflateSome(qint64 bytesMax)
             inflateReset(&m_stream);
         const int status = inflate(&m_stream, Z_NO_FLUSH);
         if (status != Z_OK && status != Z_STREAM_END && status != Z_BUF_ERROR)
-            return {base::ErrorCode::Corrupt,
-                    "the gzip data is damaged: " +
-                        QByteArray(m_stream.msg ? m_stream.msg : "error")};
+            return base::Error{base::ErrorCode::Corrupt,
+                               "the gzip data is damaged: " +
+                                   QByteArray(m_stream.msg ? m_stream.msg : "error")};
         m_isComplete |= status == Z_STREAM_END;
         if (m_stream.avail_out < bytesMax)
             return output.first(bytesMax - m_stream.avail_out);
@@ -87,7 +87,7 @@ base::Result<QByteArray> GzipReader::inflateSome(qint64 bytesMax)
         if (!piece || (piece->isEmpty() && m_isComplete))
             return piece;
         if (piece->isEmpty())
-            return {base::ErrorCode::Corrupt, "the gzip data is truncated"};
+            return base::Error{base::ErrorCode::Corrupt, "the gzip data is truncated"};
         setInput(*std::move(piece));
     }
 }

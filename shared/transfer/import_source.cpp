@@ -36,8 +36,9 @@ JsonObjects::Source decoded(JsonObjects::Source source)
                 return piece;
             auto text = decoder->decode(*piece, piece->isEmpty());
             if (!text)
-                return {ErrorCode::Invalid,
-                        "the file is not valid UTF-16 or UTF-8, which its byte order mark names"};
+                return base::Error{
+                    ErrorCode::Invalid,
+                    "the file is not valid UTF-16 or UTF-8, which its byte order mark names"};
             if (!text->isEmpty() || piece->isEmpty()) // No bytes would mean the end.
                 return *std::move(text);
         }
@@ -80,18 +81,18 @@ Result<std::optional<ExportRecord>> ImportSource::next()
         const bool isOtherText = object ? !*object || !(*object)->startsWith(kExportStart)
                                         : object.error().code == ErrorCode::Invalid;
         if (m_format == ImportFormat::Export && !m_export.hasHeader() && isOtherText)
-            return {ErrorCode::Invalid, "it is not a backup, because it has no header"};
+            return base::Error{ErrorCode::Invalid, "it is not a backup, because it has no header"};
         if (!object && object.error().code == ErrorCode::Invalid)
-            return {ErrorCode::Invalid, place(line()) + object.error().message};
+            return base::Error{ErrorCode::Invalid, place(line()) + object.error().message};
         if (!object)
             return object.error();
         const bool isCut = m_export.hasHeader() && !m_export.isComplete();
         if (!*object && isCut)
-            return {ErrorCode::Invalid,
-                    place(m_export.lines() + 1) + "it is missing, because the file is cut"};
+            return base::Error{ErrorCode::Invalid, place(m_export.lines() + 1) +
+                                                       "it is missing, because the file is cut"};
         if (!*object && m_isOfEtcd && !m_hasValue)
-            return {ErrorCode::Invalid,
-                    place(line()) + "no key of etcd has a value; remove --keys-only"};
+            return base::Error{ErrorCode::Invalid,
+                               place(line()) + "no key of etcd has a value; remove --keys-only"};
         if (!*object)
             return std::optional<ExportRecord>();
         auto record = parse(**object);
@@ -116,7 +117,7 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
     if (m_format == ImportFormat::Object) {
         const auto members = text::parseJsonObject(object);
         if (!members)
-            return {ErrorCode::Invalid, place(line()) + members.error().message};
+            return base::Error{ErrorCode::Invalid, place(line()) + members.error().message};
         for (const text::JsonMember &member : *members) {
             const QByteArray key(member.name.constData(), member.name.size()); // A deep copy.
             m_members.push_back({{key, member.text.toByteArray()}});
@@ -132,7 +133,7 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
     }
     auto others = parseOtherRecords(object, m_format == ImportFormat::Consul);
     if (!others)
-        return {others.error().code, place(line()) + others.error().message};
+        return base::Error{others.error().code, place(line()) + others.error().message};
     if (others->size() == 1)
         return std::optional(take(std::move(others->front())));
     std::ranges::move(*others, std::back_inserter(m_members));

@@ -22,7 +22,7 @@ base::Result<std::optional<QByteArrayView>> JsonObjects::next()
             return done.error();
     }
     if (m_fault)
-        return {base::ErrorCode::Invalid, m_fault};
+        return base::Error{base::ErrorCode::Invalid, m_fault};
     m_isReturned = true;
     return std::optional(QByteArrayView(m_buffer).sliced(m_begin, m_at - m_begin));
 }

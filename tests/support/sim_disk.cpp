@@ -437,7 +437,7 @@ base::Result<std::unique_ptr<base::FileLock>> SimDisk::lock(const QString &name)
     const QString path = withoutDrive(name);
     const std::scoped_lock guard(m_mutex);
     if (m_locks.contains(path))
-        return {base::ErrorCode::Busy, path.toUtf8() + " is locked"};
+        return base::Error{base::ErrorCode::Busy, path.toUtf8() + " is locked"};
     if (!m_liveNames.contains(path)) {
         if (const auto made = open(path, OpenMode::Replace); !made)
             return made.error();

@@ -138,7 +138,8 @@ base::Result<int> parseCopies(const QByteArray &text)
 {
     const int copies = text == "all" ? base::limits::kMembersMax : text.toInt();
     if (copies < 2 || copies > base::limits::kMembersMax)
-        return {base::ErrorCode::Invalid, "'" + text + "' is not a number from 2 to 1024, or all"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'" + text + "' is not a number from 2 to 1024, or all"};
     return copies;
 }
 

@@ -69,8 +69,8 @@ struct TokenOptions
 base::Result<QByteArray> parseTokenName(const QByteArray &text)
 {
     if (!security::isNewTokenName(text))
-        return {base::ErrorCode::Invalid,
-                "a name is a printable text of at most 32 bytes, and not 'secret'"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "a name is a printable text of at most 32 bytes, and not 'secret'"};
     return text;
 }
 

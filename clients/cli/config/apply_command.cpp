@@ -31,7 +31,7 @@ base::Result<bulk::SettingsFormat> parseSettingsFormat(const QByteArray &text)
 {
     if (const auto format = bulk::settingsFormatOf(QString::fromUtf8('.' + text)))
         return *format;
-    return {base::ErrorCode::Invalid, "the format is json, yaml, env or properties"};
+    return base::Error{base::ErrorCode::Invalid, "the format is json, yaml, env or properties"};
 }
 
 /// Makes the keys equal to \a source. The keys for whose paths \a isSpared is true are not pruned.

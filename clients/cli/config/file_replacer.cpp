@@ -145,7 +145,7 @@ base::Result<void> replaceAllFiles(const std::vector<NewFile> &files,
     const auto faults = replaceFiles(files, mode);
     if (faults.empty())
         return {};
-    return {base::ErrorCode::Denied, faults.begin()->second};
+    return base::Error{base::ErrorCode::Denied, faults.begin()->second};
 }
 
 } // namespace dynakv::cli

@@ -71,7 +71,7 @@ base::Result<void> LastGoodFiles::restore(const std::function<bool(const QString
             if (const auto added = addCopy(copyOf(line), file, files); !added)
                 return added;
         } else if (QFileInfo(file).isFile() && !QFile::remove(file)) {
-            return {base::ErrorCode::Denied, "cannot delete " + file.toUtf8()};
+            return base::Error{base::ErrorCode::Denied, "cannot delete " + file.toUtf8()};
         }
     }
     const auto restored = replaceAllFiles(files, kOnlyForOwner);

@@ -43,7 +43,8 @@ base::Result<QFileDevice::Permissions> parseMode(const QByteArray &text)
     bool isOctal = false;
     const uint mode = text.toUInt(&isOctal, 8);
     if (!isOctal || mode > 0777 || (mode & 0400) == 0)
-        return {base::ErrorCode::Invalid, "'" + text + "' is not a mode such as 640 or 644"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'" + text + "' is not a mode such as 640 or 644"};
     // Qt has four bits for each digit, and one more digit for the current user.
     return QFileDevice::Permissions::fromInt((mode & 0700) << 6 | (mode & 070) << 1 | (mode & 07));
 }

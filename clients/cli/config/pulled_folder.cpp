@@ -157,8 +157,8 @@ base::Result<void> PulledFolder::readList()
         return {};
     m_own.clear();
     if (!file.open(QIODevice::ReadOnly))
-        return {base::ErrorCode::Denied,
-                "cannot read " + file.fileName().toUtf8() + ": " + file.errorString().toUtf8()};
+        return base::Error{base::ErrorCode::Denied, "cannot read " + file.fileName().toUtf8() +
+                                                        ": " + file.errorString().toUtf8()};
     for (const QByteArray &line : file.readAll().split('\n')) {
         const bool isEqual = line.startsWith(kEqualMark);
         m_own[line.mid(isEqual ? 1 : 0)] = isEqual ? Claim::Equal : Claim::Written;
@@ -278,7 +278,8 @@ base::Result<PulledFolder::Outcome> PulledFolder::update(const Files &files,
 {
     m_listTime = {};
     if (!m_folder.mkpath(QStringLiteral(".")))
-        return {base::ErrorCode::Denied, "cannot create the folder " + m_folder.path().toUtf8()};
+        return base::Error{base::ErrorCode::Denied,
+                           "cannot create the folder " + m_folder.path().toUtf8()};
     if (const auto read = only ? base::Result<void>() : readList(); !read)
         return read.error();
     Work work{.isListOutdated = !only};

@@ -38,7 +38,8 @@ base::Result<qint64> parseKeep(const QByteArray &text)
 {
     const auto keep = text::decimalFrom(text);
     if (!keep || *keep > base::limits::kHistoryKeepMax)
-        return {base::ErrorCode::Invalid, "'" + text + "' is not a number from 0 to 100"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'" + text + "' is not a number from 0 to 100"};
     return *keep;
 }
 

@@ -97,9 +97,9 @@ base::Result<client::Value> valueOf(const PutOptions &options)
 {
     const bool isFile = !options.file.isEmpty();
     if (isFile == options.value.has_value()) {
-        return {base::ErrorCode::Invalid,
-                isFile ? "write either a VALUE or --file, not both"
-                       : "VALUE is missing; use - to read it from standard input"};
+        return base::Error{base::ErrorCode::Invalid,
+                           isFile ? "write either a VALUE or --file, not both"
+                                  : "VALUE is missing; use - to read it from standard input"};
     }
     if (!isFile && *options.value != "-")
         return valueFrom(*options.value, options.type);
@@ -120,7 +120,7 @@ base::Result<int> parseTimeoutMs(const QByteArray &text)
 {
     const auto seconds = parseDuration(text);
     if (!seconds || *seconds * 1000 > base::limits::kRequestTimeoutMsMax)
-        return {base::ErrorCode::Invalid, "'" + text + "' is not a time from 1s to 60s"};
+        return base::Error{base::ErrorCode::Invalid, "'" + text + "' is not a time from 1s to 60s"};
     return static_cast<int>(*seconds * 1000);
 }
 
@@ -187,11 +187,12 @@ bool runEditor(const QString &file)
 base::Result<QByteArray> edited(QTemporaryFile &file, const QByteArray &text)
 {
     if (!file.open() || file.write(text) != text.size() || !file.flush())
-        return {base::ErrorCode::Io,
-                "cannot write a temporary file: " + file.errorString().toUtf8()};
+        return base::Error{base::ErrorCode::Io,
+                           "cannot write a temporary file: " + file.errorString().toUtf8()};
     file.close();
     if (!runEditor(file.fileName()))
-        return {base::ErrorCode::Io, "the editor failed; set VISUAL or EDITOR to another program"};
+        return base::Error{base::ErrorCode::Io,
+                           "the editor failed; set VISUAL or EDITOR to another program"};
     return readWhole(file.fileName());
 }
 

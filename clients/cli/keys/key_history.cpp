@@ -36,19 +36,20 @@ base::Result<Moment> parseMoment(const QByteArray &text)
     if (version.match(typed).hasMatch())
         return Moment{text};
     if (text::decimalFrom(text))
-        return {base::ErrorCode::Invalid, "'" + text + "' has no unit. Write a time ago such as " +
-                                              text + "m or " + text +
-                                              "h, a date, or a version from `dynakv history`"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'" + text + "' has no unit. Write a time ago such as " + text +
+                               "m or " + text + "h, a date, or a version from `dynakv history`"};
     if (const auto seconds = parseDuration(text))
         return Moment{{}, QDateTime::currentMSecsSinceEpoch() - *seconds * 1000};
     if (const QDateTime time = QDateTime::fromString(typed, Qt::ISODateWithMs); time.isValid()) {
         // `dynakv history` prints whole seconds. Such a time names the end of its second.
         return Moment{{}, time.toMSecsSinceEpoch() + (text.contains('.') ? 0 : 999)};
     }
-    return {base::ErrorCode::Invalid,
-            "'" + text +
-                "' is not a version, a time ago such as 15m, 1h or 7d, or a date such as "
-                "'2027-01-31 14:30'"};
+    return base::Error{
+        base::ErrorCode::Invalid,
+        "'" + text +
+            "' is not a version, a time ago such as 15m, 1h or 7d, or a date such as "
+            "'2027-01-31 14:30'"};
 }
 
 OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery query)

@@ -20,7 +20,7 @@ namespace {
 Result<QByteArray> parseKey(const QByteArray &text)
 {
     if (text.size() > base::limits::kKeyBytesMax)
-        return {ErrorCode::Invalid, "no key is longer than 1024 bytes"};
+        return base::Error{ErrorCode::Invalid, "no key is longer than 1024 bytes"};
     return text;
 }
 
@@ -29,7 +29,8 @@ Result<QByteArray> parseVersion(const QByteArray &text)
     if (!std::all_of(text.begin(), text.end(), [](char c) {
             return c == '-' || std::isalnum(static_cast<unsigned char>(c)) != 0;
         }))
-        return {ErrorCode::Invalid, "'" + text + "' is not a version as `get --json` prints it"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text + "' is not a version as `get --json` prints it"};
     return text;
 }
 
@@ -91,7 +92,8 @@ Option folderOption(QByteArray &prefix)
     // `config` would also name the keys of `config-old/`.
     const auto parse = [](const QByteArray &text) -> Result<QByteArray> {
         if (text.isEmpty() || !QByteArrayView("/:").contains(text.back()))
-            return {ErrorCode::Invalid, "the prefix must end with / or :, such as " + text + '/'};
+            return base::Error{ErrorCode::Invalid,
+                               "the prefix must end with / or :, such as " + text + '/'};
         return text;
     };
     return {.name = "prefix",
@@ -121,7 +123,7 @@ Option commandOption(const std::shared_ptr<QStringList> &words)
 {
     const auto addWord = [words](const QByteArray &text) -> Result<void> {
         if (!text.isValidUtf8())
-            return {ErrorCode::Invalid, "the text is not UTF-8"};
+            return base::Error{ErrorCode::Invalid, "the text is not UTF-8"};
         words->append(QString::fromUtf8(text));
         return {};
     };
@@ -169,8 +171,9 @@ Result<qint64> parseDuration(const QByteArray &text)
     const auto count = text::decimalFrom(unit < 0 ? text : text.chopped(1));
     const qint64 factor = unit < 0 ? 1 : unitSeconds[static_cast<std::size_t>(unit)];
     if (!count || *count < 1 || *count > secondsMax / factor) {
-        return {ErrorCode::Invalid,
-                "'" + text + "' is not a time up to ten years, such as 90s, 15m, 12h or 7d"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text +
+                               "' is not a time up to ten years, such as 90s, 15m, 12h or 7d"};
     }
     return *count * factor;
 }
@@ -179,7 +182,7 @@ Result<qint64> parseCount(const QByteArray &text)
 {
     const auto count = text::decimalFrom(text);
     if (!count || *count < 1)
-        return {ErrorCode::Invalid, "'" + text + "' is not a whole number above 0"};
+        return base::Error{ErrorCode::Invalid, "'" + text + "' is not a whole number above 0"};
     return *count;
 }
 

@@ -35,7 +35,8 @@ struct MergeOptions : UpdateOptions
 base::Result<QByteArray> parseInteger(const QByteArray &text)
 {
     if (!text::integerFrom(text))
-        return {base::ErrorCode::Invalid, "'" + text + "' is not an integer such as 1 or -5"};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'" + text + "' is not an integer such as 1 or -5"};
     return text;
 }
 

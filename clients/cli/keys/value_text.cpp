@@ -21,17 +21,19 @@ Result<client::Value> valueFrom(const QByteArray &bytes, const QByteArray &type)
     const QByteArray decoded = base::decodedText(bytes);
     if (type == "json") {
         if (const auto fault = text::findJsonFault(decoded))
-            return {ErrorCode::Invalid,
-                    "the value is not JSON; without --type json it is stored as text. " +
-                        toText(*fault)};
+            return base::Error{ErrorCode::Invalid,
+                               "the value is not JSON; without --type json it is stored as text. " +
+                                   toText(*fault)};
         return client::Value{.bytes = decoded.trimmed()};
     }
     if (!type.isEmpty() && type != "text")
-        return {ErrorCode::Invalid, "--type is text, json or a media type such as image/png"};
+        return base::Error{ErrorCode::Invalid,
+                           "--type is text, json or a media type such as image/png"};
     const auto json = type.isEmpty() ? text::jsonFor(bytes) : text::jsonStringFor(decoded);
     if (!json && type == "text")
-        return {ErrorCode::Invalid,
-                "the value is not UTF-8 text; without --type text it is stored as bytes"};
+        return base::Error{
+            ErrorCode::Invalid,
+            "the value is not UTF-8 text; without --type text it is stored as bytes"};
     return json ? client::Value{.bytes = *json} : client::Value{.bytes = bytes, .isRaw = true};
 }
 
@@ -89,20 +91,20 @@ Result<QByteArray> readWhole(const QString &path)
     const bool isOpen = path == QLatin1String("-") ? file.open(standardInput, QIODevice::ReadOnly)
                                                    : file.open(QIODevice::ReadOnly);
     if (!isOpen)
-        return {ErrorCode::NotFound,
-                "cannot read " + path.toUtf8() + ": " + file.errorString().toUtf8()};
+        return base::Error{ErrorCode::NotFound,
+                           "cannot read " + path.toUtf8() + ": " + file.errorString().toUtf8()};
     QByteArray bytes;
     while (bytes.size() <= base::limits::kValueBytesMax) {
         const QByteArray piece = file.read(base::limits::kValueBytesMax + 1 - bytes.size());
         if (piece.isEmpty() && file.error() != QFileDevice::NoError)
-            return {ErrorCode::Io,
-                    "cannot read " + path.toUtf8() + ": " + file.errorString().toUtf8()};
+            return base::Error{ErrorCode::Io,
+                               "cannot read " + path.toUtf8() + ": " + file.errorString().toUtf8()};
         if (piece.isEmpty())
             return bytes;
         bytes += piece;
     }
-    return {ErrorCode::Invalid,
-            path.toUtf8() + " has more than 16 MiB, the largest possible value"};
+    return base::Error{ErrorCode::Invalid,
+                       path.toUtf8() + " has more than 16 MiB, the largest possible value"};
 }
 
 } // namespace dynakv::cli

@@ -155,7 +155,7 @@ void LockedCommand::onFinished()
 base::Result<QByteArray> parseUtf8(const QByteArray &text)
 {
     if (!text.isValidUtf8())
-        return {base::ErrorCode::Invalid, "the text is not UTF-8"};
+        return base::Error{base::ErrorCode::Invalid, "the text is not UTF-8"};
     return text;
 }
 
@@ -163,7 +163,7 @@ base::Result<qint64> parseLockTtl(const QByteArray &text)
 {
     const auto seconds = parseDuration(text);
     if (!seconds || *seconds > 86'400)
-        return {base::ErrorCode::Invalid, "'" + text + "' is not a time from 1s to 1d"};
+        return base::Error{base::ErrorCode::Invalid, "'" + text + "' is not a time from 1s to 1d"};
     return *seconds;
 }
 

@@ -107,7 +107,7 @@ ProcessGroup::~ProcessGroup()
 base::Result<void> ProcessGroup::start(QProcess &command)
 {
     if (!m_impl->guard.waitForStarted())
-        return {base::ErrorCode::Io, "/bin/sh: " + m_impl->guard.errorString().toUtf8()};
+        return base::Error{base::ErrorCode::Io, "/bin/sh: " + m_impl->guard.errorString().toUtf8()};
     // The terminal must not stop this process while the command goes on.
     for (const int number : {SIGTSTP, SIGTTIN, SIGTTOU})
         std::signal(number, SIG_IGN);
@@ -141,7 +141,7 @@ base::Result<void> ProcessGroup::start(QProcess &command)
     command.start();
     m_impl->id = static_cast<pid_t>(command.processId());
     if (!command.waitForStarted())
-        return {base::ErrorCode::Io, command.errorString().toUtf8()};
+        return base::Error{base::ErrorCode::Io, command.errorString().toUtf8()};
     g_command = m_impl->id;
     if (g_earlySignal != 0)
         passSignalOn(g_earlySignal);
@@ -235,7 +235,7 @@ base::Result<int> becomeProgram(const QStringList &words,
     std::signal(SIGPIPE, SIG_DFL); // Qt ignores it, and a program would inherit that.
     console::restoreCoreDumps();
     ::execvp(arguments.front(), arguments.data());
-    return {base::ErrorCode::Io, qt_error_string(errno).toUtf8()};
+    return base::Error{base::ErrorCode::Io, qt_error_string(errno).toUtf8()};
 }
 
 void setShellLine(QProcess &command, const QString &line)

@@ -35,14 +35,14 @@ base::Result<void> ProcessGroup::start(QProcess &command)
     });
     command.start();
     if (!command.waitForStarted())
-        return {base::ErrorCode::Io, command.errorString().toUtf8()};
+        return base::Error{base::ErrorCode::Io, command.errorString().toUtf8()};
     JOBOBJECT_EXTENDED_LIMIT_INFORMATION limits = {};
     limits.BasicLimitInformation.LimitFlags = JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE;
     if (!::SetInformationJobObject(m_impl->job, JobObjectExtendedLimitInformation, &limits,
                                    sizeof(limits)) ||
         !::AssignProcessToJobObject(m_impl->job, m_impl->process->hProcess)) {
         command.kill();
-        return {base::ErrorCode::Io, "Windows refused to put it into a job object"};
+        return base::Error{base::ErrorCode::Io, "Windows refused to put it into a job object"};
     }
     ::ResumeThread(m_impl->process->hThread);
     return {};

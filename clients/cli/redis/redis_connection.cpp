@@ -35,8 +35,8 @@ Result<QSslConfiguration> redisTlsConfiguration(const RedisTlsFiles &files)
     if (!files.authority.isEmpty()) {
         tls.setCaCertificates(QSslCertificate::fromData(readPemFile(files.authority)));
         if (tls.caCertificates().isEmpty())
-            return {ErrorCode::Invalid,
-                    "cannot read a PEM certificate from " + files.authority.toUtf8()};
+            return base::Error{ErrorCode::Invalid,
+                               "cannot read a PEM certificate from " + files.authority.toUtf8()};
     }
     if (files.certificate.isEmpty() && files.key.isEmpty())
         return tls;
@@ -45,8 +45,9 @@ Result<QSslConfiguration> redisTlsConfiguration(const RedisTlsFiles &files)
     const QSslKey rsaKey(pem, QSsl::Rsa);
     tls.setPrivateKey(rsaKey.isNull() ? QSslKey(pem, QSsl::Ec) : rsaKey);
     if (tls.localCertificate().isNull() || tls.privateKey().isNull())
-        return {ErrorCode::Invalid,
-                "--cert and --key need a PEM certificate and its unencrypted RSA or EC key"};
+        return base::Error{
+            ErrorCode::Invalid,
+            "--cert and --key need a PEM certificate and its unencrypted RSA or EC key"};
     return tls;
 }
 
@@ -98,7 +99,7 @@ Result<void> RedisConnection::open(const RedisUrl &url, const RedisTlsFiles &fil
                        : m_socket.state() != QAbstractSocket::ConnectedState) {
         if (const auto waited = wait(); !waited) {
             const bool isUntrusted = !m_socket.sslHandshakeErrors().isEmpty();
-            return {
+            return base::Error{
                 ErrorCode::Unavailable,
                 waited.error().message +
                     (isUntrusted
@@ -121,19 +122,19 @@ Result<void> RedisConnection::logIn(const RedisUrl &url)
         command.append(url.password);
     const auto replies = ask({command}, RedisReplyReader::kLineBytesMax);
     if (!replies)
-        return {ErrorCode::Unavailable,
-                replies.error().message + (url.usesTls
-                                               ? "; if it needs a client certificate, add --cert"
-                                               : "; if it needs TLS, use rediss://")};
+        return base::Error{ErrorCode::Unavailable,
+                           replies.error().message +
+                               (url.usesTls ? "; if it needs a client certificate, add --cert"
+                                            : "; if it needs TLS, use rediss://")};
     const RedisReply &reply = replies->front();
     if (!reply.isError())
         return {};
     // The error is not quoted, because a server can repeat the arguments of AUTH in it.
     if (hasLogin && !reply.text().startsWith("DENIED"))
-        return {ErrorCode::Denied, "it does not accept this user and password"};
+        return base::Error{ErrorCode::Denied, "it does not accept this user and password"};
     if (reply.text().startsWith("NOAUTH"))
-        return {ErrorCode::Denied, "it needs a password; set REDISCLI_AUTH"};
-    return {ErrorCode::Denied, reply.text()};
+        return base::Error{ErrorCode::Denied, "it needs a password; set REDISCLI_AUTH"};
+    return base::Error{ErrorCode::Denied, reply.text()};
 }
 
 Result<std::vector<RedisReply>> RedisConnection::ask(const std::vector<QByteArrayList> &commands,
@@ -155,7 +156,7 @@ Result<void> RedisConnection::wait()
 {
     constexpr int kSilenceMs = 30'000;
     if (m_socket.state() == QAbstractSocket::UnconnectedState)
-        return {ErrorCode::Unavailable, m_socket.errorString().toUtf8()};
+        return base::Error{ErrorCode::Unavailable, m_socket.errorString().toUtf8()};
     QEventLoop loop;
     QObject::connect(&m_socket, &QSslSocket::stateChanged, &loop, &QEventLoop::quit);
     QObject::connect(&m_socket, &QSslSocket::encrypted, &loop, &QEventLoop::quit);
@@ -164,7 +165,7 @@ Result<void> RedisConnection::wait()
     silence.callOnTimeout(&loop, [&loop] { loop.exit(1); });
     silence.start(kSilenceMs);
     if (loop.exec() != 0 && m_socket.bytesAvailable() == 0)
-        return {ErrorCode::Unavailable, "it has not replied for 30 seconds"};
+        return base::Error{ErrorCode::Unavailable, "it has not replied for 30 seconds"};
     return {};
 }
 

@@ -133,9 +133,10 @@ base::Result<RedisReply> RedisSource::call(const QByteArrayList &command)
     RedisReply &reply = replies->front();
     if (reply.kind == RedisReply::Kind::Value && !reply.items.isEmpty())
         return std::move(reply);
-    return {base::ErrorCode::Denied,
-            command.first() + " failed: " +
-                (reply.isError() ? reply.text() : QByteArray("the reply is empty or too large"))};
+    return base::Error{
+        base::ErrorCode::Denied,
+        command.first() + " failed: " +
+            (reply.isError() ? reply.text() : QByteArray("the reply is empty or too large"))};
 }
 
 base::Result<void> RedisSource::open(const std::function<qint64()> &clusterTime)
@@ -175,7 +176,8 @@ base::Result<std::map<QByteArray, qint64>> RedisSource::usedCommands()
         calls[match.captured(1).toLatin1().toLower()] = match.captured(2).toLongLong();
     // The import has sent commands itself.
     if (calls.empty())
-        return {base::ErrorCode::Unsupported, "the server has no statistics of its commands"};
+        return base::Error{base::ErrorCode::Unsupported,
+                           "the server has no statistics of its commands"};
     std::erase_if(calls, [](const auto &each) { return notOfPrograms.contains(each.first); });
     return calls;
 }
@@ -186,7 +188,7 @@ base::Result<QByteArray> RedisSource::checkedInfo()
     if (!info)
         return info.error();
     if (const char *const why = whyUnfit(info->text()))
-        return {base::ErrorCode::Unsupported, why};
+        return base::Error{base::ErrorCode::Unsupported, why};
     return info->text();
 }
 
@@ -227,8 +229,9 @@ base::Result<bulk::Page> RedisSource::next()
     if (!info)
         return info.error();
     if (originIn(*info) != m_origin)
-        return {base::ErrorCode::Unsupported,
-                "it was restarted, or has changed its role or its primary, during the import"};
+        return base::Error{
+            base::ErrorCode::Unsupported,
+            "it was restarted, or has changed its role or its primary, during the import"};
     page->isLast = m_pending.empty() && !m_cursor && m_databases.empty();
     return page;
 }

@@ -154,8 +154,8 @@ Result<ImportProgress> FileImporter::startingPoint(const QByteArray &clusterId)
         return fresh;
     }
     if (!kept && kept.error().code == ErrorCode::NotFound)
-        return {ErrorCode::Conflict,
-                withFileName("there is no import to continue; remove --resume")};
+        return base::Error{ErrorCode::Conflict,
+                           withFileName("there is no import to continue; remove --resume")};
     if (!kept)
         return kept.error();
     const auto differs = [&](const QByteArray &how) {
@@ -166,9 +166,10 @@ Result<ImportProgress> FileImporter::startingPoint(const QByteArray &clusterId)
         return differs("an import into cluster " + kept->clusterId + ", but the node belongs to " +
                        clusterId);
     if (kept->mode != options().mode)
-        return {ErrorCode::Conflict,
-                withFileName("the run that stopped had --" + toText(kept->mode) +
-                             "; use that option again, or start again without --resume")};
+        return base::Error{
+            ErrorCode::Conflict,
+            withFileName("the run that stopped had --" + toText(kept->mode) +
+                         "; use that option again, or start again without --resume")};
     if (kept->sha256 != fresh.sha256 || kept->records > m_plan->records)
         return differs("another version of the file, or another prefix");
     return kept;
@@ -183,9 +184,10 @@ Result<void> FileImporter::openAfter(qint64 records)
     while (m_source->records() < records) {
         const auto skipped = m_source->next();
         if (!skipped)
-            return {skipped.error().code, withFileName(skipped.error().message)};
+            return base::Error{skipped.error().code, withFileName(skipped.error().message)};
         if (!*skipped)
-            return {ErrorCode::Invalid, withFileName("it became shorter during the import")};
+            return base::Error{ErrorCode::Invalid,
+                               withFileName("it became shorter during the import")};
         if (!isWanted((*skipped)->key) || leavesOut((*skipped)->key))
             continue;
         planner().spare((*skipped)->key);

@@ -19,7 +19,8 @@ Result<transfer::ImportFormat> parseImportFormat(const QByteArray &text)
 {
     if (text == "object" || text == "consul")
         return text == "object" ? transfer::ImportFormat::Object : transfer::ImportFormat::Consul;
-    return {ErrorCode::Invalid, "the format is object or consul; other files need no --format"};
+    return base::Error{ErrorCode::Invalid,
+                       "the format is object or consul; other files need no --format"};
 }
 
 Result<qint64> parseValueLimit(const QByteArray &text)
@@ -28,7 +29,8 @@ Result<qint64> parseValueLimit(const QByteArray &text)
     const int shift = size.endsWith('M') ? 20 : size.endsWith('K') ? 10 : 0;
     const qint64 bytes = qint64{size.chopped(shift > 0 ? 1 : 0).toUInt()} << shift;
     if (bytes < 1 || bytes > base::limits::kValueBytesMax)
-        return {ErrorCode::Invalid, "'" + text + "' is not a size from 1 to 16M, such as 512K"};
+        return base::Error{ErrorCode::Invalid,
+                           "'" + text + "' is not a size from 1 to 16M, such as 512K"};
     return bytes;
 }
 

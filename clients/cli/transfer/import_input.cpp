@@ -25,14 +25,14 @@ Result<QByteArray> readStandardInput(qint64 bytesMax, bool &hasEnded)
         const qint64 count =
             console::readInput(piece.data() + length, static_cast<unsigned>(bytesMax - length));
         if (count < 0)
-            return {ErrorCode::Io, "cannot read it: " + qt_error_string(errno).toUtf8()};
+            return base::Error{ErrorCode::Io, "cannot read it: " + qt_error_string(errno).toUtf8()};
         if (length == 0)
             deadline.setRemainingTime(kCollectMs);
         length += count;
         hasEnded = count == 0;
     }
     if (length == 0 && !hasEnded)
-        return {ErrorCode::Unavailable, "stopped"};
+        return base::Error{ErrorCode::Unavailable, "stopped"};
     return piece.left(length);
 }
 

@@ -63,14 +63,14 @@ Result<ImportProgress> parseImportProgress(const QByteArray &text)
     if (!reader.ok())
         return reader.error();
     if (form != kForm)
-        return {ErrorCode::Unsupported, "import progress: it has an unknown version"};
+        return base::Error{ErrorCode::Unsupported, "import progress: it has an unknown version"};
     for (const WriteMode each : {WriteMode::OnlyMissing, WriteMode::Overwrite}) {
         if (mode == toText(each)) {
             progress.mode = each;
             return progress;
         }
     }
-    return {ErrorCode::Invalid, "import progress: its mode is unknown"};
+    return base::Error{ErrorCode::Invalid, "import progress: its mode is unknown"};
 }
 
 ImportProgressFile::ImportProgressFile(base::FileSystem &files, const QString &importPath)
@@ -89,8 +89,9 @@ Result<ImportProgress> ImportProgressFile::load()
         return text.error();
     auto progress = parseImportProgress(*text);
     if (!progress)
-        return {progress.error().code,
-                m_path.toUtf8() + ": " + progress.error().message + "; remove it and start again"};
+        return base::Error{progress.error().code, m_path.toUtf8() + ": " +
+                                                      progress.error().message +
+                                                      "; remove it and start again"};
     return progress;
 }
 

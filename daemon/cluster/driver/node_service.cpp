@@ -115,8 +115,8 @@ base::Result<void> NodeService::prepareIdentity()
     storage::CommitRequest request;
     request.metas = metasOf(state);
     if (const auto stored = m_storage.commitAndWait(std::move(request)); !stored)
-        return {stored.error().code,
-                "cannot record this start in the data file: " + stored.error().message};
+        return base::Error{stored.error().code,
+                           "cannot record this start in the data file: " + stored.error().message};
     m_storage.runAndWait([this, &state] { m_table.setTreeKey(state.clusterId); });
     return {};
 }
@@ -127,7 +127,8 @@ base::Result<void> NodeService::start()
         return identity;
     m_thread.start();
     if (!m_thread.isRunning())
-        return {base::ErrorCode::Io, "cannot start a thread; raise the limit on processes"};
+        return base::Error{base::ErrorCode::Io,
+                           "cannot start a thread; raise the limit on processes"};
     auto port = startDriver();
     if (!port) {
         endThread();

@@ -157,7 +157,7 @@ base::Result<QByteArray> LinkCipher::decrypt(QByteArrayView received)
     constexpr qsizetype recordBytesMax = 16 * 1024;
     // A member sends only its Hello before this side is ready.
     if (!m_isReady && (m_handshakeBytes += received.size()) > base::limits::kHandshakeBytesMax)
-        return {ErrorCode::Denied, "its TLS handshake is too large"};
+        return base::Error{ErrorCode::Denied, "its TLS handshake is too large"};
     require(BIO_write(SSL_get_rbio(m_tls.get()), received.data(),
                       static_cast<int>(received.size())) == received.size());
     QByteArray plain;
@@ -172,10 +172,12 @@ base::Result<QByteArray> LinkCipher::decrypt(QByteArrayView received)
             continue;
         const int error = SSL_get_error(m_tls.get(), result);
         if (error != SSL_ERROR_WANT_READ && m_isReady)
-            return {ErrorCode::Corrupt, "a message was changed, repeated or dropped in transit"};
+            return base::Error{ErrorCode::Corrupt,
+                               "a message was changed, repeated or dropped in transit"};
         if (error != SSL_ERROR_WANT_READ)
-            return {ErrorCode::Denied,
-                    "it has another cluster secret; all nodes need the same --cluster-secret-file"};
+            return base::Error{
+                ErrorCode::Denied,
+                "it has another cluster secret; all nodes need the same --cluster-secret-file"};
         break;
     }
     m_isReady = SSL_is_init_finished(m_tls.get()) == 1;

@@ -100,8 +100,9 @@ base::Result<void> Transport::listen(const base::Endpoint &address)
 {
     const QHostAddress host = addressOf(address.host);
     if (host.isNull())
-        return {base::ErrorCode::Invalid, "cannot listen on the unknown host '" + address.host +
-                                              "'; use one of this machine's addresses"};
+        return base::Error{base::ErrorCode::Invalid, "cannot listen on the unknown host '" +
+                                                         address.host +
+                                                         "'; use one of this machine's addresses"};
     if (!m_server.listen(host, address.port))
         return listenError(m_server, address);
     if (!address.isLoopback())

@@ -80,9 +80,10 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes)
     };
     auto state = cbor::parseMap<core::PersistedState>(bytes.toByteArray());
     if (!state && cbor::parseMap<cbor::EarlyState>(bytes.toByteArray()))
-        return {base::ErrorCode::Unsupported,
-                "a version from before format 1 wrote this file. Save its keys with `dynakvd "
-                "export`, start with an empty data directory, and load them with `dynakv import`"};
+        return base::Error{
+            base::ErrorCode::Unsupported,
+            "a version from before format 1 wrote this file. Save its keys with `dynakvd "
+            "export`, start with an empty data directory, and load them with `dynakv import`"};
     if (!state)
         return damaged(state.error().message);
     if (std::ranges::adjacent_find(state->members, std::greater_equal(), &core::MemberRecord::id) !=

@@ -21,12 +21,14 @@ base::Result<QByteArray> prefixFrom(const Query &query)
     if (!isAll)
         return isAll.error();
     if (prefix.size() > base::limits::kKeyBytesMax)
-        return {base::ErrorCode::Invalid, "No key is longer than 1024 bytes."};
+        return base::Error{base::ErrorCode::Invalid, "No key is longer than 1024 bytes."};
     if (prefix.isEmpty() && !*isAll)
-        return {base::ErrorCode::Invalid, "Without a prefix this deletes every key: nothing was "
-                                          "changed. Name one, or say so with ?all=true."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "Without a prefix this deletes every key: nothing was "
+                           "changed. Name one, or say so with ?all=true."};
     if (!prefix.isEmpty() && *isAll)
-        return {base::ErrorCode::Invalid, "'all' goes without a prefix only: nothing was changed."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'all' goes without a prefix only: nothing was changed."};
     return prefix;
 }
 

@@ -46,20 +46,20 @@ base::Result<HistoryRange> historyRangeOf(const Query &query)
     const auto key = query.value("key");
     const auto prefix = query.value("prefix");
     if (key && (prefix || key->isEmpty()))
-        return {base::ErrorCode::Invalid, "Name either a 'key' or a 'prefix'."};
+        return base::Error{base::ErrorCode::Invalid, "Name either a 'key' or a 'prefix'."};
     HistoryRange range{
         key ? *key : prefix.value_or(QByteArray()), key.has_value(), {.hasHidden = true}};
     if (range.name.size() > base::limits::kHistoryKeyBytesMax)
-        return {base::ErrorCode::Invalid,
-                "Where history is on, the name of a key has at most 950 bytes."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "Where history is on, the name of a key has at most 950 bytes."};
     range.list.prefix = core::entryPrefixOf(range.name).chopped(key ? 0 : 1);
     if (key)
         range.list.partitions.reset().set(core::slotOf(*key).partition);
     if (const auto after = query.value("after")) {
         const auto cursor = PageCursor::fromText(*after, range.list.prefix);
         if (!cursor)
-            return {base::ErrorCode::Invalid,
-                    "'after' takes only the 'next' of an answer to the same request."};
+            return base::Error{base::ErrorCode::Invalid,
+                               "'after' takes only the 'next' of an answer to the same request."};
         range.list.after = cursor->lastKey;
     }
     return range;

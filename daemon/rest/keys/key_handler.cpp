@@ -44,8 +44,9 @@ base::Result<KeyRead> readOptionsFrom(const HttpRequest &request, const Query &q
     if (!request.atLeast.isEmpty()) {
         read.request.atLeast = core::parseVersion(request.atLeast);
         if (!read.request.atLeast)
-            return {base::ErrorCode::Invalid,
-                    "DynaKV-At-Least must be a version as the answer to a write tells it."};
+            return base::Error{
+                base::ErrorCode::Invalid,
+                "DynaKV-At-Least must be a version as the answer to a write tells it."};
     }
     return read;
 }
@@ -205,23 +206,25 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query)
     QByteArray key;
     if (pathBytes > 0) {
         if (encoded)
-            return {base::ErrorCode::Invalid, "The key is given twice, in the path and as 'k64'."};
+            return base::Error{base::ErrorCode::Invalid,
+                               "The key is given twice, in the path and as 'k64'."};
         auto decoded = base::api::percentDecoded(QByteArrayView(request.path).sliced(pathBytes));
         if (!decoded)
-            return {base::ErrorCode::Invalid, "In the key " + decoded.error().message + "."};
+            return base::Error{base::ErrorCode::Invalid,
+                               "In the key " + decoded.error().message + "."};
         key = *std::move(decoded);
     } else {
         if (!encoded)
-            return {base::ErrorCode::Invalid,
-                    "Name the key: /key/KEY, or /key?k64= with base64url."};
+            return base::Error{base::ErrorCode::Invalid,
+                               "Name the key: /key/KEY, or /key?k64= with base64url."};
         auto decoded = QByteArray::fromBase64Encoding(
             *encoded, QByteArray::Base64UrlEncoding | QByteArray::AbortOnBase64DecodingErrors);
         if (!decoded)
-            return {base::ErrorCode::Invalid, "The parameter 'k64' is not base64url."};
+            return base::Error{base::ErrorCode::Invalid, "The parameter 'k64' is not base64url."};
         key = std::move(*decoded);
     }
     if (key.isEmpty() || key.size() > base::limits::kKeyBytesMax)
-        return {base::ErrorCode::Invalid, "A key has 1 to 1024 bytes."};
+        return base::Error{base::ErrorCode::Invalid, "A key has 1 to 1024 bytes."};
     return key;
 }
 

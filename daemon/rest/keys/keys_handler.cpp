@@ -67,7 +67,8 @@ base::Result<ListRequest> readListRequest(const Query &query)
     if (!hasHistory)
         return hasHistory.error();
     if (*hasHistory && !*isMajority)
-        return {base::ErrorCode::Invalid, "'history' is for backups, and needs 'majority'."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'history' is for backups, and needs 'majority'."};
     const auto mayBePartial = query.flag("partial");
     if (!mayBePartial)
         return mayBePartial.error();
@@ -84,25 +85,27 @@ base::Result<ListRequest> readListRequest(const Query &query)
           std::pair{"value_search", &request.valueSearch}}) {
         *text = query.value(name).value_or(QByteArray());
         if (text->size() > base::limits::kKeyBytesMax)
-            return {base::ErrorCode::Invalid, QByteArray("The parameter '") + name +
-                                                  "' is too long: it may have 1024 bytes."};
+            return base::Error{base::ErrorCode::Invalid,
+                               QByteArray("The parameter '") + name +
+                                   "' is too long: it may have 1024 bytes."};
     }
     request.kind = query.value("kind").value_or(QByteArray());
     if (!request.kind.isEmpty() && !KeySearch::isKind(request.kind))
-        return {base::ErrorCode::Invalid,
-                "'kind' must be json, raw, string, hash, list, set or zset."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'kind' must be json, raw, string, hash, list, set or zset."};
     if (request.isSearch() && !request.list.delimiter.isEmpty())
-        return {base::ErrorCode::Invalid, "A search cannot be used with 'delimiter'."};
+        return base::Error{base::ErrorCode::Invalid, "A search cannot be used with 'delimiter'."};
     if (*isMajority && (*isReversed || request.isSearch() || !request.list.delimiter.isEmpty()))
-        return {base::ErrorCode::Invalid,
-                "'majority' cannot be used with a search, 'delimiter' or 'reverse'."};
+        return base::Error{base::ErrorCode::Invalid,
+                           "'majority' cannot be used with a search, 'delimiter' or 'reverse'."};
     if (const auto since = query.value("changed_since")) {
         request.changedSince = SnapshotHandle::fromText(*since);
         if (!request.changedSince || !*hasValues || *isMajority || *isReversed ||
             request.isSearch() || !request.list.delimiter.isEmpty() || !request.list.from.isEmpty())
-            return {base::ErrorCode::Invalid,
-                    "'changed_since' takes the id of a snapshot. It needs 'values', and goes only "
-                    "with 'prefix' and 'limit'."};
+            return base::Error{
+                base::ErrorCode::Invalid,
+                "'changed_since' takes the id of a snapshot. It needs 'values', and goes only "
+                "with 'prefix' and 'limit'."};
     }
     return request;
 }

@@ -93,13 +93,14 @@ base::Result<redis::Request> redisRequestFrom(QByteArrayView body)
     redis::Request request{static_cast<int>(database)};
     for (const text::JsonMember &command : commands->parts) {
         if (!isFilledArray(&command))
-            return {base::ErrorCode::Invalid, R"(a command must be a list such as ["GET", "a"])"};
+            return base::Error{base::ErrorCode::Invalid,
+                               R"(a command must be a list such as ["GET", "a"])"};
         redis::Args &args = request.commands.emplace_back();
         for (const text::JsonMember &part : command.parts) {
             auto word = redisWordFrom(part);
             if (!word)
-                return {base::ErrorCode::Invalid,
-                        R"(a word must be a string, a number or {"base64": "..."})"};
+                return base::Error{base::ErrorCode::Invalid,
+                                   R"(a word must be a string, a number or {"base64": "..."})"};
             args.push_back(*std::move(word));
         }
     }

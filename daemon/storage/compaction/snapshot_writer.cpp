@@ -214,9 +214,10 @@ base::Result<void> SnapshotWriter::copyLog(qint64 end, qint64 bytesMax)
         if (!frame)
             return frame.error();
         if (!*frame)
-            return {base::ErrorCode::Corrupt, "the log cannot be read back at byte " +
-                                                  QByteArray::number(reader.chain().offset) +
-                                                  " of " + m_source.logFile.toUtf8()};
+            return base::Error{base::ErrorCode::Corrupt,
+                               "the log cannot be read back at byte " +
+                                   QByteArray::number(reader.chain().offset) + " of " +
+                                   m_source.logFile.toUtf8()};
         m_logChain = reader.chain();
         const FrameHeader &header = (*frame)->header;
         if (!header.is(FrameType::Batch))

@@ -64,11 +64,11 @@ base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void
 {
     const std::scoped_lock lock(m_mutex);
     if (m_isStopping)
-        return {base::ErrorCode::Unavailable, "storage is not open"};
+        return base::Error{base::ErrorCode::Unavailable, "storage is not open"};
     if (m_isRunning)
-        return {base::ErrorCode::Conflict, "a " + toText(m_jobs.all().front().kind) +
-                                               " is already running (" +
-                                               QByteArray::number(m_jobs.all().front().id) + ')'};
+        return base::Error{base::ErrorCode::Conflict,
+                           "a " + toText(m_jobs.all().front().kind) + " is already running (" +
+                               QByteArray::number(m_jobs.all().front().id) + ')'};
     if (!freeSpace)
         return freeSpace.error();
     if (const auto started = m_thread->start(); !started)
@@ -206,7 +206,7 @@ base::Result<void> StorageJobs::wait(qint64 us)
     if (us > 0)
         m_stopping.wait_for(lock, std::chrono::microseconds(us), [this] { return m_isStopping; });
     if (m_isStopping)
-        return {base::ErrorCode::Unavailable, "the node is stopping"};
+        return base::Error{base::ErrorCode::Unavailable, "the node is stopping"};
     return {};
 }
 

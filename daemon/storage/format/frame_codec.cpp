@@ -60,8 +60,9 @@ base::Result<void> takeMeta(QByteArrayView &in, const EntrySink &sink)
     const QByteArrayView name = rest.first(*nameBytes);
     const QByteArrayView value = rest.sliced(*nameBytes, *valueBytes);
     if (const uint level = name == kLevelMetaName ? value.toUInt() : 0; level > core::kKnownLevel)
-        return {base::ErrorCode::Unsupported,
-                "feature level " + QByteArray::number(level) + ", written by a newer version"};
+        return base::Error{base::ErrorCode::Unsupported, "feature level " +
+                                                             QByteArray::number(level) +
+                                                             ", written by a newer version"};
     sink.meta(name, value);
     in = behind;
     return {};
@@ -79,7 +80,7 @@ QByteArray encodeDrop(quint8 partition)
 base::Result<void> takeDrop(QByteArrayView &in, const EntrySink &sink)
 {
     if (in.size() < kDropBytes || !in.startsWith(encodeDrop(static_cast<quint8>(in[1]))))
-        return {base::ErrorCode::Corrupt, "drop: damaged"};
+        return base::Error{base::ErrorCode::Corrupt, "drop: damaged"};
     sink.drop(static_cast<quint8>(in[1]));
     in = in.sliced(kDropBytes);
     return {};
@@ -92,7 +93,7 @@ base::Result<void> takePurge(QByteArrayView &in, const EntrySink &sink)
     const auto expiredMs = takeLittleEndian<qint64>(rest);
     const QByteArrayView checked = in.chopped(rest.size());
     if (!clock || !expiredMs || takeLittleEndian<quint32>(rest) != crc32c(checked))
-        return {base::ErrorCode::Corrupt, "purge: damaged"};
+        return base::Error{base::ErrorCode::Corrupt, "purge: damaged"};
     sink.purge({*clock, *expiredMs});
     in = rest;
     return {};
@@ -101,7 +102,7 @@ base::Result<void> takePurge(QByteArrayView &in, const EntrySink &sink)
 base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCheck check)
 {
     if (in.isEmpty())
-        return {base::ErrorCode::Corrupt, "fewer entries than its header says"};
+        return base::Error{base::ErrorCode::Corrupt, "fewer entries than its header says"};
     const auto op = static_cast<quint8>(in[0]);
     if (op == kOpMeta || op == kOpLevel)
         return takeMeta(in, sink);
@@ -110,8 +111,8 @@ base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCh
     if (op == kOpPurge)
         return takePurge(in, sink);
     if (op > kOpLevel)
-        return {base::ErrorCode::Unsupported,
-                "an entry of an unknown kind, written by a newer version"};
+        return base::Error{base::ErrorCode::Unsupported,
+                           "an entry of an unknown kind, written by a newer version"};
     const auto record = decodeRecordView(in, check);
     if (!record)
         return record.error();
@@ -127,7 +128,7 @@ base::Result<void> checkRequest(const CommitRequest &request)
     }
     for (const auto &[name, value] : request.metas) {
         if (name.isEmpty() || name.size() > kMetaNameBytesMax || value.size() > kMetaValueBytesMax)
-            return {base::ErrorCode::Invalid, "meta: beyond the limits"};
+            return base::Error{base::ErrorCode::Invalid, "meta: beyond the limits"};
     }
     return {};
 }
@@ -169,7 +170,7 @@ base::Result<void> FrameBuilder::add(const CommitRequest &request)
     if (const auto checked = checkRequest(request); !checked)
         return checked;
     if (encodedSize(request) > kFramePayloadBytesMax - kFrameAlignment - payloadBytes())
-        return {base::ErrorCode::Invalid, "commit: larger than 64 MiB"};
+        return base::Error{base::ErrorCode::Invalid, "commit: larger than 64 MiB"};
     for (const core::Record &record : request.records)
         add(core::viewOf(record));
     for (const auto &[name, value] : request.metas)
@@ -272,15 +273,15 @@ base::Result<void> readEntries(const FrameHeader &header, QByteArrayView payload
 {
     if (header.type < static_cast<quint8>(FrameType::Batch) ||
         header.type > static_cast<quint8>(FrameType::Seal))
-        return {base::ErrorCode::Unsupported,
-                "a frame of an unknown kind, written by a newer version"};
+        return base::Error{base::ErrorCode::Unsupported,
+                           "a frame of an unknown kind, written by a newer version"};
     QByteArrayView rest = payload;
     for (quint32 i = 0; i < header.entryCount; ++i) {
         if (const auto taken = takeEntry(rest, sink, check); !taken)
             return taken;
     }
     if (rest.size() >= kFrameAlignment)
-        return {base::ErrorCode::Corrupt, "more bytes than its entries need"};
+        return base::Error{base::ErrorCode::Corrupt, "more bytes than its entries need"};
     return {};
 }
 

@@ -36,7 +36,7 @@ base::Result<QByteArrayView> FileWindow::at(qint64 offset, qint64 length)
         if (!bytes)
             return bytes.error();
         if (bytes->size() < wanted)
-            return {base::ErrorCode::Io, "the file became shorter while it was read"};
+            return base::Error{base::ErrorCode::Io, "the file became shorter while it was read"};
         m_bytes = *std::move(bytes);
         m_start = offset;
     }

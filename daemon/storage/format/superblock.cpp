@@ -64,29 +64,32 @@ QByteArray encodeSuperblock(const Superblock &superblock)
 base::Result<Superblock> decodeSuperblock(QByteArrayView bytes)
 {
     if (!bytes.startsWith(kMagic))
-        return {base::ErrorCode::Corrupt, "it does not begin like a DynaKV storage file"};
+        return base::Error{base::ErrorCode::Corrupt,
+                           "it does not begin like a DynaKV storage file"};
     // Check the format number first, because another format may have another size and checksum.
     QByteArrayView in = bytes.sliced(kMagic.size());
     const auto format = takeLittleEndian<quint16>(in);
     if (format > kFormat)
-        return {base::ErrorCode::Unsupported,
-                "it has format " + QByteArray::number(*format) + ", written by a newer version"};
+        return base::Error{base::ErrorCode::Unsupported, "it has format " +
+                                                             QByteArray::number(*format) +
+                                                             ", written by a newer version"};
     if (format && *format < kFormat)
-        return {base::ErrorCode::Unsupported,
-                "it has format 0, written by a preview version; export its data with the version "
-                "that wrote it"};
+        return base::Error{
+            base::ErrorCode::Unsupported,
+            "it has format 0, written by a preview version; export its data with the version "
+            "that wrote it"};
     if (bytes.size() < kSuperblockBytes)
-        return {base::ErrorCode::Corrupt, "its superblock is cut short"};
+        return base::Error{base::ErrorCode::Corrupt, "its superblock is cut short"};
     if (crc32c(bytes.first(kCrcOffset)) != qFromLittleEndian<quint32>(bytes.data() + kCrcOffset))
-        return {base::ErrorCode::Corrupt, "its superblock is damaged"};
+        return base::Error{base::ErrorCode::Corrupt, "its superblock is damaged"};
 
     const auto superblockBytes = takeLittleEndian<quint32>(in);
     takeLittleEndian<quint64>(in);
     const auto writeFeatures = takeLittleEndian<quint64>(in);
     const auto readFeatures = takeLittleEndian<quint64>(in);
     if (superblockBytes != kSuperblockBytes || writeFeatures != 0 || readFeatures != 0)
-        return {base::ErrorCode::Unsupported,
-                "it uses features that only a newer version supports"};
+        return base::Error{base::ErrorCode::Unsupported,
+                           "it uses features that only a newer version supports"};
     Superblock superblock;
     superblock.identity.fileId = in.first(kFileIdBytes).toByteArray();
     in = in.sliced(kFileIdBytes);
@@ -97,7 +100,7 @@ base::Result<Superblock> decodeSuperblock(QByteArrayView bytes)
     superblock.indexOffset = takeLittleEndian<qint64>(in).value_or(0);
     superblock.logSeq = takeLittleEndian<quint64>(in).value_or(0);
     if (!isPlausible(superblock))
-        return {base::ErrorCode::Corrupt, "its superblock contradicts itself"};
+        return base::Error{base::ErrorCode::Corrupt, "its superblock contradicts itself"};
     return superblock;
 }
 
@@ -114,7 +117,7 @@ base::Result<Superblocks> readSuperblocks(FileWindow &window)
     if (first && second) {
         if (*first == *second)
             return Superblocks{*first, false};
-        return {base::ErrorCode::Corrupt, "its two superblocks contradict each other"};
+        return base::Error{base::ErrorCode::Corrupt, "its two superblocks contradict each other"};
     }
     if (first)
         return Superblocks{*first, true};

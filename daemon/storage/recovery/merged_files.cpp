@@ -26,9 +26,9 @@ base::Result<MergedFiles::Checked> MergedFiles::check(const QString &path) const
     if (!report)
         return report.error();
     if (!report->isIntact())
-        return {base::ErrorCode::Corrupt,
-                path.toUtf8() + " is damaged; write its intact part to a new file with "
-                                "`dynakvd recover`, then export that"};
+        return base::Error{base::ErrorCode::Corrupt,
+                           path.toUtf8() + " is damaged; write its intact part to a new file with "
+                                           "`dynakvd recover`, then export that"};
     checked.report = *std::move(report);
     return checked;
 }

@@ -77,7 +77,7 @@ base::Result<FileReport> walkIntactFile(base::FileSystem &files, const QString &
 {
     auto report = walkFile(files, path, OnDamage::Stop, sink);
     if (report && !report->damages.empty())
-        return {base::ErrorCode::Corrupt, "it is damaged"};
+        return base::Error{base::ErrorCode::Corrupt, "it is damaged"};
     return report;
 }
 
@@ -101,7 +101,7 @@ base::Result<void> removeRecords(base::FileSystem &files, const QString &path,
                                  const RecordFilter &isRemoved)
 {
     const QString unfinished = path + QStringLiteral(".new");
-    (void)files.remove(unfinished).ok(); // A crash may have left it, with such records.
+    (void)files.remove(unfinished).has_value(); // A crash may have left it, with such records.
     bool hasAny = false;
     const auto find = [&](const core::RecordView &record) { hasAny = hasAny || isRemoved(record); };
     const auto report = walkIntactFile(files, path, {.record = find});
@@ -110,10 +110,10 @@ base::Result<void> removeRecords(base::FileSystem &files, const QString &path,
     if (!hasAny && report->tornBytes == 0)
         return {};
     if (const auto space = files.space(parentOf(path)); space && space->free < report->logEnd)
-        return {base::ErrorCode::NoSpace, "the disk has no space for a copy"};
+        return base::Error{base::ErrorCode::NoSpace, "the disk has no space for a copy"};
     auto replaced = replaceByCopy(files, path, unfinished, report->superblock, isRemoved);
     if (!replaced)
-        (void)files.remove(unfinished).ok();
+        (void)files.remove(unfinished).has_value();
     return replaced;
 }
 

@@ -110,10 +110,10 @@ base::Result<void> Recovery::readSuperblock()
     m_open.chain = chainAtStart(m_open.identity, m_open.generation);
     m_open.chain.nextSeq = m_superblock.logSeq;
     if (m_window->fileBytes() < m_superblock.logOffset)
-        return {base::ErrorCode::Corrupt,
-                "its end is missing: it has " + QByteArray::number(m_window->fileBytes()) +
-                    " of the " + QByteArray::number(m_superblock.logOffset) +
-                    " bytes of its base section"};
+        return base::Error{
+            base::ErrorCode::Corrupt,
+            "its end is missing: it has " + QByteArray::number(m_window->fileBytes()) + " of the " +
+                QByteArray::number(m_superblock.logOffset) + " bytes of its base section"};
     return {};
 }
 
@@ -153,9 +153,9 @@ base::Result<void> Recovery::readLog()
         if (!*frame)
             break;
         if (const auto taken = applyFrame(**frame); !taken)
-            return {taken.error().code, "the intact frame at byte " +
-                                            QByteArray::number((*frame)->offset) + " holds " +
-                                            taken.error().message};
+            return base::Error{taken.error().code, "the intact frame at byte " +
+                                                       QByteArray::number((*frame)->offset) +
+                                                       " holds " + taken.error().message};
     }
     m_open.chain = reader.chain();
     return {};
@@ -165,7 +165,7 @@ base::Result<void> Recovery::applyFrame(const Frame &frame)
 {
     m_open.endsWithSeal = frame.header.is(FrameType::Seal);
     if (frame.header.is(FrameType::Base) || frame.header.is(FrameType::Index))
-        return {base::ErrorCode::Corrupt, "a part of the base section"};
+        return base::Error{base::ErrorCode::Corrupt, "a part of the base section"};
     bool hasMeta = false;
     EntrySink sink = sinkInto(m_table);
     sink.record = [this](const core::RecordView &record) {

@@ -91,8 +91,8 @@ base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &fro
                                      const QString &to, OnDamage onDamage)
 {
     if (files.open(to, base::FileSystem::OpenMode::Read))
-        return {base::ErrorCode::Conflict,
-                to.toUtf8() + " exists already; choose another file name"};
+        return base::Error{base::ErrorCode::Conflict,
+                           to.toUtf8() + " exists already; choose another file name"};
     Content content;
     auto report = walkFile(files, from, onDamage, content.sink());
     if (!report)
@@ -104,7 +104,7 @@ base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &fro
     const auto written = write(files, content, report->lastSeq + 1, target, to);
     if (written)
         return report;
-    (void)files.remove(target.path).ok(); // It is useless, and may fill the disk.
+    (void)files.remove(target.path).has_value(); // It is useless, and may fill the disk.
     return written.error();
 }
 
@@ -116,7 +116,8 @@ base::Result<QString> setFileAside(base::FileSystem &files, const QString &direc
         return listed.error();
     const auto lock = lockDataDirectory(files, paths);
     if (!lock && lock.error().code == base::ErrorCode::Busy)
-        return {base::ErrorCode::Busy, directory.toUtf8() + " is in use by a dynakvd; stop it"};
+        return base::Error{base::ErrorCode::Busy,
+                           directory.toUtf8() + " is in use by a dynakvd; stop it"};
     if (!lock)
         return lock.error();
     const auto listed = files.list(directory);

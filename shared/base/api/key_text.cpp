@@ -25,12 +25,13 @@ Result<QByteArray> takeBytes(const QJsonObject &object, QLatin1String name)
     const QString encodedName = name + kBase64;
     const QJsonValue encoded = object.value(encodedName);
     if (!encoded.isString())
-        return {ErrorCode::Invalid, "there is no string '" + QByteArray(name.data(), name.size()) +
-                                        "' or '" + encodedName.toLatin1() + "'"};
+        return Error{ErrorCode::Invalid, "there is no string '" +
+                                             QByteArray(name.data(), name.size()) + "' or '" +
+                                             encodedName.toLatin1() + "'"};
     auto decoded = QByteArray::fromBase64Encoding(encoded.toString().toUtf8(),
                                                   QByteArray::AbortOnBase64DecodingErrors);
     if (!decoded)
-        return {ErrorCode::Invalid, '\'' + encodedName.toLatin1() + "' is not base64"};
+        return Error{ErrorCode::Invalid, '\'' + encodedName.toLatin1() + "' is not base64"};
     return std::move(*decoded);
 }
 
@@ -53,8 +54,8 @@ Result<QByteArray> percentDecoded(QByteArrayView text)
         const char *const digits = text.data() + i + 1;
         quint8 byte = 0;
         if (i + 2 >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2)
-            return {ErrorCode::Invalid,
-                    "a '%' is not followed by two hex digits; write a plain '%' as %25"};
+            return Error{ErrorCode::Invalid,
+                         "a '%' is not followed by two hex digits; write a plain '%' as %25"};
         bytes.append(static_cast<char>(byte));
         i += 2;
     }

@@ -19,7 +19,7 @@ Result<Problem> problemFromJson(const QByteArray &body)
 {
     const QJsonDocument document = QJsonDocument::fromJson(body);
     if (!document.isObject())
-        return {ErrorCode::Invalid, "problem document: not a JSON object"};
+        return Error{ErrorCode::Invalid, "problem document: not a JSON object"};
     const QJsonObject object = document.object();
     Problem problem;
     const qint64 status = object[QLatin1String(kStatus)].toInteger();
@@ -28,12 +28,12 @@ Result<Problem> problemFromJson(const QByteArray &body)
           std::pair(kDetail, &problem.detail), std::pair(kRequestId, &problem.requestId)}) {
         const QJsonValue value = object.value(QLatin1String(name));
         if (!value.isString() && !value.isUndefined() && !value.isNull())
-            return {ErrorCode::Invalid,
-                    "problem document: '" + QByteArray(name) + "' is not a string"};
+            return Error{ErrorCode::Invalid,
+                         "problem document: '" + QByteArray(name) + "' is not a string"};
         *text = value.toString().toUtf8();
     }
     if (status < 100 || status > 599)
-        return {ErrorCode::Invalid, "problem document: 'status' is not a valid status"};
+        return Error{ErrorCode::Invalid, "problem document: 'status' is not a valid status"};
     problem.status = static_cast<int>(status);
     problem.extra = object;
     for (const char *name : {kType, kTitle, kStatus, kDetail, kCode, kRequestId})

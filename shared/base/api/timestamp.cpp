@@ -102,9 +102,9 @@ Result<qint64> timestampFromText(QByteArrayView text)
 {
     if (const auto time = timeOf(text))
         return qint64{time->count()};
-    return {ErrorCode::Invalid,
-            "'" + text.first(std::min<qsizetype>(text.size(), 64)).toByteArray() +
-                "' is not a timestamp; use RFC 3339, for example 2026-01-31T12:00:00.000Z"};
+    return Error{ErrorCode::Invalid,
+                 "'" + text.first(std::min<qsizetype>(text.size(), 64)).toByteArray() +
+                     "' is not a timestamp; use RFC 3339, for example 2026-01-31T12:00:00.000Z"};
 }
 
 QByteArray durationText(qint64 ms)

@@ -70,7 +70,8 @@ void TestTarget::firstSourceCounts()
     const console::Environment environment{{{"DYNAKV_NODE", nodes}, {"DYNAKV_LISTEN", listen}},
                                            [&](const QByteArray &) -> base::Result<QByteArray> {
                                                if (saved.isEmpty())
-                                                   return {base::ErrorCode::NotFound, "no file"};
+                                                   return base::Error{base::ErrorCode::NotFound,
+                                                                      "no file"};
                                                return saved;
                                            }};
     const auto chosen = choose(environment, QStringLiteral("f"));
@@ -186,7 +187,8 @@ void TestTarget::ownNodeNeedsNoAccessFile()
 #endif
     console::Environment environment{{}, [&](const QByteArray &path) -> base::Result<QByteArray> {
                                          if (path != present)
-                                             return {base::ErrorCode::NotFound, "no file"};
+                                             return base::Error{base::ErrorCode::NotFound,
+                                                                "no file"};
                                          return QByteArray("dks1_");
                                      }};
     QCOMPARE(choose(environment, QStringLiteral("f"))->accessFile.toUtf8(), present);

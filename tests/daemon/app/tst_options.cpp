@@ -18,7 +18,7 @@ base::Result<Options> parse(const Arguments &arguments, const Variables &environ
 {
     const auto readFile = [file](const QByteArray &path) -> base::Result<QByteArray> {
         if (path != "kv.conf")
-            return {base::ErrorCode::NotFound, path + ": no such file"};
+            return base::Error{base::ErrorCode::NotFound, path + ": no such file"};
         return file;
     };
     return app::parseOptions(arguments, {environment, readFile});

@@ -304,7 +304,7 @@ private Q_SLOTS:
             const QByteArray body = cluster::encodeMessage(reply).sliced(cluster::kFrameHeadBytes);
             return cluster::decodeMessage(
                        {static_cast<quint8>(cluster::MessageType::ChangesReply), 0, body})
-                .ok();
+                .has_value();
         };
         QVERIFY(isAccepted(table::ChangeKind::Expire));
         QVERIFY(!isAccepted(table::ChangeKind::Gap));

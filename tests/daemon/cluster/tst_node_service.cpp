@@ -358,7 +358,9 @@ void TestNodeService::failingCompactionIsShownByAllNodes()
     };
     QTRY_VERIFY_WITH_TIMEOUT(showsIt(failing) && showsIt(other), 60'000);
     QVERIFY(QDir().rmdir(obstacle));
-    (void)failing.storage.keeper().compact().ok(); // Otherwise it tries again after a second.
+    (void)failing.storage.keeper()
+        .compact()
+        .has_value(); // Otherwise it tries again after a second.
     QTRY_VERIFY_WITH_TIMEOUT(failing.storage.keeper().status().whyNotCompacted.isEmpty(), 60'000);
 }
 

@@ -105,7 +105,7 @@ void TestPersistedStateCodec::onlyFieldsAfterFormat1MayBeMissing()
         QCborMap fields = whole;
         fields.remove(key);
         const auto back = decodeState(fields.toCborValue().toCbor());
-        QCOMPARE(back.ok(), key.toInteger() > kLastKeyOfFormat1);
+        QCOMPARE(back.has_value(), key.toInteger() > kLastKeyOfFormat1);
         if (back)
             QCOMPARE(*back, core::PersistedState{.node = 1});
     }

@@ -171,7 +171,7 @@ private Q_SLOTS:
             [&asked](const QByteArray &rules) -> base::Result<LogRulesChange> {
             asked = rules;
             if (rules == "loud")
-                return {base::ErrorCode::Invalid, "'loud' is not a log rule"};
+                return base::Error{base::ErrorCode::Invalid, "'loud' is not a log rule"};
             return LogRulesChange{"info", rules.isEmpty() ? QByteArray("info") : rules};
         };
         const QJsonObject told = objectOf(ask(Method::Post, "/v1/admin/log-level"));

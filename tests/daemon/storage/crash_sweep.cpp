@@ -95,7 +95,7 @@ struct Process
             abandonRewrite();
         if (!writer)
             return false;
-        const bool isFinished = engine.finishRewrite(*writer).ok();
+        const bool isFinished = engine.finishRewrite(*writer).has_value();
         if (!isFinished)
             engine.abandonRewrite();
         writer.reset();

@@ -42,7 +42,8 @@ struct Node
 {
     explicit Node(SimDisk &disk, core::Durability durability = core::Durability::Sync)
         : engine(disk, table, {durability, {}, 512})
-        , isOpen(engine.open(QStringLiteral("/data"), {QByteArray("0123456789abcdef"), 1}).ok())
+        , isOpen(
+              engine.open(QStringLiteral("/data"), {QByteArray("0123456789abcdef"), 1}).has_value())
     {
     }
     bool commit(std::vector<CommitRequest> requests)
@@ -68,7 +69,7 @@ bool writeBase(SnapshotWriter &writer, int steps = 1000)
 {
     for (; steps > 0; --steps) {
         if (const auto isDone = writer.step(); !isDone || *isDone)
-            return isDone.ok();
+            return isDone.has_value();
     }
     return false;
 }

@@ -170,7 +170,7 @@ private Q_SLOTS:
             Metas metas;
             const auto read = readEntries(readFrameHeader(frame, kSeed, kOffset).value(), payload,
                                           {.meta = storeIn(metas)});
-            QCOMPARE(read.ok(), level == core::kKnownLevel);
+            QCOMPARE(read.has_value(), level == core::kKnownLevel);
             QCOMPARE(metas.size(), read ? 1U : 0U);
             QVERIFY(read || read.error().code == base::ErrorCode::Unsupported);
         }

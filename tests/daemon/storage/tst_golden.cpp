@@ -117,7 +117,7 @@ bool rewrite(StorageEngine &engine, SnapshotWriter &writer)
         if (!step)
             return false;
         if (*step)
-            return engine.finishRewrite(writer).ok();
+            return engine.finishRewrite(writer).has_value();
     }
 }
 

@@ -149,7 +149,7 @@ private Q_SLOTS:
         for (int call = 1;; ++call) {
             SimDisk disk(image);
             disk.failCalls(call, 1, SimDisk::Fault::NoSpace);
-            (void)recoverInto(disk, filePath(), newPath(), OnDamage::Stop).ok();
+            (void)recoverInto(disk, filePath(), newPath(), OnDamage::Stop).has_value();
             QVERIFY(!disk.liveImage().files.contains(newPath() + QStringLiteral(".partial")));
             if (disk.callCount() < call)
                 break;

@@ -47,7 +47,7 @@ base::Result<QString> nameForNodeSeven(const Metas &metas)
 {
     const auto state = metas.find("state");
     if (state == metas.end() || state->second != "7")
-        return {base::ErrorCode::Conflict, "not this one"};
+        return base::Error{base::ErrorCode::Conflict, "not this one"};
     return QStringLiteral("aside-7");
 }
 
@@ -161,7 +161,7 @@ void TestSetAside::powerCutLeavesTheFileUnderOneName()
     for (int call = 1;; ++call) {
         SimDisk disk(before);
         disk.powerOffAtCall(call);
-        const bool isDone = setAside(disk).ok();
+        const bool isDone = setAside(disk).has_value();
         for (const DiskImage &image : disk.crashImages(static_cast<quint64>(call), 20)) {
             const bool hasOldName = image.files.contains(kFile);
             QVERIFY(hasOldName != image.files.contains(kAside));
@@ -169,7 +169,7 @@ void TestSetAside::powerCutLeavesTheFileUnderOneName()
             QVERIFY(!isDone || !hasOldName);
             (hasOldName ? sawOldName : sawNewName) = true;
             SimDisk later(image);
-            QCOMPARE(setAside(later).ok(), hasOldName);
+            QCOMPARE(setAside(later).has_value(), hasOldName);
             QCOMPARE(later.liveImage().files.at(kAside), bytes);
             QVERIFY(startsEmpty(later.liveImage()));
         }
@@ -194,7 +194,7 @@ void TestSetAside::renameCanBeRepeatedAfterAnyError()
     for (int call = 1;; ++call) {
         SimDisk disk(before);
         disk.failCalls(call, 1, static_cast<SimDisk::Fault>(fault));
-        const bool isDone = setAside(disk).ok();
+        const bool isDone = setAside(disk).has_value();
         const DiskImage after = disk.liveImage();
         const bool hasOldName = after.files.contains(kFile);
         QCOMPARE(after.files.at(hasOldName ? kFile : kAside), before.files.at(kFile));

@@ -26,7 +26,7 @@ struct Bench
     explicit Bench(core::Durability durability = core::Durability::Sync)
         : worker(disk, table, durability)
     {
-        isOpen = worker.open(QStringLiteral("/data")).ok();
+        isOpen = worker.open(QStringLiteral("/data")).has_value();
     }
     /// Commits and waits for the result.
     CommitResult::Status commit(const core::Record &record)

@@ -34,7 +34,7 @@ bool isSafe(const SimDisk &disk, const QByteArray &key)
         SimDisk after(image);
         table::Table table;
         StorageEngine engine(after, table, {});
-        return engine.open(QStringLiteral("/data"), {QByteArray(16, 'x'), 1}).ok() &&
+        return engine.open(QStringLiteral("/data"), {QByteArray(16, 'x'), 1}).has_value() &&
                table.find(key).has_value();
     });
 }

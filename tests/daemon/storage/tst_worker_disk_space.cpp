@@ -98,7 +98,7 @@ private Q_SLOTS:
         QVERIFY(bench.open());
         const auto put = [&](const char *key, qsizetype bytes) {
             const core::Record record = makeRecord(key, 1, QByteArray(bytes, 'v'));
-            return bench.worker->commitAndWait({{record}, {}}).ok();
+            return bench.worker->commitAndWait({{record}, {}}).has_value();
         };
         QVERIFY(put("a", 2 << 20) && put("b", 2 << 20) && put("c", 2 << 20));
         bench.disk.setSpace({4 << 20, 16 << 20}); // Too little for a compaction.

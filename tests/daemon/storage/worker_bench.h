@@ -28,7 +28,7 @@ struct WorkerBench
     {
     }
 
-    bool open() { return worker->open(QStringLiteral("/data")).ok(); }
+    bool open() { return worker->open(QStringLiteral("/data")).has_value(); }
 
     /// Blocks the storage thread until the returned promise has a value.
     std::shared_ptr<std::promise<void>> blockThread() const

@@ -87,7 +87,7 @@ private Q_SLOTS:
 void ApiValuesTest::clusterStatusRoundTrips()
 {
     const auto read = clusterStatusFromJson(toJson(exampleStatus()));
-    QVERIFY(read.ok());
+    QVERIFY(read.has_value());
     QCOMPARE(*read, exampleStatus());
 }
 
@@ -108,7 +108,7 @@ void ApiValuesTest::additionalFieldIsIgnored()
 {
     QJsonObject object = objectOf(exampleStatus());
     object.insert(QLatin1String("epoch"), 7);
-    QVERIFY(clusterStatusFromJson(QJsonDocument(object).toJson()).ok());
+    QVERIFY(clusterStatusFromJson(QJsonDocument(object).toJson()).has_value());
 }
 
 void ApiValuesTest::invalidClusterStatusIsRefused_data()
@@ -145,7 +145,7 @@ void ApiValuesTest::invalidClusterStatusIsRefused()
     const QJsonDocument document = QJsonDocument::fromJson(json);
     QVERIFY(document.isObject());
     const auto read = clusterStatusFromJson(json);
-    QVERIFY(!read.ok());
+    QVERIFY(!read.has_value());
     QVERIFY(!read.error().message.isEmpty());
 }
 
@@ -153,7 +153,7 @@ void ApiValuesTest::tooManyMembersAreRefused()
 {
     ClusterStatus status = exampleStatus();
     status.members.assign(dynakv::base::limits::kMembersMax + 1, status.members.front());
-    QVERIFY(!clusterStatusFromJson(toJson(status)).ok());
+    QVERIFY(!clusterStatusFromJson(toJson(status)).has_value());
 }
 
 void ApiValuesTest::problemIsRead()
@@ -169,7 +169,7 @@ void ApiValuesTest::problemIsRead()
         R"({"type":"urn:dynakv:problem:too_few_replicas","status":503,"code":"too_few_replicas",)"
         R"("title":"Too few replicas","detail":"2 of 3 answered; retry","request_id":"req-1",)"
         R"("outcome":"unknown","acked":2})");
-    QVERIFY(read.ok());
+    QVERIFY(read.has_value());
     QCOMPARE(*read, problem);
 }
 
@@ -197,7 +197,7 @@ void ApiValuesTest::invalidProblemIsRefused_data()
 void ApiValuesTest::invalidProblemIsRefused()
 {
     QFETCH(QByteArray, body);
-    QVERIFY(!problemFromJson(body).ok());
+    QVERIFY(!problemFromJson(body).has_value());
 }
 
 QTEST_APPLESS_MAIN(ApiValuesTest)

@@ -45,7 +45,8 @@ void EndpointTest::addressRoundTrips()
     QFETCH(int, port);
     QFETCH(QByteArray, written);
     const auto endpoint = parseEndpoint(text);
-    QVERIFY2(endpoint.ok(), endpoint.ok() ? "" : endpoint.error().message.constData());
+    QVERIFY2(endpoint.has_value(),
+             endpoint.has_value() ? "" : endpoint.error().message.constData());
     QCOMPARE(endpoint->host, host);
     QCOMPARE(int(endpoint->port), port);
     QCOMPARE(endpoint->toString(), written);
@@ -68,7 +69,7 @@ void EndpointTest::invalidAddressIsRefusedWithAnExample()
 {
     QFETCH(QByteArray, text);
     const auto endpoint = parseEndpoint(text);
-    QVERIFY(!endpoint.ok());
+    QVERIFY(!endpoint.has_value());
     QCOMPARE(endpoint.error().code, ErrorCode::Invalid);
     QVERIFY(endpoint.error().message.contains("127.0.0.1:6660")); // The message has an example.
 }
@@ -82,9 +83,9 @@ void EndpointTest::hostWithoutPortGetsDefaultPort()
 
 void EndpointTest::portZeroNeedsAllowZero()
 {
-    QVERIFY(!parseEndpoint("127.0.0.1:0").ok());
+    QVERIFY(!parseEndpoint("127.0.0.1:0").has_value());
     QCOMPARE(int(parseEndpoint("127.0.0.1:0", 0, true)->port), 0);
-    QVERIFY(!parseEndpoint("127.0.0.1", 0, true).ok());
+    QVERIFY(!parseEndpoint("127.0.0.1", 0, true).has_value());
 }
 
 void EndpointTest::wildcardAndLoopbackAreRecognised_data()
@@ -121,14 +122,14 @@ void EndpointTest::clusterPortIsDerivedFromApiPort()
 void EndpointTest::joinTargetCanHaveClusterPort()
 {
     const auto derived = parseJoinTarget("node:6660");
-    QVERIFY(derived.ok());
+    QVERIFY(derived.has_value());
     QCOMPARE(derived->cluster.toString(), QByteArray("node:16660"));
     const auto given = parseJoinTarget("[::1]:6660/7000");
-    QVERIFY(given.ok());
+    QVERIFY(given.has_value());
     QCOMPARE(given->api.toString(), QByteArray("[::1]:6660"));
     QCOMPARE(given->cluster.toString(), QByteArray("[::1]:7000"));
     for (const char *text : {"node:6660/", "node:6660/0", "node:6660/65536", "node:6660/a", "/1"})
-        QVERIFY2(!parseJoinTarget(text).ok(), text);
+        QVERIFY2(!parseJoinTarget(text).has_value(), text);
 }
 
 QTEST_APPLESS_MAIN(EndpointTest)

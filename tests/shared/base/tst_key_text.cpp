@@ -77,7 +77,7 @@ void KeyTextTest::keyRoundTripsThroughJson()
     const QJsonObject written = QJsonDocument::fromJson(text).object();
     QCOMPARE(written.size(), 1);
     const auto read = takeKey(written);
-    QVERIFY(read.ok());
+    QVERIFY(read.has_value());
     QCOMPARE(*read, key);
 }
 
@@ -89,10 +89,10 @@ void KeyTextTest::utf8KeyIsStoredAsText()
 
 void KeyTextTest::invalidKeyFieldsAreRefused()
 {
-    QVERIFY(!takeKey({}).ok());
-    QVERIFY(!takeKey({{QLatin1String("key"), 1}}).ok());
-    QVERIFY(!takeKey({{QLatin1String("key_b64"), QLatin1String("a*b=")}}).ok());
-    QVERIFY(!takeKey({{QLatin1String("key_b64"), 1}}).ok());
+    QVERIFY(!takeKey({}).has_value());
+    QVERIFY(!takeKey({{QLatin1String("key"), 1}}).has_value());
+    QVERIFY(!takeKey({{QLatin1String("key_b64"), QLatin1String("a*b=")}}).has_value());
+    QVERIFY(!takeKey({{QLatin1String("key_b64"), 1}}).has_value());
 }
 
 void KeyTextTest::targetSegmentHasOnlyUnreservedCharacters()
@@ -130,7 +130,7 @@ void KeyTextTest::invalidPercentEncodingIsRefused_data()
 void KeyTextTest::invalidPercentEncodingIsRefused()
 {
     QFETCH(QByteArray, text);
-    QVERIFY(!percentDecoded(text).ok());
+    QVERIFY(!percentDecoded(text).has_value());
 }
 
 QTEST_APPLESS_MAIN(KeyTextTest)

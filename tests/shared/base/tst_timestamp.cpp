@@ -68,7 +68,7 @@ void TimestampTest::otherRfc3339FormsAreRead()
 {
     QFETCH(QByteArray, text);
     const auto time = timestampFromText(text);
-    QVERIFY(time.ok());
+    QVERIFY(time.has_value());
     QTEST(*time, "ms");
 }
 
@@ -105,7 +105,7 @@ void TimestampTest::invalidTimestampIsRefused_data()
 void TimestampTest::invalidTimestampIsRefused()
 {
     QFETCH(QByteArray, text);
-    QVERIFY(!timestampFromText(text).ok());
+    QVERIFY(!timestampFromText(text).has_value());
 }
 
 QTEST_APPLESS_MAIN(TimestampTest)

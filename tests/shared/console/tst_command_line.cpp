@@ -105,7 +105,7 @@ void TestCommandLine::onlySomeValuesCanBeEmpty()
                             .canBeEmpty = canBeEmpty};
         std::vector<const Option *> decided;
         const auto applied = console::applySettings({{&option, "", "--value"}}, decided);
-        QCOMPARE(applied.ok(), canBeEmpty);
+        QCOMPARE(applied.has_value(), canBeEmpty);
         QCOMPARE(value, canBeEmpty ? QByteArray() : QByteArray("old"));
     }
 }

@@ -88,7 +88,7 @@ void TestClusterSecretText::fileIsRead()
     file.setPermissions(QFileDevice::ReadOwner);
     file.close();
     const auto secret = security::readSecrets(file.fileName());
-    QCOMPARE(secret.ok(), error.isEmpty());
+    QCOMPARE(secret.has_value(), error.isEmpty());
     if (!secret)
         QVERIFY2(secret.error().message.contains(error), secret.error().message.constData());
 }

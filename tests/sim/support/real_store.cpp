@@ -58,7 +58,7 @@ bool RealStore::open()
         std::make_unique<storage::StorageEngine>(*m_disk, m_process->table, std::move(options));
     const auto report = m_process->engine->open(directory(), {QByteArray(16, 'f'), 1});
     // Records are synced before they are acknowledged, so no crash may leave the file in doubt.
-    return report.ok() && !report->mayLack;
+    return report.has_value() && !report->mayLack;
 }
 
 core::PersistedState RealStore::state() const
