@@ -239,9 +239,6 @@ func (c *Cache) needsOldKeys(ctx context.Context, at node) (bool, error) {
 		return false, nil
 	}
 	found, err := c.ask(ctx, at, request{target: target("/v1/restored", "prefix", c.prefix)})
-	if codeOf(err) == "no_such_path" { // A node of an older release cannot tell.
-		return true, nil
-	}
 	return !found.Restored, err
 }
 

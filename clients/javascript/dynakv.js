@@ -873,12 +873,7 @@ class Cache {
    * @returns {Promise<boolean>}
    */
   async #isRestored(node, headers) {
-    try {
-      return (await this.#ask(node, target("/v1/restored", { prefix: this.#prefix }), headers)).restored;
-    } catch (error) {
-      if (error.code !== "no_such_path") throw error; // A node of an older release cannot tell.
-      return false;
-    }
+    return (await this.#ask(node, target("/v1/restored", { prefix: this.#prefix }), headers)).restored;
   }
 
   /**

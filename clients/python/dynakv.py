@@ -897,12 +897,7 @@ class Cache:
         return node.problem(_Limit.of(self._client._timeout), self._prefix)
 
     def _is_restored(self, node: _Node, headers: dict) -> bool:
-        try:
-            return self._ask(node, _target("/v1/restored", prefix=self._prefix), headers).get("restored", False)
-        except Error as error:
-            if error.code != "no_such_path":  # A node of an older release cannot tell.
-                raise
-        return False
+        return self._ask(node, _target("/v1/restored", prefix=self._prefix), headers).get("restored", False)
 
     def _needs_load(self, node: _Node) -> bool:
         """A write that was still under way can fail after a snapshot or an event has shown it."""

@@ -887,13 +887,13 @@ class ClientTests:
         self.dynakv("restore", "old.backup", "--only-missing")
         wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"app/changed": 1, "app/same": 1}, False])
 
-    def replace_cluster(self, restored):
+    def replace_cluster(self):
         """A cache has the keys a and b. Then a new cluster gets the keys a and c, and the cache must ignore them."""
         server = self.connect_to_script()
         server.cluster["cluster_id"] = "old"
         server.keys = [{"key": key, "value": 1, "version": "v"} for key in "ab"]
         self.call("watch")
-        server.cluster["cluster_id"], server.restored = "new", restored
+        server.cluster["cluster_id"] = "new"
         server.keys = [{"key": key, "value": 2, "version": "w"} for key in "ac"]
         server.events.put(b"")  # Ends the watch.
         wait_for(lambda: self.call("errorCode"), "new_cluster")
@@ -905,12 +905,12 @@ class ClientTests:
         return server
 
     def test_cache_follows_new_cluster_after_the_end_of_the_restore(self):
-        server = self.replace_cluster((200, {"restored": False}))
+        server = self.replace_cluster()
         server.restored = 200, {"restored": True}
         wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"a": 2, "c": 2}, False])
 
     def test_cache_follows_new_cluster_that_has_all_its_keys(self):
-        server = self.replace_cluster((404, {"code": "no_such_path", "request_id": "1"}))  # An older node.
+        server = self.replace_cluster()
         server.keys.append({"key": "b", "value": 2, "version": "w"})
         server.stored = server.keys[-1]
         wait_for(lambda: [self.call("snapshot"), self.call("failed")], [{"a": 2, "b": 2, "c": 2}, False])
