@@ -86,16 +86,15 @@ QWidget *newJoinForm(const std::shared_ptr<JoinCommand> &command, const QString 
 }
 
 void showJoinCommand(const Session &session, QWidget *parent,
-                     const client::Result<std::optional<QByteArrayList>> &shared)
+                     const client::Result<QByteArrayList> &shared)
 {
     // The button can be pressed again while the node answers.
     if (const auto *open = parent->findChild<QWidget *>(QStringLiteral("joinCommand"));
         open && open->isVisible())
         return;
-    const std::optional<QByteArrayList> arguments = shared.ok() ? *shared.value : std::nullopt;
     const auto command =
         std::make_shared<JoinCommand>(session.status(), session.nodeInUse(), session.isProtected(),
-                                      arguments.value_or(QByteArrayList()));
+                                      shared.value.value_or(QByteArrayList()));
     QString text =
         command->isLocal
             ? tr("Run this command. The node joins, and copies its share of the data.")
@@ -103,11 +102,9 @@ void showJoinCommand(const Session &session, QWidget *parent,
                  "data.");
     if (session.isProtected())
         text += u' ' + tr("The node needs the file with the cluster secret.");
-    const QString why = shared.ok() ? tr("The node in use is too old to list them.")
-                                    : displaySentence(shared.failure.message);
-    const QString note = arguments
-                             ? QString()
-                             : tr("Options such as the memory limit are missing here. %1").arg(why);
+    const QString note = shared.ok() ? QString()
+                                     : tr("Options such as the memory limit are missing here. %1")
+                                           .arg(displaySentence(shared.failure.message));
     const auto copy = [command] { QGuiApplication::clipboard()->setText(command->text()); };
     ask(parent, {Tone::Accent,
                  tr("Add a node"),
@@ -120,11 +117,10 @@ void showJoinCommand(const Session &session, QWidget *parent,
 
 void openAddNodeDialog(Session &session, QWidget *parent)
 {
-    session.client()->send(
-        client::sharedOptionsRequest(), client::readSharedOptions, parent,
-        [&session, parent](const client::Result<std::optional<QByteArrayList>> &shared) {
-            showJoinCommand(session, parent, shared);
-        });
+    session.client()->send(client::sharedOptionsRequest(), client::readSharedOptions, parent,
+                           [&session, parent](const client::Result<QByteArrayList> &shared) {
+                               showJoinCommand(session, parent, shared);
+                           });
 }
 
 } // namespace dynakv::admin

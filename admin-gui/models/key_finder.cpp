@@ -15,10 +15,7 @@ KeyFinder::KeyFinder(KeySource &source)
 {
     for (KeyRows *model : std::initializer_list<KeyRows *>{&m_list, &m_folders, &m_sorted}) {
         connect(model, &KeyRows::failed, this, [this](const QString &why) {
-            // An older node refuses the parameter by its name.
-            const bool isOlderNode = m_selector.kind && why.contains(QLatin1String("'kind'"));
-            m_failure =
-                isOlderNode ? tr("This node is too old to filter by kind. Upgrade it.") : why;
+            m_failure = why;
             Q_EMIT changed();
         });
         connect(model, &KeyRows::progressed, this, [this, model] {

@@ -235,7 +235,7 @@ bool EditWriter::sendUpdate()
     return true;
 }
 
-/// After a refusal, for example by an older node, the conditional writes go on.
+/// After a refusal, the conditional writes go on.
 void EditWriter::handleUpdate(const client::Failure &failure)
 {
     if (failure.outcomeUnknown)
@@ -296,15 +296,9 @@ void writeExpiry(Session &session, const QByteArray &key, qint64 seconds, QObjec
 {
     if (session.client()->policy().isWaived) // A renewal needs a majority.
         return rewriteWithExpiry(session, key, seconds, context, done);
-    const auto check = [=, &session](const client::Result<client::Receipt> &answer) {
-        if (seconds == 0 && answer.failure.problem.code == "bad_ttl") // An older node.
-            rewriteWithExpiry(session, key, seconds, context, done);
-        else
-            done(answer);
-    };
     session.client()->send(seconds > 0 ? client::renewRequest(key, seconds)
                                        : client::persistRequest(key),
-                           client::readReceipt, context, check);
+                           client::readReceipt, context, done);
 }
 
 void readStored(Session &session, const QByteArray &key, QObject *context,

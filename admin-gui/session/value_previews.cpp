@@ -68,9 +68,8 @@ void ValuePreviews::findKind(const base::api::KeyEntry &entry, std::vector<KeyKi
     m_client.keys(query, this,
                   [this, entry, rest = std::move(kinds)](
                       const client::Result<base::api::KeyPage> &answer) mutable {
-                      if (!answer.ok()) // An older node does not know kinds.
-                          return finish(entry, answer.hasStatus(400) ? std::optional(ValuePreview())
-                                                                     : std::nullopt);
+                      if (!answer.ok())
+                          return finish(entry, std::nullopt);
                       if (!answer.value->keys.empty())
                           return finish(entry, ValuePreview{.kind = rest.front()});
                       rest.erase(rest.begin());

@@ -167,10 +167,6 @@ void ChangeWriter::onTransactionEnd(const TransactionEnd &end)
         ++m_counts.failed;
         Q_EMIT recordRefused(0, end.key, end.why);
         return;
-    case TransactionEnd::Kind::Impossible:
-        if (m_stopReason.isEmpty())
-            addAll(std::exchange(m_together, {}));
-        return;
     case TransactionEnd::Kind::Unavailable:
         return pause(end.why);
     case TransactionEnd::Kind::Unknown:

@@ -18,7 +18,7 @@ qint64 estimateMemory(const QByteArray &key, const std::optional<client::Value> 
 
 Obstacles::Obstacles(const base::api::ClusterStatus &status, security::Rights rights)
     : m_rights(std::move(rights))
-    , m_valueBytesMax(status.valueBytesMax.value_or(base::limits::kValueBytesMax))
+    , m_valueBytesMax(status.valueBytesMax)
 {
     if (const auto &capacity = status.placement.capacity)
         m_freeBytes = qMax<qint64>(capacity->maxBytes - capacity->usedBytes, 0);

@@ -171,8 +171,6 @@ void SelectionJob::commitCopies(const Sources &sources, const Plan &plan, const 
         return copyInSteps(name, isMove);
     const auto ended = [=, this, count = std::ssize(sources)](const TransactionEnd &end) {
         using Kind = TransactionEnd::Kind;
-        if (end.kind == Kind::Impossible)
-            return copyInSteps(name, isMove);
         if (end.kind == Kind::Done) {
             for (const auto &[key, why] : left)
                 leaveAlone(key, why);

@@ -96,15 +96,10 @@ bool fitsIntoTransaction(const std::vector<Change> &changes, qint64 featureLevel
 QByteArray whyInSteps(const std::vector<Change> &changes, const base::api::ClusterStatus &status,
                       const client::SafetyPolicy &policy)
 {
-    const auto isOlder = [](const auto &member) {
-        return member.knownLevel == 1 && member.state != "left";
-    };
     if (changes.size() < 2)
         return {};
     if (policy.isWaived)
         return "a transaction needs a majority";
-    if (status.featureLevel == 1 && std::ranges::any_of(status.members, isOlder))
-        return "a member is not upgraded";
     if (!std::ranges::all_of(changes, isForTransaction))
         return "a transaction cannot write history entries";
     return exceededLimit(changes, status.featureLevel);
@@ -129,12 +124,11 @@ void writeTogether(client::RestClient &client, const std::vector<Change> &change
             return done({});
         const base::api::Problem &problem = answer.failure.problem;
         const QByteArray key = keys.value(problem.extra[QLatin1String("line")].toInt() - 1);
-        const Kind kind =
-            answer.failure.outcomeUnknown ? Kind::Unknown
-            : !key.isEmpty()              ? (problem.status == 412 ? Kind::Conflict : Kind::Refused)
-            : problem.status == client::kUnavailable                            ? Kind::Unavailable
-            : problem.code == "older_member" || problem.code == "bad_parameter" ? Kind::Impossible
-                                                                                : Kind::Failed;
+        const Kind kind = answer.failure.outcomeUnknown ? Kind::Unknown
+                          : !key.isEmpty()
+                              ? (problem.status == 412 ? Kind::Conflict : Kind::Refused)
+                          : problem.status == client::kUnavailable ? Kind::Unavailable
+                                                                   : Kind::Failed;
         done({kind, answer.failure.message, key});
     };
     client.batch(lines, context, ended, true);

@@ -27,7 +27,6 @@ struct TransactionEnd
         Refused,     ///< The node has refused the change of the key.
         Unavailable, ///< A later attempt may work.
         Unknown,     ///< All keys were changed or none. After each other failure, none was.
-        Impossible,  ///< A member is not upgraded, so the keys can only change in steps.
         Failed,
     };
     Kind kind = Kind::Done;

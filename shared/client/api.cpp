@@ -225,11 +225,9 @@ QByteArray restoredWarning(const Response &response)
 {
     if (response.status == 200)
         return {};
-    const bool isOlder = response.failure.problem.code == "no_such_path";
     return "restart the programs whose cache still has the error new_cluster, because the end of "
            "the restore was not noted: " +
-           (isOlder ? response.node.toString() + " needs an upgrade for that"
-                    : response.failure.message);
+           response.failure.message;
 }
 
 Request replicasRequest(const QByteArray &key, int timeoutMs)

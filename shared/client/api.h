@@ -51,7 +51,7 @@ Request releaseSnapshotRequest(const QByteArray &id);
 Request watchRequest(const QByteArray &prefix);
 /// Lets \a key expire after \a ttlSeconds, and keeps its value and its version.
 Request renewRequest(const QByteArray &key, qint64 ttlSeconds);
-/// Removes the expiry of \a key in the same way. An older node refuses that with `bad_ttl`.
+/// Removes the expiry of \a key in the same way.
 Request persistRequest(const QByteArray &key);
 /// Applies a JSON merge \a patch (RFC 7396) to the object under \a key.
 Request mergeRequest(const QByteArray &key, const QByteArray &patch);

@@ -93,15 +93,7 @@ void runRedis(RestClient &client, const RedisRequest &request, QObject *context,
             replies = {base::ErrorCode::Invalid, "the answer has not one reply for each command"};
         return replies;
     };
-    client.send(toRequest(request), read, context,
-                [done = std::move(done)](Result<RedisReplies> result) {
-                    if (result.failure.problem.code == "no_such_path") {
-                        result.failure.message = "The node " + result.node.toString() +
-                                                 " is too old for Redis commands over REST. "
-                                                 "Upgrade it.";
-                    }
-                    done(result);
-                });
+    client.send(toRequest(request), read, context, std::move(done));
 }
 
 } // namespace dynakv::client

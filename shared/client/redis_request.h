@@ -43,7 +43,7 @@ using RedisReplies = std::vector<RedisReply>;
 
 /// Sends \a request, and gives one reply for each command. A command that has run and failed, for
 /// example with WRONGTYPE, has a reply with isError(), and the others have run all the same. If the
-/// node has refused the request, or is too old for it, the result is a failure that says so.
+/// node has refused the request, the result is a failure that says so.
 void runRedis(RestClient &client, const RedisRequest &request, QObject *context,
               Callback<RedisReplies> done);
 

@@ -110,8 +110,7 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs = 0)
 /// contains a line break, which must not be changed, or is not exactly one value.
 std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate,
                                     const QByteArray &ifVersion = {});
-/// The same for any value, and with Value::keepsExpiry. Nodes of the first release refuse those
-/// two.
+/// The same for any value, and with Value::keepsExpiry.
 QByteArray putLine(const QByteArray &key, const Value &value, bool isCreate,
                    const QByteArray &ifVersion);
 /// Returns the line that deletes \a key if it has \a version, or in any case if that is empty.

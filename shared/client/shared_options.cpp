@@ -12,15 +12,13 @@ Request sharedOptionsRequest()
     return {.target = "/v1/stats", .isOneRound = true};
 }
 
-base::Result<std::optional<QByteArrayList>> readSharedOptions(const Response &response)
+base::Result<QByteArrayList> readSharedOptions(const Response &response)
 {
     const QJsonValue options = objectOf(response).value(u"options");
-    if (!options.isArray())
-        return std::optional<QByteArrayList>();
     QByteArrayList arguments;
     for (const auto &each : options.toArray())
         arguments += each.toString().toUtf8();
-    return std::optional(arguments);
+    return arguments;
 }
 
 } // namespace dynakv::client

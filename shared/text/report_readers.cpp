@@ -24,7 +24,7 @@ MemberStatus memberStatusIn(MemberReader &reader)
     member.sinceMs = reader.timestamp("since");
     member.isSelf = reader.optionalFlag("self");
     member.version = reader.optionalText("version");
-    member.knownLevel = reader.optionalNumber("known_level").value_or(1);
+    member.knownLevel = reader.number("known_level");
     member.keys = reader.optionalNumber("keys");
     member.bytes = reader.optionalNumber("bytes");
     member.rttMs = reader.optionalReal("rtt_ms");
@@ -106,8 +106,8 @@ base::Result<ClusterStatus> clusterStatusFromJson(QByteArrayView json)
     status.state = reader.text("state");
     status.detail = reader.optionalText("detail");
     status.takesWrites = reader.optionalFlag("takes_writes");
-    status.featureLevel = reader.optionalNumber("feature_level").value_or(1);
-    status.valueBytesMax = reader.optionalNumber("max_value_bytes");
+    status.featureLevel = reader.number("feature_level");
+    status.valueBytesMax = reader.number("max_value_bytes");
     status.purgedUpToMs = reader.optionalTimestamp("purged_up_to");
     for (MemberReader &member : reader.objects("members"))
         status.members.push_back(memberStatusIn(member));

@@ -106,16 +106,11 @@ ExitCode setRule(Session &session, const QByteArray &prefix, const HistoryOption
 QByteArray erasedFilesText(Session &session)
 {
     const auto status = client::readCluster(session.askCluster());
-    const auto allKnow = [&status](qint64 level) {
-        return status && std::ranges::all_of(status->members, [level](const auto &member) {
-                   return member.knownLevel >= level;
-               });
-    };
-    if (!allKnow(2))
-        return "Older nodes have the bytes until you run `dynakv compact` for each node.";
+    const auto cleans = [](const auto &member) { return member.knownLevel >= 3; };
     return QByteArray("All members have compacted their data files") +
-           (allKnow(3) ? ", and cleaned their files of doubtful and set-aside keys."
-                       : ". Older nodes keep the bytes in files of doubtful and set-aside keys.");
+           (status && std::ranges::all_of(status->members, cleans)
+                ? ", and cleaned their files of doubtful and set-aside keys."
+                : ". Older nodes keep the bytes in files of doubtful and set-aside keys.");
 }
 
 ExitCode eraseHistory(Session &session, client::HistoryQuery query, const HistoryOptions &options)

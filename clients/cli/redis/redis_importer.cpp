@@ -42,8 +42,7 @@ RedisSource::Ask RedisImporter::asker()
 
 bool RedisImporter::openSource()
 {
-    const qint64 valueBytesMax = m_redisOptions.valueBytesMax.value_or(
-        status().valueBytesMax.value_or(base::limits::kValueBytesDefault));
+    const qint64 valueBytesMax = m_redisOptions.valueBytesMax.value_or(status().valueBytesMax);
     m_source.emplace(
         asker(), RedisSource::Options{m_url.database, options().prefix, valueBytesMax},
         [this](const QByteArray &key, const QByteArray &why) { leaveBehind(key, why); });
@@ -131,7 +130,7 @@ QByteArray RedisImporter::compareCommands()
         return "The commands were not checked: " + used.error().message;
     const auto supported = client::readRedisCommands(session().ask(client::redisCommandsRequest()));
     if (!supported)
-        return "The commands were not checked: the node does not list its own; upgrade it";
+        return "The commands were not checked: " + supported.error().message;
     QByteArrayList missing;
     for (const auto &[name, calls] : *used) {
         if (!supported->has(name))

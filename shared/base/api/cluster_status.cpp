@@ -176,8 +176,7 @@ QByteArray toJson(const ClusterStatus &status)
         json.text("detail", status.detail);
     json.flag("takes_writes", status.takesWrites);
     json.integer("feature_level", status.featureLevel);
-    if (status.valueBytesMax)
-        json.integer("max_value_bytes", *status.valueBytesMax);
+    json.integer("max_value_bytes", status.valueBytesMax);
     json.beginArray("members");
     for (const MemberStatus &member : status.members)
         writeMember(json, member);

@@ -4,6 +4,7 @@
 #include "shared/base/api/cache.h"
 #include "shared/base/api/memory_use.h"
 #include "shared/base/api/redis_refusal.h"
+#include "shared/base/limits.h"
 #include "shared/base/result.h"
 
 #include <QByteArrayList>
@@ -127,10 +128,10 @@ struct ClusterStatus
     PlacementStatus placement = {};
     /// Only with `?placement`. It has kPartitions entries.
     std::optional<QList<GroupStatus>> groups = {};
-    qint64 featureLevel = 1; ///< The level of the cluster. A node of level 1 may not tell it.
+    qint64 featureLevel = 1; ///< The level of the cluster.
     /// The prefixes that are caches, if the client may read them or monitor the cluster.
     QList<Cache> caches = {};
-    std::optional<qint64> valueBytesMax = {}; ///< The limit of the answering node. 0.1.0 omits it.
+    qint64 valueBytesMax = limits::kValueBytesMax; ///< The limit of the answering node.
 
     /// Returns the entry of the answering node. It is empty if the response has none.
     [[nodiscard]] MemberStatus self() const;

@@ -78,7 +78,6 @@ private Q_SLOTS:
     void restKeysSkipDatabasesOnEachPage();
     void largeDatabaseIsSkippedInOneStep();
     void folderCountsNoMoreThanItsParent();
-    void olderNodeIsNamedWhenItRefusesAKind();
 };
 
 void KeyFilterTest::filterMatchesNames_data()
@@ -176,19 +175,6 @@ void KeyFilterTest::folderCountsNoMoreThanItsParent()
     QCOMPARE(model.summary(), QLatin1String("about %1 keys").arg(QLocale().toString(9960)));
     QCOMPARE(outer.data(KeyRows::RangeRole).value<KeyRange>().count, 9900);
     QCOMPARE(model.index(0, 0, outer).data(KeyRows::CountRole), outer.data(KeyRows::CountRole));
-}
-
-void KeyFilterTest::olderNodeIsNamedWhenItRefusesAKind()
-{
-    AnsweringSource node([](const client::ListQuery &) {
-        return client::Result<base::api::KeyPage>{
-            .failure = {.message = "The parameter 'kind' is not known here."}};
-    });
-    KeyFinder finder(node);
-    finder.start();
-    finder.setKind(KeyKind::Hash);
-    finder.find(KeyFilter(), {});
-    QTRY_VERIFY(finder.notice().value_or(KeyFinder::Notice()).text.contains(u"too old"));
 }
 
 QTEST_MAIN(KeyFilterTest)

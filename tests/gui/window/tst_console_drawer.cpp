@@ -21,7 +21,6 @@ private Q_SLOTS:
     void flushNeedsConfirmation();
     void readOnlyConnectionChangesNothing();
     void keyboardRecallsAndCompletes();
-    void olderNodeIsNamed();
 
 private:
     QLineEdit &field() { return m_driver->find<QLineEdit>("consoleField"); }
@@ -172,15 +171,6 @@ void ConsoleTest::keyboardRecallsAndCompletes()
     }
     QTest::keyClick(&field(), Qt::Key_Escape);
     QVERIFY(!field().isVisible());
-}
-
-void ConsoleTest::olderNodeIsNamed()
-{
-    FakeCluster older(1);
-    QVERIFY(m_driver->connectTo(older.endpoint(0)));
-    openConsole();
-    const QByteArray error = replyTo("PING");
-    QVERIFY2(error.contains("too old"), error.constData());
 }
 
 QTEST_MAIN(ConsoleTest)

@@ -114,7 +114,8 @@ void ApiValuesTest::additionalFieldIsIgnored()
 void ApiValuesTest::invalidClusterStatusIsRefused_data()
 {
     QTest::addColumn<QByteArray>("json");
-    const QByteArray head = R"({"cluster_id":"","node_id":"",)"
+    const QByteArray head = R"({"cluster_id":"","node_id":"","feature_level":2,)"
+                            R"("max_value_bytes":1,)"
                             R"("time":"2024-01-01T00:00:00.000Z","state":"ready",)"
                             R"("placement":{"copies":1,"step":0,"moving":0,"full":0,)"
                             R"("copies_up":1,"keys":0,"bytes":0})";
@@ -123,7 +124,7 @@ void ApiValuesTest::invalidClusterStatusIsRefused_data()
     QTest::newRow("members of another type") << head + R"(,"members":{}})";
     QTest::newRow("a member that is no object") << head + R"(,"members":[1]})";
     const QByteArray member = R"("id":"a","address":"a:1","cluster_address":"a:2","state":"alive",)"
-                              R"("partitions":0)";
+                              R"("partitions":0,"known_level":2)";
     const auto wrap = [&head](const QByteArray &fields) {
         return head + R"(,"members":[{)" + fields + "}]}";
     };
