@@ -53,7 +53,6 @@ dynakv_library(dynakv_redis
         sessions/session.h sessions/session.cpp
         sessions/store.h sessions/store.cpp
         sessions/task.h
-        sessions/upgrade.h sessions/upgrade.cpp
         sessions/wide_scripts.h
         commands/collection_commands.h commands/collection_commands.cpp
         commands/combining_commands.cpp

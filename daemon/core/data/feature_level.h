@@ -10,12 +10,10 @@ namespace dynakv::core {
 
 using FeatureLevel = quint16;
 
-/// The level of the first release, which does not announce one.
+/// The level of the first release, which does not announce one. A new cluster begins with it too.
 inline constexpr FeatureLevel kFirstLevel = 1;
 /// A sick member can be retired, and a retired one stays fenced until it is well.
 inline constexpr FeatureLevel kFenceLevel = 2;
-/// A node compacts its data file when a member asks for that. Each link says whether it can.
-inline constexpr FeatureLevel kCompactionLevel = 2;
 /// The history marks gaps. The first release would save such an entry, and refuse to restore it.
 inline constexpr FeatureLevel kGapLevel = 2;
 /// A prefix can be a cache. The first release would let it fill the memory, and forget the rule.

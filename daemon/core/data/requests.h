@@ -448,7 +448,7 @@ struct OperatorOutcome
     /// Repair: members that are compared. Leave: members that have all the data. Revoke: members
     /// that refuse the token. Copies: members that will have each key.
     int members = 0;
-    /// Revoke: the API addresses of the others. Compact: those of members that are too old for it.
+    /// Revoke: the API addresses of the others.
     std::vector<QByteArray> notReached = {};
     bool isOnDisk = true; ///< Revoke: one of the members that refuse the token has a data file.
     /// Forget: when this node last heard the member, Unix ms. Nothing if not since its own start.

@@ -53,6 +53,10 @@ QByteArray FeatureLevels::refusalOf(const Hello &theirs) const
         return text(m_node.state.featureLevel, theirs.node, theirs.knownLevel);
     if (m_node.config.knownLevel < theirs.featureLevel)
         return text(theirs.featureLevel, m_node.state.node, m_node.config.knownLevel);
+    if (theirs.knownLevel + 1 < m_node.config.knownLevel)
+        return "node " + toHex16(theirs.node) + " knows only feature level " +
+               QByteArray::number(theirs.knownLevel) +
+               ", and an upgrade cannot skip a release; upgrade that node";
     return {};
 }
 

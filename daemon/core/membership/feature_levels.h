@@ -11,6 +11,7 @@ namespace dynakv::core {
 /// - A node that has a current member table stores the lowest of these levels.
 /// - Hellos and heartbeats carry the stored level, and each node takes the highest that it hears.
 /// - The level never falls, and no link is established with a node that does not know it.
+/// - Nor with a node that is more than one level behind this program.
 ///
 /// Other parts use NodeContext::featureLevel, which rises only when the level is on the disk.
 class FeatureLevels : Part

@@ -63,8 +63,6 @@ QByteArray channelGrantOf(const security::Rights &rights)
 Fault publishFault(const Args &args, const QByteArray &grant, qsizetype messageBytesMax)
 {
     const QByteArray &channel = args[1];
-    if (grant.isEmpty())
-        return Error(Error::Kind::OlderMember, "ERR PUBLISH works when all members are upgraded");
     if (channel.size() > kChannelBytesMax)
         return Error(Error::Kind::RequestSize, "ERR a channel has at most 1000 bytes");
     if (args[2].size() > messageBytesMax)

@@ -281,20 +281,20 @@ std::span<const Command> combiningCommands()
 {
     using enum Command::Flag;
     static constexpr Command kTable[] = {
-        {"sdiff", -2, Recent, 1, 1, sdiff},
-        {"sdiffstore", -3, Writes | Recent | Stores, 1, 1, sdiff},
-        {"sinter", -2, Recent, 1, 1, sinter},
-        {"sintercard", -3, Recent | Counted, 2, 1, sinter},
-        {"sinterstore", -3, Writes | Recent | Stores, 1, 1, sinter},
-        {"sunion", -2, Recent, 1, 1, sunion},
-        {"sunionstore", -3, Writes | Recent | Stores, 1, 1, sunion},
-        {"zdiff", -3, Recent | Counted, 2, 1, zdiff},
-        {"zdiffstore", -4, Writes | Recent | Counted | Stores, 1, 1, zdiff},
-        {"zinter", -3, Recent | Counted, 2, 1, zinter},
-        {"zintercard", -3, Recent | Counted, 2, 1, zinter},
-        {"zinterstore", -4, Writes | Recent | Counted | Stores, 1, 1, zinter},
-        {"zunion", -3, Recent | Counted, 2, 1, zunion},
-        {"zunionstore", -4, Writes | Recent | Counted | Stores, 1, 1, zunion},
+        {"sdiff", -2, 0, 1, 1, sdiff},
+        {"sdiffstore", -3, Writes | Stores, 1, 1, sdiff},
+        {"sinter", -2, 0, 1, 1, sinter},
+        {"sintercard", -3, Counted, 2, 1, sinter},
+        {"sinterstore", -3, Writes | Stores, 1, 1, sinter},
+        {"sunion", -2, 0, 1, 1, sunion},
+        {"sunionstore", -3, Writes | Stores, 1, 1, sunion},
+        {"zdiff", -3, Counted, 2, 1, zdiff},
+        {"zdiffstore", -4, Writes | Counted | Stores, 1, 1, zdiff},
+        {"zinter", -3, Counted, 2, 1, zinter},
+        {"zintercard", -3, Counted, 2, 1, zinter},
+        {"zinterstore", -4, Writes | Counted | Stores, 1, 1, zinter},
+        {"zunion", -3, Counted, 2, 1, zunion},
+        {"zunionstore", -4, Writes | Counted | Stores, 1, 1, zunion},
     };
     return kTable;
 }

@@ -213,7 +213,7 @@ std::span<const Command> hashCommands()
         {"hlen", 2, 0, 1, 0, hlen},
         {"hmget", -3, 0, 1, 0, hmget},
         {"hmset", -4, Writes, 1, 0, hmset},
-        {"hrandfield", -2, Recent, 1, 0, hrandfield},
+        {"hrandfield", -2, 0, 1, 0, hrandfield},
         {"hscan", -3, 0, 1, 0, hscan},
         {"hset", -4, Writes, 1, 0, hset},
         {"hsetnx", 4, Writes, 1, 0, hsetnx},

@@ -307,19 +307,19 @@ std::span<const Command> listCommands()
     using enum Command::Flag;
     static constexpr Command kTable[] = {
         {"lindex", 3, 0, 1, 0, lindex},
-        {"linsert", 5, Writes | CreatesNothing | Recent, 1, 0, linsert},
+        {"linsert", 5, Writes | CreatesNothing, 1, 0, linsert},
         {"llen", 2, 0, 1, 0, llen},
         {"lpop", -2, Writes | CreatesNothing | Returns, 1, 0, lpop},
-        {"lpos", -3, Recent, 1, 0, lpos},
+        {"lpos", -3, 0, 1, 0, lpos},
         {"lpush", -3, Writes, 1, 0, lpush},
-        {"lpushx", -3, Writes | CreatesNothing | Recent, 1, 0, lpushx},
+        {"lpushx", -3, Writes | CreatesNothing, 1, 0, lpushx},
         {"lrange", 4, 0, 1, 0, lrange},
         {"lrem", 4, Writes | CreatesNothing, 1, 0, lrem},
         {"lset", 4, Writes | CreatesNothing, 1, 0, lset},
         {"ltrim", 4, Writes | CreatesNothing, 1, 0, ltrim},
         {"rpop", -2, Writes | CreatesNothing | Returns, 1, 0, rpop},
         {"rpush", -3, Writes, 1, 0, rpush},
-        {"rpushx", -3, Writes | CreatesNothing | Recent, 1, 0, rpushx},
+        {"rpushx", -3, Writes | CreatesNothing, 1, 0, rpushx},
     };
     return kTable;
 }

@@ -139,12 +139,12 @@ std::span<const Command> moveCommands()
 {
     using enum Command::Flag;
     static constexpr Command kTable[] = {
-        {"copy", -3, Writes | Recent | TwoKeys, 1, 1, copy},
-        {"lmove", 5, Writes | Returns | Recent | TwoKeys, 1, 1, lmove},
+        {"copy", -3, Writes | TwoKeys, 1, 1, copy},
+        {"lmove", 5, Writes | Returns | TwoKeys, 1, 1, lmove},
         {"rename", 3, Writes | TwoKeys, 1, 1, rename},
-        {"renamenx", 3, Writes | Recent | TwoKeys, 1, 1, renamenx},
-        {"rpoplpush", 3, Writes | Returns | Recent | TwoKeys, 1, 1, rpoplpush},
-        {"smove", 4, Writes | Recent | TwoKeys, 1, 1, smove},
+        {"renamenx", 3, Writes | TwoKeys, 1, 1, renamenx},
+        {"rpoplpush", 3, Writes | Returns | TwoKeys, 1, 1, rpoplpush},
+        {"smove", 4, Writes | TwoKeys, 1, 1, smove},
     };
     return kTable;
 }

@@ -145,8 +145,8 @@ std::span<const Command> sortCommands()
 {
     using enum Command::Flag;
     static constexpr Command kTable[] = {
-        {"sort", -2, Recent, 1, 0, sort},
-        {"sort_ro", -2, Recent, 1, 0, sort},
+        {"sort", -2, 0, 1, 0, sort},
+        {"sort_ro", -2, 0, 1, 0, sort},
     };
     return kTable;
 }

@@ -240,8 +240,8 @@ std::span<const Command> subscribeCommands()
     using enum Command::Flag;
     static constexpr Command kTable[] = {
         {"psubscribe", -2, Alone | Connected, 0, 0, nullptr, psubscribe},
-        {"publish", 3, Recent | Publishes, 0, 0, publishLater, publish},
-        {"pubsub", -2, Alone | Recent, 0, 0, nullptr, pubsub},
+        {"publish", 3, Publishes, 0, 0, publishLater, publish},
+        {"pubsub", -2, Alone, 0, 0, nullptr, pubsub},
         {"punsubscribe", -1, Alone | Connected, 0, 0, nullptr, punsubscribe},
         {"subscribe", -2, Alone | Connected, 0, 0, nullptr, subscribe},
         {"unsubscribe", -1, Alone | Connected, 0, 0, nullptr, unsubscribe},

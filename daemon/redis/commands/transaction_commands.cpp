@@ -2,7 +2,6 @@
 #include "daemon/redis/commands/handlers.h"
 #include "daemon/redis/sessions/session.h"
 #include "daemon/redis/programs/key_context.h"
-#include "daemon/redis/sessions/upgrade.h"
 
 #include <algorithm>
 
@@ -45,10 +44,8 @@ void readWatched(Session &session, std::map<QByteArray, Session::Watch>::iterato
 }
 
 /// Returns the state in which EXEC may run.
-QByteArray requiredState(const Session::Watch &watched, const Session &session)
+QByteArray requiredState(const Session::Watch &watched)
 {
-    if (olderMemberIn(session.store.view()))
-        return watched.version.isEmpty() ? watched.state : watched.version;
     if (watched.state != KeyContext::stateOf(nullptr))
         return watched.state;
     return KeyContext::missingSince(watched.tagClock);
@@ -80,7 +77,7 @@ void exec(Args &, Session &session)
     auto &keys = transaction->keys;
     for (const auto &[key, watch] : watches) {
         keys[key] = true; // Only its lock shows that a missing key was not purged meanwhile.
-        wide.watched[key] = requiredState(watch, session);
+        wide.watched[key] = requiredState(watch);
     }
     if (program.key.isEmpty())
         program.key = keys.empty() ? kNoKey : keys.begin()->first;

@@ -319,8 +319,8 @@ std::span<const Command> valueCommands()
         {"setnx", 3, Writes, 1, 0, setnx},
         {"setrange", 4, Writes | Heavy, 1, 0, setrange},
         {"strlen", 2, 0, 1, 0, strlen},
-        {"substr", 4, Recent, 1, 0, getrange},
-        {"touch", -2, Recent | IgnoresValues, 1, 1, exists, readSeveral},
+        {"substr", 4, 0, 1, 0, getrange},
+        {"touch", -2, IgnoresValues, 1, 1, exists, readSeveral},
         {"type", 2, 0, 1, 0, type},
         {"unlink", -2, Writes | CreatesNothing | Deletes | IgnoresValues, 1, 1, del},
     };

@@ -64,7 +64,7 @@ bool KeyContext::isIn(const QByteArray &state, const core::Record *live, quint64
 {
     if (state.startsWith(kMissingSince))
         return live == nullptr && tagClock <= state.sliced(kMissingSince.size()).toULongLong();
-    // Members of the first release know only the version.
+    // A node of 0.2.0 sends only the version while its cluster has feature level 1.
     return state == stateOf(live) || (live != nullptr && state == live->version.toString());
 }
 

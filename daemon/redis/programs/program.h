@@ -32,8 +32,7 @@ struct Program
     /// The memory that is reserved for the replies. If they need more, the update is rejected, and
     /// its reply is the least size that they need, in decimal digits.
     qsizetype replyBytesMax = base::limits::kValueBytesMax;
-    /// What a script or a transaction may publish, see channelGrantOf(). Empty: nothing, because
-    /// a member is not upgraded yet.
+    /// What a script or a transaction may publish, see channelGrantOf(). Empty: nothing.
     QByteArray channelGrant = {};
     /// That of the node on which it runs. Null: its messages have no receivers.
     const Audience *audience = nullptr;

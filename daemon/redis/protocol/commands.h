@@ -32,19 +32,18 @@ struct Command
         Script = 32,    ///< Its third word is the number of its keys. It begins with the first.
         Replaces = 64,  ///< It stores a value. Only with an option does the old value matter.
         Returns = 128, ///< A write whose reply can be as large as the value. It has its own update.
-        Recent = 256,  ///< The first release lacks it, so it is refused while a member runs that.
         /// Uses the state of the connection, or is about the port. A Request cannot have it.
-        Connected = 512,
-        TwoKeys = 1024,
+        Connected = 256,
+        TwoKeys = 512,
         /// A word is the number of the keys that follow it. It is the second, or with Stores the
         /// third.
-        Counted = 2048,
-        Stores = 4096,           ///< It writes only its first key, and reads the others.
-        CreatesNothing = 8192,   ///< A write that leaves a missing key as it is.
-        Deletes = 1 << 14,       ///< It does nothing else.
-        IgnoresValues = 1 << 15, ///< It needs at most to know whether its keys exist.
-        Publishes = 1 << 16,
-        Watches = 1 << 17,
+        Counted = 1024,
+        Stores = 2048,           ///< It writes only its first key, and reads the others.
+        CreatesNothing = 4096,   ///< A write that leaves a missing key as it is.
+        Deletes = 1 << 13,       ///< It does nothing else.
+        IgnoresValues = 1 << 14, ///< It needs at most to know whether its keys exist.
+        Publishes = 1 << 15,
+        Watches = 1 << 16,
     };
 
     QByteArrayView name = {}; ///< The name in lower case.
@@ -119,7 +118,7 @@ inline constexpr char kWrongType[] =
 inline constexpr char kNoSuchKey[] = "ERR no such key";
 inline const Error kCrossSlot(Error::Kind::SeveralKeys,
                               "CROSSSLOT Keys in request don't hash to the same slot: in DynaKV, "
-                              "several keys work when all members are upgraded");
+                              "several keys need a transaction");
 inline const Error kReplyTooLarge =
     Error::unchanged(Error::Kind::ReplySize, "ERR the reply would be too large");
 inline const Error kNotInScript(Error::Kind::NotInScript,

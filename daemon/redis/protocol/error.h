@@ -35,7 +35,6 @@ struct Error
         Connections,
         MissedMessage,
         Notifications,
-        OlderMember,
     };
     enum class Outcome : quint8 {
         Failed,    ///< The command will not take effect later.

@@ -64,8 +64,6 @@ RefusalKind refusalKindOf(const ErrorNote &note)
         return {"missed_message", "it has missed a message and was closed"};
     case Notifications:
         return {"notifications", "it asks for a class that is never sent"};
-    case OlderMember:
-        return {"older_member", "a member is not upgraded yet"};
     case Other:
         break;
     }

@@ -4,7 +4,6 @@
 #include "daemon/redis/channels/channel_names.h"
 #include "daemon/redis/programs/key_context.h"
 #include "daemon/redis/protocol/refusals.h"
-#include "daemon/redis/sessions/upgrade.h"
 
 namespace dynakv::redis {
 namespace {
@@ -118,7 +117,7 @@ void Session::writeMessages()
 
 QByteArray Session::channelGrant() const
 {
-    return olderMemberIn(store.view()) ? QByteArray() : channelGrantOf(*host.rights());
+    return channelGrantOf(*host.rights());
 }
 
 bool Session::canTake() const
@@ -230,9 +229,6 @@ bool Session::admits(const Command &command, const Args &args)
     } else if (state.transaction && !command.onKey && !command.has(Command::NotQueued)) {
         error =
             Error(Error::Kind::NotInTransaction, "ERR Command not allowed inside a transaction");
-    } else if (const auto *const older =
-                   command.has(Command::Recent) ? olderMemberIn(store.view()) : nullptr) {
-        error = needsUpgrade(command.name, *older);
     } else if (command.has(Command::Publishes)) {
         error = publishFault(args, channelGrant(), context.valueBytesMax);
         if (error && error->isForbidden())

@@ -56,13 +56,11 @@ public:
         static constexpr char kChanged[] = "changed";
 
         QByteArray state = kUnread; ///< See KeyContext::stateOf().
-        QByteArray version = {};    ///< The state as members of the first release know it.
         quint64 tagClock = 0;       ///< A missing key has changed if its record has a later clock.
 
         static Watch of(const Store::Found &found)
         {
-            const QByteArray state = KeyContext::stateOf(found.live());
-            return {state, found.record ? found.record->version.toString() : state, found.tagClock};
+            return {KeyContext::stateOf(found.live()), found.tagClock};
         }
     };
     /// What RESET sets back.

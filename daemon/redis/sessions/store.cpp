@@ -3,7 +3,6 @@
 
 #include "daemon/core/data/request_memory.h"
 #include "daemon/redis/protocol/key_space.h"
-#include "daemon/redis/sessions/upgrade.h"
 #include "daemon/table/database_counts.h"
 #include "daemon/table/table.h"
 
@@ -242,11 +241,6 @@ bool Store::isWorthRepeating(const Fault &error, int &waits)
 void Store::transact(TransactionProgram program, core::TransactionRequest request,
                      Then<Transacted> then)
 {
-    if (const auto *const older = olderMemberIn(*m_view))
-        return later([then, error = Error(kCrossSlot.kind,
-                                          kCrossSlot.text + "; upgrade " + older->address)] {
-            then({{}, true}, error);
-        });
     program.memory = m_line->context.memory;
     program.notesReads = notesReads();
     program.seed = QRandomGenerator::global()->generate();

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/redis/sessions/upgrade.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/handlers.h"
 #include "daemon/rest/http_names.h"
@@ -227,11 +226,6 @@ HandlerResult runTransaction(const std::shared_ptr<Batch> &batch, const core::Re
         countTooLargeValue(*batch, {});
         return *std::move(failed);
     }
-    const auto view = context.coordinator.clusterView();
-    if (const auto *const older = redis::olderMemberIn(*view))
-        return problemResponse(409, "older_member",
-                               "Transactions work when all members are upgraded; upgrade " +
-                                   older->address + ". Nothing was changed.");
     if (!batch->reserveIn(context.memory))
         return unavailableResponse("overload", kBatchesUnderWay);
     core::TransactionRequest request =

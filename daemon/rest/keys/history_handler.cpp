@@ -228,8 +228,7 @@ struct Erased
     qsizetype expired = 0;
 
     /// \a last is the key after which the next request goes on, or empty.
-    [[nodiscard]] HttpResponse response(const QByteArray &last,
-                                        const std::vector<QByteArray> &notCompacted = {}) const
+    [[nodiscard]] HttpResponse response(const QByteArray &last) const
     {
         return jsonResponse([&](JsonWriter &json) {
             json.integer("erased", versions);
@@ -237,9 +236,6 @@ struct Erased
                 json.integer("expired", expired);
             if (!last.isEmpty())
                 range.writeNext(json, last);
-            if (!notCompacted.empty())
-                json.text("not_compacted",
-                          QByteArrayList(notCompacted.begin(), notCompacted.end()).join(' '));
         });
     }
 };
@@ -256,7 +252,7 @@ HandlerResult compactAll(const Erased &erased, quint64 erasure)
     using Ended = core::OperatorOutcome::Status;
     const auto toResponse = [erased, erasure](const core::OperatorOutcome &outcome) {
         if (outcome.status == Ended::Done)
-            return erased.response({}, outcome.notReached);
+            return erased.response({});
         if (outcome.status == Ended::NotInTime)
             return erased.response(base::api::kHiddenPrefix.toByteArray() + core::toHex16(erasure));
         return http::unknownOutcomeResponse(

@@ -207,25 +207,6 @@ private Q_SLOTS:
         QCOMPARE(client.send("hget a f\n"), "$1\r\n5\r\n");
     }
 
-    void recentCommandsWaitForTheUpgradeOfEachMember()
-    {
-        SteppedNode node;
-        SteppedClient client(node);
-        core::ClusterView view = test::viewOfCluster(3, 0);
-        view.members[1].knownLevel = core::kKnownLevel;
-        node.setView(view);
-        QCOMPARE(
-            client.send("rpush l a\nrpushx l b\n"),
-            ":1\r\n-ERR RPUSHX works when all members are upgraded; upgrade 10.0.0.3:6660\r\n");
-        QVERIFY(client.send("multi\nlpop l\nlpos l a\nexec\n").contains("-EXECABORT"));
-        // The first release would not understand another state of a missing key.
-        QVERIFY(client.send("watch a\nmulti\nset a 1\nexec\n").endsWith("*1\r\n+OK\r\n"));
-        QCOMPARE(node.last.contentType, "none");
-        view.members[2].knownLevel = core::kKnownLevel;
-        node.setView(view);
-        QCOMPARE(client.send("rpushx l b\n"), ":2\r\n");
-    }
-
     void repeatedEntriesStayWithinTheLimitOfAReply()
     {
         SteppedNode node;

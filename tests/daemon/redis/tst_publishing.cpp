@@ -101,7 +101,6 @@ private Q_SLOTS:
     void tokenLimitsEachWayToAChannel();
     void patternsOfOneTokenAreLimited();
     void clientsCannotForgeTheChannelsOfNodes();
-    void olderMemberStopsPublishing();
     void notificationsFollowTheSettingAndTheRights();
     void eachClassIsSent();
     void classesCanBeTurnedOff();
@@ -292,19 +291,6 @@ void TestPublishing::clientsCannotForgeTheChannelsOfNodes()
                     .contains("only the nodes"));
     }
     QCOMPARE(repliesTo(f.publisher, "publish reboot a"), ":0");
-}
-
-void TestPublishing::olderMemberStopsPublishing()
-{
-    PublishingFixture f;
-    core::ClusterView view = *f.here.clusterView();
-    view.featureLevel = core::kFirstLevel;
-    f.here.setView(view);
-    for (const char *const command :
-         {"publish a b", "pubsub numpat", R"x(eval "redis.call('publish', 'a', 'b')" 1 k)x"})
-        QVERIFY2(repliesTo(f.publisher, command).contains("when all members are upgraded"),
-                 command);
-    QCOMPARE(f.here.last.arguments.size(), 4U); // An older home takes no more.
 }
 
 void TestPublishing::notificationsFollowTheSettingAndTheRights()

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/programs/key_context.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QTest>
@@ -80,18 +81,12 @@ private Q_SLOTS:
                     .endsWith("*4\r\n:2\r\n:2\r\n+OK\r\n$1\r\n2\r\n"));
     }
 
-    void olderMemberGetsNoTransaction()
+    /// A node of 0.2.0 sends that to the home of the key at feature level 1.
+    void versionIsAStateOfAWatchedKey()
     {
-        SteppedNode node;
-        core::ClusterView view = test::viewOfCluster(3, 0);
-        view.members[1].knownLevel = core::kKnownLevel;
-        node.setView(view);
-        SteppedClient client(node);
-        QVERIFY(client.send("mset a 1 b 2\n").contains("upgrade 10.0.0.3:6660"));
-        QVERIFY(client.send("set a 1\nwatch a\nmulti\nincr a\nexec\n").endsWith("*1\r\n:2\r\n"));
-        QCOMPARE(node.last.contentType.size(), 33); // Such a member compares the version.
-        QVERIFY(client.send("multi\nincr a\nincr b\nexec\n").contains("upgrade 10.0.0.3:6660"));
-        QCOMPARE(node.transactions, 0);
+        const core::Record record{"k", core::RecordKind::Value, {1, 7}, 0, {}, {}, "1"};
+        QVERIFY(redis::KeyContext::isIn(record.version.toString(), &record, 0));
+        QVERIFY(!redis::KeyContext::isIn(core::Version{2, 7}.toString(), &record, 0));
     }
 
     void scriptFindsItsKeys()

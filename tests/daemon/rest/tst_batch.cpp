@@ -214,9 +214,6 @@ void TestBatch::transactionNamesItsLimits()
     QVERIFY(post(get.repeated(3073) + R"({"op":"delete","key":"k0"})", "atomic=true")
                 .body.contains("at most 12 MiB"));
     QCOMPARE(statusesOf(post(get.repeated(3072), "atomic=true")), QList<int>(3072, 200));
-    m_api->coordinator.setMembers(
-        {{.id = 99, .address = "old:6660", .knownLevel = core::kFirstLevel}});
-    QVERIFY(puts(2, 2).body.contains("upgrade old:6660"));
 }
 
 void TestBatch::lockedKeyIsNotReadFromTheTable()

@@ -111,8 +111,6 @@ private Q_SLOTS:
             std::get<Compaction>(begin(Method::Delete, "/v1/history?key=a&after=" + next));
         QCOMPARE(second.request.erasure, first.request.erasure);
         QCOMPARE(second.toResponse({}).body, R"({"erased":0})");
-        QCOMPARE(second.toResponse({.notReached = {"b:1", "c:1"}}).body,
-                 R"({"erased":0,"not_compacted":"b:1 c:1"})");
         const HttpResponse failed = second.toResponse({Status::Conflict, "b:1 is full"});
         QVERIFY(failed.status == 503 && failed.body.contains("b:1 is full"));
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/sim/support/sim_questions.h"
+#include "tests/sim/support/transaction_bench.h"
 
 #include <QTest>
 
@@ -148,6 +149,50 @@ private Q_SLOTS:
         QVERIFY(cluster.hasLogged("the cluster has feature level 3, but node"));
         cluster.restartWith(3, kKnownLevel);
         QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isConverged(); }));
+    }
+
+    void upgradeCannotSkipARelease()
+    {
+        UpgradedCluster cluster(7);
+        QVERIFY(cluster.begin(3));
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", kAll)));
+        cluster.restartWith(0, 3);
+        cluster.run(40'000);
+        QCOMPARE(cluster.stateSeenBy(0, 1), MemberState::Down);
+        QCOMPARE(cluster.stateSeenBy(1, 0), MemberState::Down);
+        const QByteArray status = memberSeenBy(cluster, 0, cluster.idOf(1)).problems.at(0).text;
+        QVERIFY2(status.contains("cannot skip a release; upgrade that node"), status.constData());
+        QCOMPARE(cluster.levels(), "111");
+        cluster.restartWith(1, 3);
+        cluster.restartWith(2, 3);
+        QVERIFY(cluster.runUntil(60'000, [&] { return cluster.isConverged(); }));
+        cluster.run(3000);
+        QCOMPARE(cluster.levels(), "333");
+        for (int node = 0; node < 3; ++node)
+            QVERIFY(cluster.records(node).hasValue("k"));
+    }
+
+    void deadMemberOfTheFirstReleaseStopsOnlyWhatNeedsALevel()
+    {
+        UpgradedCluster cluster(8);
+        QVERIFY(cluster.begin(3));
+        cluster.crash(2);
+        for (const FeatureLevel level : {FeatureLevel{2}, FeatureLevel{3}}) {
+            cluster.restartWith(0, level);
+            cluster.restartWith(1, level);
+        }
+        cluster.run(20'000);
+        QCOMPARE(cluster.levels(), "111");
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", {WriteConcern::Kind::Quorum})));
+        const std::size_t transaction = cluster.transact(0, settingAll({"a", "b"}, "1"));
+        cluster.run(100);
+        const WriteOutcome refused = cluster.transactionOutcome(transaction).value().written;
+        QVERIFY(isRefusal(refused.status));
+        QVERIFY2(refused.detail.contains("feature level 2; upgrade 10.0.0.3:6660"),
+                 refused.detail.constData());
+        QCOMPARE(cluster.records(1).recordCount(), 1);
+        cluster.restartWith(2, 3);
+        QVERIFY(cluster.runUntil(60'000, [&] { return cluster.levels() == "333"; }));
     }
 
     void levelIsUsedOnlyWhenItIsStored()

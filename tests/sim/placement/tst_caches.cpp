@@ -313,7 +313,7 @@ private Q_SLOTS:
     {
         CacheCluster cluster(11);
         cluster.setKnownLevel(cluster.addNode({}), kFirstLevel);
-        cluster.addNode({0});
+        cluster.setKnownLevel(cluster.addNode({0}), kCacheLevel);
         QVERIFY(cluster.begin({}));
         QCOMPARE(cluster.setCache("page/", true, 1), OperatorStatus::Conflict);
         QVERIFY(cluster.operationOutcome()->detail.contains("feature level 2; upgrade"));

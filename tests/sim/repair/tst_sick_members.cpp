@@ -198,8 +198,8 @@ private Q_SLOTS:
         cluster.add(3);
         if (reason.contains("--no-retiring"))
             cluster.forbidRetiring(1);
-        if (reason.contains("level"))
-            cluster.setKnownLevel(0, kFirstLevel);
+        for (int node = 0; node < 3 && reason.contains("level"); ++node)
+            cluster.setKnownLevel(node, node == 0 ? kFirstLevel : kFenceLevel);
         QVERIFY(cluster.beginWithKeys());
         cluster.setSick(2, Sickness::ClockBehind, true, 0);
         cluster.run(20'000);
@@ -216,7 +216,8 @@ private Q_SLOTS:
     {
         SickCluster cluster(8);
         cluster.add(3);
-        cluster.setKnownLevel(0, kFirstLevel);
+        for (int node = 0; node < 3; ++node)
+            cluster.setKnownLevel(node, node == 0 ? kFirstLevel : kFenceLevel);
         QVERIFY(cluster.beginWithKeys());
         cluster.crash(2);
         QVERIFY(cluster.purgesAt(0));

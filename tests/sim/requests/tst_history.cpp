@@ -443,8 +443,8 @@ void TestHistory::noGapIsWrittenBesideTheFirstRelease()
 {
     SimCluster cluster(12);
     cluster.setKnownLevel(cluster.addNode({}), kFirstLevel);
-    cluster.start(0);
-    cluster.start(cluster.addNode({0}));
+    cluster.setKnownLevel(cluster.addNode({0}), kGapLevel);
+    cluster.startAll();
     QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isConverged(); }));
     keep(cluster, 0, "k");
     cluster.run(2000);

@@ -222,25 +222,6 @@ private Q_SLOTS:
         QCOMPARE(bench.pairAt(2), "--");
     }
 
-    void noLockBelowTheFeatureLevel()
-    {
-        SimCluster cluster(1);
-        cluster.addNode({});
-        cluster.setKnownLevel(cluster.addNode({0}), kFirstLevel);
-        cluster.start(1);
-        cluster.setKnownLevel(0, kFirstLevel);
-        cluster.start(0);
-        QVERIFY(converges(cluster));
-        cluster.crash(0);
-        cluster.setKnownLevel(0, kKnownLevel);
-        cluster.start(0);
-        QVERIFY(converges(cluster));
-        const std::size_t transaction = cluster.transact(0, settingAll(twoKeys(), "1"));
-        cluster.run(4000);
-        QVERIFY(isRefusal(cluster.transactionOutcome(transaction).value().written.status));
-        QCOMPARE(cluster.records(1).recordCount(), 0);
-    }
-
     void slotsKeepNoValues()
     {
         for (const bool isKilled : {false, true}) {

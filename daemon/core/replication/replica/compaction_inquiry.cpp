@@ -10,13 +10,8 @@ void CompactionInquiry::ask(const Requested<OperatorRequest> &client, const Turn
     Open open{client.request,
               {client.what.erasure, client.what.erased},
               turn.now.monoMs + client.what.timeoutMs};
-    for (const auto &[id, member] : m_node.members.all()) {
-        const Link *const link = m_node.links.to(id);
-        if (link != nullptr && link->theirs->knownLevel < kCompactionLevel)
-            open.outcome.notReached.push_back(member.api.toString());
-        else
-            open.awaited[id] = member.api.toString();
-    }
+    for (const auto &[id, member] : m_node.members.all())
+        open.awaited[id] = member.api.toString();
     if (!poll(open, turn))
         m_open.push_back(std::move(open));
 }

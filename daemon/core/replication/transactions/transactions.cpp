@@ -2,6 +2,7 @@
 #include "daemon/core/replication/transactions/transactions.h"
 
 #include "daemon/core/data/invariant.h"
+#include "daemon/core/membership/feature_levels.h"
 
 #include <algorithm>
 
@@ -27,8 +28,13 @@ void Transactions::add(Job<TransactionRequest> request, const Turn &turn)
 
 void Transactions::begin(const Transaction &open, const Turn &turn)
 {
-    if (m_node.featureLevel < kLockLevel) { // A new cluster reaches it within a moment.
-        open->obstacle = Obstacle::Level;
+    if (const QByteArray why = whyBelow(m_node, kLockLevel); !why.isEmpty()) {
+        const auto lacksLevel = [](const auto &each) {
+            return each.second.knownLevel < kLockLevel;
+        };
+        if (std::ranges::any_of(m_node.members.all(), lacksLevel))
+            return end(open, overloadOf(open->what, "the transaction is refused: " + why), turn);
+        open->obstacle = Obstacle::Level; // A new cluster reaches it within a moment.
         return m_sender.afterPause([this, open](const Turn &later) {
             if (open->stage != Stage::Ended)
                 begin(open, later);
