@@ -18,6 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
+TARGET = "aarch64-macos.15.0"  # The release workflow builds the package on this version, so the package needs it.
 FOLDERS = ["admin-gui", "clients/cli", "daemon", "shared"]
 OTHER_SYSTEMS = ("_linux.cpp", "_windows.cpp")
 # All of /usr/include would also offer headers that only Linux has.
@@ -43,9 +44,13 @@ def compiler_of(zig: str, work: Path) -> list[str]:
     """Returns the command with which Zig runs its clang. `zig c++` itself cannot check only the syntax."""
     empty = work / "empty.cpp"
     empty.touch()
-    command = [zig, "c++", "-target", "aarch64-macos.13.0", "-c", str(empty), "-o", str(work / "empty.o")]
+    command = [zig, "c++", "-target", TARGET, "-c", str(empty), "-o", str(work / "empty.o")]
     settings = {"ZIG_VERBOSE_CC": "1", "ZIG_GLOBAL_CACHE_DIR": str(work), "ZIG_LOCAL_CACHE_DIR": str(work)}
     shown = subprocess.run(command, env=os.environ | settings, text=True, capture_output=True, check=True).stderr
+    # Zig brings its own libc++. A Mac has Apple's: it lacks what is newer than its version, and it lacks the old
+    # function std::unexpected(), which would hide the class of that name.
+    shown = shown.replace("AVAILABILITY_ANNOTATIONS=0", "AVAILABILITY_ANNOTATIONS=1")
+    shown = shown.replace("-D_LIBCPP_ENABLE_CXX17_REMOVED_UNEXPECTED_FUNCTIONS", "")
     words = shown.splitlines()[0].split()
     target, includes = words.index("-target"), words.index("-nostdinc")
     return [zig, "clang", *words[target:target + 2], *words[includes:words.index("-fno-spell-checking")]]
