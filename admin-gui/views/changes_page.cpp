@@ -143,8 +143,8 @@ void ChangesPage::add(const client::Event &event)
     const bool isOld = at && *at < m_sinceMs && event.name != "expire";
     m_hasMoved |= m_session.nodeInUse() != m_firstNode;
     // A renewal repeats the version and the time of the write.
-    const bool isRenewal =
-        event.name == "put" && (isKnown || (isOld && !m_values.contains(key.ok() ? *key : "")));
+    const bool isRenewal = event.name == "put" &&
+                           (isKnown || (isOld && !m_values.contains(key.has_value() ? *key : "")));
     if (isRenewal || (m_hasMoved && (isKnown || isOld)))
         return;
     if (m_waiting.isEmpty())

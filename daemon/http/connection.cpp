@@ -324,7 +324,7 @@ void Connection::refuse(const Refusal &refusal)
     if (refusal.isForToken)
         identify(nullptr);
     if (m_phase != Phase::Answering) { // Otherwise the service counts the request.
-        Activity &activity = m_worker.metrics().activity;
+        server::Activity &activity = m_worker.metrics().activity;
         activity.addResponse(server::Port::Http, 0, true);
         if (activity.isSampled())
             activity.addSample(caller(), {});

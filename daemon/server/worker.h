@@ -148,8 +148,5 @@ private:
     bool m_isDraining = false;
     bool m_hasManyUnauthenticated = false; ///< The result of the last sweep.
 };
-    std::size_t m_requestIdSeed = 0;
-    quint64 m_requestCount = 0;
-    };
 
-    } // namespace dynakv::server
+} // namespace dynakv::server

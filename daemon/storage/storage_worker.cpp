@@ -327,7 +327,7 @@ base::Result<void> StorageWorker::commitAndWait(CommitRequest request)
     if (result.status == CommitResult::Status::Done)
         return {};
     const bool isFull = result.status == CommitResult::Status::NoSpace;
-    return {isFull ? base::ErrorCode::NoSpace : base::ErrorCode::Io, result.detail};
+    return base::Error{isFull ? base::ErrorCode::NoSpace : base::ErrorCode::Io, result.detail};
 }
 
 FileKeeper &StorageWorker::keeper() const

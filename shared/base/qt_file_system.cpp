@@ -226,7 +226,8 @@ Result<void> writeFile(FileSystem &files, const QString &path, QByteArrayView by
     // Another process may write the same file now.
     const QString partial =
         path + QStringLiteral(".partial-%1").arg(QCoreApplication::applicationPid());
-    (void)files.remove(partial).ok(); // Of a process that was killed. Another user may own it.
+    (void)files.remove(partial)
+        .has_value(); // Of a process that was killed. Another user may own it.
     auto file = files.open(partial, FileSystem::OpenMode::New);
     if (!file)
         return file.error();
@@ -234,7 +235,7 @@ Result<void> writeFile(FileSystem &files, const QString &path, QByteArrayView by
     auto done = error ? Result<void>(*error) : publish(files, std::move(*file), partial, path);
     file->reset();
     if (!done)
-        (void)files.remove(partial).ok(); // It is useless, but harmless too.
+        (void)files.remove(partial).has_value(); // It is useless, but harmless too.
     return done;
 }
 

@@ -14,7 +14,7 @@ Source fileSource(const QString &path, const QByteArray &prefix, transfer::Impor
     return [file, prefix, policy](const client::Callback<Page> &done) {
         Page page;
         for (std::size_t i = 0; i < Page::kKeysMax && !page.isFull() && !page.isLast; ++i) {
-            auto record = file->ok() ? file->value()->next() : file->error();
+            auto record = file->has_value() ? file->value()->next() : file->error();
             if (!record)
                 return done(failedPage(record.error().message));
             page.isLast = !*record;

@@ -90,7 +90,8 @@ void runRedis(RestClient &client, const RedisRequest &request, QObject *context,
     const auto read = [count = request.commands.size()](const Response &response) {
         auto replies = readRedisReplies(response);
         if (replies && replies->size() != count)
-            replies = {base::ErrorCode::Invalid, "the answer has not one reply for each command"};
+            replies = base::Error{base::ErrorCode::Invalid,
+                                  "the answer has not one reply for each command"};
         return replies;
     };
     client.send(toRequest(request), read, context, std::move(done));

@@ -41,8 +41,8 @@ base::Result<std::vector<ConfigEntry>> parseConfig(const QByteArray &path, QByte
         return {base::ErrorCode::Invalid, path + ":" + QByteArray::number(number) + ": " + why};
     };
     if (text.size() > kConfigBytesMax)
-        return {base::ErrorCode::Invalid,
-                path + ": larger than 64 KiB, so this is not a configuration file"};
+        return base::Error{base::ErrorCode::Invalid,
+                           path + ": larger than 64 KiB, so this is not a configuration file"};
     QByteArray lines = base::decodedText(text.toByteArray());
     lines.replace("\r\n", "\n").replace('\r', '\n');
 

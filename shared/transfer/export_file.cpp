@@ -27,7 +27,7 @@ ExportFile::ExportFile(base::FileSystem &files, QString path, bool isResumable)
 ExportFile::~ExportFile()
 {
     if (m_lock)
-        (void)m_files.remove(lockPath()).ok(); // If it stays, it does no harm.
+        (void)m_files.remove(lockPath()).has_value(); // If it stays, it does no harm.
 }
 
 Result<void> ExportFile::lock()
@@ -173,7 +173,7 @@ void ExportFile::discard()
 {
     m_file.reset(); // Windows cannot remove an open file.
     if (m_lock)     // Otherwise the file belongs to another export.
-        (void)m_files.remove(partialPath()).ok();
+        (void)m_files.remove(partialPath()).has_value();
 }
 
 } // namespace dynakv::transfer

@@ -32,14 +32,14 @@ void checkLine(const BatchLine &line)
     require(!line.key.isEmpty() && line.key.size() <= base::limits::kKeyBytesMax);
     const QByteArray named =
         base::api::toJsonObject([&line](auto &json) { json.bytes("key", line.key); });
-    require(text::parseJsonObject(named).ok());
+    require(text::parseJsonObject(named).has_value());
     const bool isPut = line.op == BatchLine::Op::Put;
     const bool isMerge = line.op == BatchLine::Op::Merge;
     require(isPut || isMerge || line.value.isEmpty());
     require(isPut || isMerge || line.op == BatchLine::Op::Add || !line.ttlMs);
     require(line.value.size() <= kValueBytesMax);
     require(!(isPut || isMerge) || !line.contentType.isEmpty() ||
-            text::parsePutBody("{\"value\":" + line.value + '}').ok());
+            text::parsePutBody("{\"value\":" + line.value + '}').has_value());
 }
 
 /// Returns an outcome for a write. It depends on \a seed.
@@ -62,7 +62,7 @@ core::WriteOutcome outcomeOf(const core::WriteRequest &write, std::size_t seed)
 void checkAnswer(const QByteArray &json, const BatchLine &line)
 {
     const auto members = text::parseJsonObject(json);
-    require(members.ok());
+    require(members.has_value());
     QByteArray answeredKey;
     bool hasStatus = false;
     bool hasError = false;

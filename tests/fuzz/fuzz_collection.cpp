@@ -18,7 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size
             continue;
         const QByteArray json = parsed->toJson();
         const auto again = Collection::fromJson(kind, json);
-        require(isJsonValue(json) && !json.contains('\n') && again.ok() && *again == *parsed);
+        require(isJsonValue(json) && !json.contains('\n') && again.has_value() &&
+                *again == *parsed);
     }
     return 0;
 }

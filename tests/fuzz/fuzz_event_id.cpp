@@ -40,7 +40,7 @@ void checkEvent(const QByteArray &key, const core::Record &record)
     rest::appendChange(event, id, change, &record);
     const QByteArray object = dataOf(event, id.toText());
     const auto members = text::parseJsonObject(object);
-    require(members.ok());
+    require(members.has_value());
     const auto named = std::find_if(members->begin(), members->end(), [](const auto &member) {
         return member.name == "key" || member.name == "key_b64";
     });

@@ -27,7 +27,7 @@ void takeFrame(const Frame &frame)
     const auto again = parser.next();
     require(again.has_value());
     const auto same = decodeMessage(*again);
-    require(same.ok() && same->has_value() && **same == **message);
+    require(same.has_value() && same->has_value() && **same == **message);
 }
 
 void takeStream(QByteArrayView bytes, qsizetype piece)
@@ -50,7 +50,7 @@ void takeState(QByteArrayView bytes)
     if (!state)
         return;
     const auto same = decodeState(encodeState(*state));
-    require(same.ok() && *same == *state);
+    require(same.has_value() && *same == *state);
 }
 
 } // namespace

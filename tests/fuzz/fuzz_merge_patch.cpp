@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size
     };
     if (!isObject(target) || !isObject(patch))
         return 0;
-    require(merged.ok() && isJsonValue(*merged));
+    require(merged.has_value() && isJsonValue(*merged));
     require(*mergePatch(*merged, patch) == *merged);
     return 0;
 }

@@ -90,6 +90,6 @@ extern "C" int LLVMFuzzerTestOneInput(const quint8 *data, std::size_t size)
     table::Table table;
     StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
     const auto again = engine.open(directory, identity());
-    require(again.ok() && again->tornBytes == 0 && again->records == records);
+    require(again.has_value() && again->tornBytes == 0 && again->records == records);
     return 0;
 }

@@ -48,7 +48,7 @@ void checkQuery(const QByteArray &text)
             values.append(*value);
     }
     const auto query = Query::parse(text);
-    require(query.ok() == isIntact);
+    require(query.has_value() == isIntact);
     if (!query)
         return;
     require(query->value("limit") ==

@@ -20,7 +20,7 @@ void take(const QByteArray &bytes)
         require(in.size() == bytes.size());
         return;
     }
-    require(checkRecord(*record).ok());
+    require(checkRecord(*record).has_value());
     QByteArray again;
     encodeRecord(*record, again);
     require(again == bytes.first(bytes.size() - in.size()));

@@ -131,7 +131,9 @@ ExitCode runExec(Session &session, const ExecOptions &options)
 Command execCommand()
 {
     const auto options = std::make_shared<ExecOptions>();
-    const auto asVariable = [](const QByteArray &text) { return base::Result(variableOf(text)); };
+    const auto asVariable = [](const QByteArray &text) {
+        return base::Result<QByteArray>(variableOf(text));
+    };
     Option prefixes = folderOption(options->lastPrefix);
     prefixes.repeatsBeforeDashes = true;
     prefixes.store = [options, storeOne = prefixes.store](const QByteArray &text) {

@@ -148,10 +148,10 @@ base::Result<void> RedisSource::open(const std::function<qint64()> &clusterTime)
     m_clusterTime = clusterTime;
     // Some hosted services refuse TIME. Their keys then keep the time that they have left.
     const auto time = call({"TIME"});
-    m_hasTime = time.ok();
+    m_hasTime = time.has_value();
     const qint64 offsetMs = time ? clusterTime() - redisTimeMs(*time) : 0;
     m_clockShiftMs = qAbs(offsetMs) > kClockSlackMs ? offsetMs : 0;
-    m_hasExpireTime = m_hasTime && call({"PEXPIRETIME", "dynakv"}).ok();
+    m_hasExpireTime = m_hasTime && call({"PEXPIRETIME", "dynakv"}).has_value();
     const auto probe =
         m_ask({{"HTTL", "dynakv", "FIELDS", "1", "a"}}, RedisReplyReader::kLineBytesMax);
     if (!probe)

@@ -68,10 +68,10 @@ std::optional<qint64> readExpiry(const Args &args, QByteArrayView text, TimeForm
                            qMulOverflow(*number, form.unitMs, &atMs) ||
                            qAddOverflow(atMs, form.isAbsolute ? 0 : keyContext.wallMs(), &atMs);
     if (isInvalid || atMs > kExpiryMsMax) {
-        const QByteArray text = "ERR invalid expire time in '" + args[0].toLower() + "' command";
-        reply.error(isInvalid ? Error(text)
+        const QByteArray why = "ERR invalid expire time in '" + args[0].toLower() + "' command";
+        reply.error(isInvalid ? Error(why)
                               : Error(Error::Kind::ExpiryLimit,
-                                      text + ": in DynaKV, an expiry ends with the year 9999"));
+                                      why + ": in DynaKV, an expiry ends with the year 9999"));
         return std::nullopt;
     }
     return atMs;

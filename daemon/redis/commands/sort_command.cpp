@@ -48,7 +48,7 @@ struct SortOptions
                     gets.push_back(args[i] == "#");
             } else {
                 const bool stores = isWord(word, "store") && left >= 1 && isWord(args[0], "sort");
-                return stores ? +kSortsOtherKeys : kSyntaxError;
+                return stores ? kSortsOtherKeys : Error(kSyntaxError);
             }
         }
         if (gets.empty())

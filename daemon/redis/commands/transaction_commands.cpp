@@ -98,6 +98,12 @@ void exec(Args &, Session &session)
     session.run(std::move(task));
 }
 
+void unwatch(Args &, Session &session)
+{
+    session.state.watches.clear();
+    session.reply().ok();
+}
+
 void discard(Args &args, Session &session)
 {
     if (!std::exchange(session.state.transaction, {}))
@@ -114,12 +120,6 @@ void watch(Args &args, Session &session)
         watches.try_emplace(session.state.prefix + name);
     session.pause();
     readWatched(session, watches.begin());
-}
-
-void unwatch(Args &, Session &session)
-{
-    session.state.watches.clear();
-    session.reply().ok();
 }
 
 void queuedUnwatch(const Args &, KeyContext &, Reply &reply)

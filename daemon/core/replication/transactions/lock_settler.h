@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/transactions/step_sender.h"
+#include "daemon/core/replication/updates/update_judge.h"
 
 #include <set>
 

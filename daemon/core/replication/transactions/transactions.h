@@ -3,6 +3,7 @@
 
 #include "daemon/core/replication/transactions/slot_pool.h"
 #include "daemon/core/replication/transactions/workspace.h"
+#include "daemon/core/replication/writes/write_gate.h"
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
