@@ -1,9 +1,13 @@
 cmake_minimum_required(VERSION 4.4)
 project(DynaKV VERSION 0.3.0 LANGUAGES CXX)
 
-# The installer for Windows is the exception: Debian's MinGW, which builds it, is older.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT MINGW)
-    message(FATAL_ERROR "DynaKV needs GCC 16 or newer, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}.")
+set(oldest_gcc 16)
+if(MINGW)
+    set(oldest_gcc 15) # conda-forge has no newer compiler for Windows.
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS oldest_gcc)
+    message(FATAL_ERROR
+        "DynaKV needs GCC ${oldest_gcc} or newer, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}.")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
@@ -16,7 +20,6 @@ option(DYNAKV_BUILD_ADMIN "Build the desktop application dynakv-admin" ON)
 option(DYNAKV_BUILD_TESTS "Build the tests" ON)
 option(DYNAKV_BUILD_FUZZERS "Build the libFuzzer targets (clang only)" OFF)
 option(DYNAKV_WARNINGS_AS_ERRORS "Treat warnings as errors" ON)
-option(DYNAKV_MINIMAL_QT "Build without Qt HTTP Server and Qt SVG, as the installer for Windows does" OFF)
 set(DYNAKV_SANITIZE "" CACHE STRING "Sanitizers: empty, 'address,undefined' or 'thread'")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
@@ -25,15 +28,9 @@ include(DynakvCommit)
 include(DynakvOptions)
 include(DynakvTargets)
 
-find_package(Qt6 6.4 REQUIRED COMPONENTS Core Network)
-if(NOT DYNAKV_MINIMAL_QT)
-    find_package(Qt6 6.4 REQUIRED COMPONENTS HttpServer)
-endif()
+find_package(Qt6 6.4 REQUIRED COMPONENTS Core Network HttpServer)
 if(DYNAKV_BUILD_ADMIN)
-    find_package(Qt6 6.4 REQUIRED COMPONENTS Gui Widgets)
-    if(NOT DYNAKV_MINIMAL_QT)
-        find_package(Qt6 6.4 REQUIRED COMPONENTS Svg)
-    endif()
+    find_package(Qt6 6.4 REQUIRED COMPONENTS Gui Widgets Svg)
 endif()
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(Threads REQUIRED)

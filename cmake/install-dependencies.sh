@@ -29,7 +29,6 @@ Groups:
   macos-checks    checks the files for macOS without a Mac
   release         makes the apt repository, the bill of materials and the signatures
   qt68            installs Debian 13 in a directory, to build and test with Qt 6.8
-  newest          renders the icons for the build with the newest libraries
   container-test  builds and tests the container image
   windows         icon tools and NSIS, to build the installer for Windows
   windows-libraries
@@ -68,7 +67,6 @@ packages_of() {
     macos-checks) echo "librsvg2-bin icnsutils python3 ruby" ;;
     release) echo "apt-utils gnupg python3" ;;
     qt68) echo "mmdebstrap" ;;
-    newest) echo "librsvg2-bin" ;;
     container-test) echo "mmdebstrap buildah iproute2 python3 python3-yaml curl" ;;
     windows) echo "librsvg2-bin icoutils nsis dpkg-dev" ;;
     windows-libraries) echo "dpkg-dev make perl python3 xz-utils" ;;

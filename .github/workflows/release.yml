@@ -107,8 +107,9 @@ jobs:
           mkdir dist
           cp build/windows/dynakv-*-x64.exe dist/
           cat build/windows-{,small-}libraries/libraries.txt >dist/windows.libraries
-          dpkg-query -W {libxxhash,rapidjson}-dev libz-mingw-w64 \
-            mingw-w64-common g++-mingw-w64-x86-64-posix >>dist/windows.libraries
+          dpkg-query -W {libxxhash,rapidjson}-dev >>dist/windows.libraries
+          micromamba list --prefix "$PWD/build/tools/mingw" |
+            awk '$1 ~ /^(libgcc|libstdcxx)-devel|-crt-git$/ { print $1, $2 }' >>dist/windows.libraries
       - uses: actions/upload-artifact@v5
         with: { name: windows, path: dist }
 

@@ -13,8 +13,4 @@ dynakv_library(dynakv_admin_widgets
         row_table.h row_table.cpp
         cluster_colour.h cluster_colour.cpp
     LINK dynakv_admin_models Qt6::Widgets)
-if(DYNAKV_MINIMAL_QT)
-    target_compile_definitions(dynakv_admin_widgets PRIVATE DYNAKV_MINIMAL_QT)
-else()
-    target_link_libraries(dynakv_admin_widgets PRIVATE Qt6::Svg)
-endif()
+target_link_libraries(dynakv_admin_widgets PRIVATE Qt6::Svg)

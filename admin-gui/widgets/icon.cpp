@@ -4,29 +4,10 @@
 #include <QIconEngine>
 #include <QPainter>
 #include <QResource>
-#ifndef DYNAKV_MINIMAL_QT
 #include <QSvgRenderer>
-#endif
 
 namespace dynakv::admin {
 namespace {
-
-#ifdef DYNAKV_MINIMAL_QT
-
-/// Colours the picture of the icon that was rendered at build time.
-void draw(QPainter &painter, const QRect &rect, const QByteArray &name, const QColor &colour)
-{
-    const QImage picture(QStringLiteral(":/icons/%1.png").arg(QString::fromLatin1(name)));
-    QImage image = picture.scaled(rect.size() * painter.device()->devicePixelRatio(),
-                                  Qt::IgnoreAspectRatio, Qt::SmoothTransformation);
-    QPainter filler(&image);
-    filler.setCompositionMode(QPainter::CompositionMode_SourceIn);
-    filler.fillRect(image.rect(), colour);
-    filler.end();
-    painter.drawImage(rect, image);
-}
-
-#else
 
 void draw(QPainter &painter, const QRect &rect, const QByteArray &name, const QColor &colour)
 {
@@ -34,8 +15,6 @@ void draw(QPainter &painter, const QRect &rect, const QByteArray &name, const QC
         QResource(QLatin1String(":/icons/%1.svg").arg(QLatin1String(name))).uncompressedData();
     QSvgRenderer(svg.replace("currentColor", colour.name().toLatin1())).render(&painter, rect);
 }
-
-#endif
 
 class LineIconEngine final : public QIconEngine
 {
@@ -83,11 +62,7 @@ QIcon icon(const char *name, Tone tone)
 
 QIcon applicationIcon()
 {
-#ifdef DYNAKV_MINIMAL_QT
-    return QIcon(QStringLiteral(":/icons/dynakv-admin.png"));
-#else
     return QIcon(QStringLiteral(":/icons/dynakv-admin.svg"));
-#endif
 }
 
 QPixmap iconPixmap(const char *name, Tone tone, int size, qreal devicePixelRatio)

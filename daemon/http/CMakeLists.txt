@@ -13,8 +13,4 @@ dynakv_library(dynakv_http
         service.h
         site.h site.cpp
     LINK dynakv_server dynakv_text)
-if(DYNAKV_MINIMAL_QT)
-    target_compile_definitions(dynakv_http PUBLIC DYNAKV_MINIMAL_QT)
-else()
-    target_link_libraries(dynakv_http PUBLIC Qt6::HttpServer)
-endif()
+target_link_libraries(dynakv_http PUBLIC Qt6::HttpServer)

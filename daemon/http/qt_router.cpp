@@ -3,7 +3,6 @@
 
 #include "daemon/http/head_parser.h"
 
-#ifndef DYNAKV_MINIMAL_QT
 #include <QHttpServer>
 #include <QHttpServerRequest>
 #include <QHttpServerResponder>
@@ -11,7 +10,6 @@
 #include <QPointer>
 #include <QTcpServer>
 #include <QTcpSocket>
-#endif
 
 #include <algorithm>
 #include <array>
@@ -21,8 +19,6 @@
 
 namespace dynakv::http {
 namespace {
-
-#ifndef DYNAKV_MINIMAL_QT
 
 constexpr qsizetype kPathBytesMax = 32;
 
@@ -254,44 +250,12 @@ private:
     Choice m_choice = {};
 };
 
-#else
-
-/// Does the same in builds without QtHttpServer.
-class PlainRouter final : public Router
-{
-public:
-    explicit PlainRouter(std::vector<RoutingRule> rules)
-        : m_rules(std::move(rules))
-    {
-    }
-
-    Choice choose(Method method, QByteArrayView path) override
-    {
-        for (std::size_t index = 0; index < m_rules.size(); ++index) {
-            const RoutingRule &rule = m_rules[index];
-            const bool isHead = rule.method == Method::Get && method == Method::Head;
-            if ((isHead || rule.method == method) && rule.fitsPath(path))
-                return {true, index};
-        }
-        return {true};
-    }
-
-private:
-    std::vector<RoutingRule> m_rules;
-};
-
-#endif
-
 } // namespace
 
 std::unique_ptr<Router> Router::make(std::vector<RoutingRule> rules)
 {
-#ifndef DYNAKV_MINIMAL_QT
     auto router = std::make_unique<QtRouter>(std::move(rules));
     return router->bind() ? std::move(router) : nullptr;
-#else
-    return std::make_unique<PlainRouter>(std::move(rules));
-#endif
 }
 
 } // namespace dynakv::http

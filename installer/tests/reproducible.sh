@@ -15,10 +15,9 @@ source installer/tests/checks.sh
 git archive HEAD | tar -x -C "$work"
 cd "$work"
 export CCACHE_DISABLE=1
-libraries=$(sed -n 's|^CMAKE_TOOLCHAIN_FILE:[A-Z]*=\(.*\)/mingw.cmake|\1|p' "$build/CMakeCache.txt")
-if [[ -n "$libraries" ]]; then
-    cp -r "$libraries" libraries
-    installer/windows/build.sh --libraries libraries
+if [[ "$build" == */windows ]]; then
+    install -D -t build "$build-libraries.tar.xz"
+    installer/windows/build.sh
     files=("$build"/dynakv-*-x64.exe) second=build/windows
 else
     cmake --preset package >/dev/null

@@ -18,7 +18,7 @@ cmake --build "$build" --target "${tests[@]%_tls}"
 work=$(mktemp -d)
 trap 'wineserver -k || true; wineserver -w; rm -rf "$work"' EXIT
 source installer/tests/checks.sh
-libraries=$(sed -n 's|^CMAKE_TOOLCHAIN_FILE:[A-Z]*=\(.*\)/mingw.cmake|\1|p' "$build/CMakeCache.txt")
+libraries=$build-libraries
 export WINEPREFIX=$work WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml=;winedbg.exe=d" LC_ALL=C.UTF-8 DISPLAY=
 export WINEPATH="$libraries/bin;$build/stage/common;$build/stage/admin;$build/stage/server"
 export WINEQT_PLUGIN_PATH=Z:$libraries/plugins WINEQT_FORCE_STDERR_LOGGING=1 # Wine hides QT_NAME, and renames WINEQT_NAME.

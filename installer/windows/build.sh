@@ -3,25 +3,21 @@
 #
 # Builds the installer for Windows on Debian 12: build/windows/dynakv-VERSION-x64.exe.
 #
-#   installer/windows/build.sh [--libraries PATH] [--target=NAME]...
+#   installer/windows/build.sh [--target=NAME]...
 #
-# PATH, or DYNAKV_WINDOWS_LIBRARIES, is the archive that build-libraries.sh makes, or a directory with its
-# content. Without it, the script makes the archive first, which takes half an hour. --target also builds a
-# program with tests, for example `base_tests`.
+# It first builds build/windows-libraries.tar.xz, unless the same compiler and scripts have made that file.
+# --target also builds a program with tests, for example `base_tests`.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 checkout=$PWD
 build=$checkout/build/windows
 stage=$build/stage
-libraries=${DYNAKV_WINDOWS_LIBRARIES:-}
+libraries=$checkout/build/windows-libraries
+small=$checkout/build/windows-small-libraries
 targets=(dynakvd dynakv dynakv-admin)
 tests=OFF
 while (($#)); do
     case "$1" in
-    --libraries)
-        libraries=$2
-        shift
-        ;;
     --target=*) targets+=("${1#*=}") tests=ON ;;
     *)
         sed -n 's/^#   /Usage: /p' "${BASH_SOURCE[0]}" >&2
@@ -31,32 +27,27 @@ while (($#)); do
     shift
 done
 cmake/install-dependencies.sh build windows
+source installer/windows/toolchain.sh
 
-if [[ -z "$libraries" ]]; then
-    libraries=$checkout/build/windows-libraries.tar.xz
-    [[ -f "$libraries" ]] || installer/windows/build-libraries.sh "$libraries"
+if [[ "$(tar -xOf "$libraries.tar.xz" ./recipe 2>/dev/null)" != "$(recipe)" ]]; then
+    installer/windows/build-libraries.sh
 fi
-if [[ -f "$libraries" ]]; then
-    archive=$libraries
-    libraries=$checkout/build/windows-libraries
-    if [[ ! "$libraries/.unpacked" -nt "$archive" ]]; then
-        rm -rf "$libraries"
-        mkdir -p "$libraries"
-        tar -C "$libraries" -xf "$archive"
-        touch "$libraries/.unpacked"
-    fi
+if [[ ! "$libraries/.unpacked" -nt "$libraries.tar.xz" ]]; then
+    rm -rf "$libraries" "$small" "$build" # Another compiler may have built them.
+    mkdir -p "$libraries"
+    tar -C "$libraries" -xf "$libraries.tar.xz"
+    touch "$libraries/.unpacked"
 fi
-libraries=$(realpath "$libraries")
-small=$checkout/build/windows-small-libraries
 installer/windows/build-small-libraries.sh "$small" "$libraries/mingw.cmake"
 
 # The resource compiler, the linker and strip write fixed times, so that two builds give the same files.
 export QT_RCC_SOURCE_DATE_OVERRIDE=1
-cmake -G Ninja -S "$checkout" -B "$build" -DCMAKE_BUILD_TYPE=Release -DDYNAKV_MINIMAL_QT=ON \
+cmake -G Ninja -S "$checkout" -B "$build" -DCMAKE_BUILD_TYPE=Release \
     -DDYNAKV_JOIN_SOURCES=ON -DDYNAKV_PRECOMPILE=ON -DDYNAKV_BUILD_TESTS=$tests \
     -DCMAKE_EXE_LINKER_FLAGS=-Wl,--no-insert-timestamp \
     -DCMAKE_TOOLCHAIN_FILE="$libraries/mingw.cmake" -DOPENSSL_ROOT_DIR="$libraries" \
     -DYAML_INCLUDE_DIR="$small/include" -DYAML_LIBRARY="$small/lib/libyaml.a" \
+    -DZLIB_INCLUDE_DIR="$small/include" -DZLIB_LIBRARY="$small/lib/libz.a" \
     -DLUA51_INCLUDE_DIR="$small/lua/include" -DLUA51_LIBRARY="$small/lua/lib/liblua5.1.a"
 cmake --build "$build" --target "${targets[@]}"
 
@@ -67,7 +58,7 @@ add() { # PART FILE [FOLDER]
     SOURCE_DATE_EPOCH=1 x86_64-w64-mingw32-strip --strip-unneeded -o "$target/${2##*/}" "$2"
     for name in $(x86_64-w64-mingw32-objdump -p "$2" | sed -n 's/.*DLL Name: //p'); do
         if [[ -f "$stage/common/$name" || -f "$stage/$1/$name" ]]; then continue; fi
-        for directory in "$libraries/bin" /usr/x86_64-w64-mingw32/lib /usr/lib/gcc/x86_64-w64-mingw32/*-posix; do
+        for directory in "$libraries/bin" "$mingw/x86_64-w64-mingw32/lib"; do
             # A library that is in none of them belongs to Windows.
             if [[ -f "$directory/$name" ]]; then add "$1" "$directory/$name"; fi
         done
@@ -75,13 +66,12 @@ add() { # PART FILE [FOLDER]
 }
 rm -rf "$stage"
 add common "$libraries/plugins/tls/qopensslbackend.dll" tls
-add common /usr/x86_64-w64-mingw32/lib/zlib1.dll
 add server "$build/dynakvd.exe"
 add client "$build/dynakv.exe"
 add admin "$build/dynakv-admin.exe"
 add admin "$libraries/plugins/platforms/qwindows.dll" platforms
-add admin "$libraries/plugins/styles/qwindowsvistastyle.dll" styles
-for name in gif ico jpeg; do
+add admin "$libraries/plugins/iconengines/qsvgicon.dll" iconengines
+for name in gif ico jpeg svg; do
     add admin "$libraries/plugins/imageformats/q$name.dll" imageformats
 done
 cp -R deploy "$stage/server/"

@@ -323,9 +323,6 @@ void TestServer::refusalNamesWhatItRefuses()
 
 void TestServer::neverLogsRequestFields()
 {
-#ifdef DYNAKV_MINIMAL_QT
-    QSKIP("this build has no Qt HTTP Server");
-#endif
     ServerFixture fixture;
     QLoggingCategory::setFilterRules(QStringLiteral("*=true"));
     const QLoggingCategory category("qt.httpserver");
