@@ -50,7 +50,7 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
         const auto watched = state.watches.empty() ? state.watches.end() : state.watches.find(key);
         if (watched != state.watches.end() && watched->second.state != Watch::kUnread &&
             watched->second.state != KeyContext::stateOf(live))
-            watched->second = {Watch::kChanged, Watch::kChanged};
+            watched->second = {Watch::kChanged};
     };
     store.notesReads = [this] { return !state.watches.empty(); };
     store.rights = [this]() -> auto &
