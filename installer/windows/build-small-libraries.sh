@@ -21,6 +21,6 @@ CC=x86_64-w64-mingw32-gcc AR=x86_64-w64-mingw32-ar \
 
 # Debian's sources of zlib lack the files that its own build needs for Windows.
 cd "$prefix"/src/zlib-*/
-x86_64-w64-mingw32-gcc -O2 -c ./*.c
+x86_64-w64-mingw32-gcc -std=gnu17 -O2 -c ./*.c
 x86_64-w64-mingw32-ar rcsD "$prefix/lib/libz.a" ./*.o
 cp -p zconf.h zlib.h "$prefix/include/"
