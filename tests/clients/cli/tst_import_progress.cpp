@@ -54,7 +54,7 @@ void TestImportProgress::progressFileIsAlwaysComplete()
         disk.powerOffAtCall(call);
         cli::ImportProgress later = progress;
         later.records = 1000;
-        (void)cli::ImportProgressFile(disk, kPath).save(later).ok();
+        (void)cli::ImportProgressFile(disk, kPath).save(later).has_value();
         for (const test::DiskImage &image : disk.crashImages(quint64(call), 10)) {
             SimDisk after(image);
             const auto found = cli::ImportProgressFile(after, kPath).load();

@@ -39,7 +39,7 @@ struct ServerFixture
         : server(withAddress(std::move(config)), table, coordinator, file)
     {
         table.startChanges(kBoot, 0);
-        isUp = server.start().ok();
+        isUp = server.start().has_value();
     }
 
     static rest::RestServerConfig withAddress(rest::RestServerConfig config)

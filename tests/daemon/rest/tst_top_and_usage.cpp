@@ -20,7 +20,7 @@ private:
         m_pages = 0;
         do {
             const QByteArray after = usage.next.isEmpty() ? QByteArray() : "&after=" + usage.next;
-            usage.addPage(*text::keyUsageFromJson(get("/v1/usage?" + query + after)).body);
+            usage.addPage(*text::keyUsageFromJson(get("/v1/usage?" + query + after).body));
             ++m_pages;
         } while (!usage.next.isEmpty());
         return usage;

@@ -235,7 +235,7 @@ void TestEverydayTasks::valuesGetTheirType()
     QCOMPARE(rest.value("type/b"), QByteArray(R"("1.10")"));
     QCOMPARE(rest.value("type/c"), QByteArray(R"("12")"));
     for (const char *content : {"{\"a\": 1}\n", " 5", "[1]", "\"a\"\r\n", "\xff\n"}) {
-        QVERIFY(base::writeFile(base::realFileSystem(), path("in.json"), content).ok());
+        QVERIFY(base::writeFile(base::realFileSystem(), path("in.json"), content).has_value());
         QCOMPARE(run("put type/file --file in.json").code, 0);
         QCOMPARE(done("get type/file"), QByteArray(content));
     }

@@ -71,7 +71,7 @@ private Q_SLOTS:
     void keyPageRoundTrips()
     {
         const auto read = readPage(responseOf(examplePage()));
-        QVERIFY(read.ok());
+        QVERIFY(read.has_value());
         QCOMPARE(*read, examplePage());
     }
 
@@ -109,7 +109,7 @@ private Q_SLOTS:
     {
         QFETCH(QByteArray, json);
         QVERIFY(QJsonDocument::fromJson(json).isObject());
-        QVERIFY(!readPage({.body = json}).ok());
+        QVERIFY(!readPage({.body = json}).has_value());
     }
 
     void pageIsOnMajorityOnlyIfTheNodeSaysSo()

@@ -108,7 +108,7 @@ void TestExportFile::cutExportIsNeverAccepted()
         const QByteArray cut = whole.first(length);
         const auto read = plan(cut);
         const qsizetype lines = cut.count('\n') + (cut.endsWith('}') ? 1 : 0);
-        QCOMPARE(read.ok(), lines > 1); // After the header, there is a record.
+        QCOMPARE(read.has_value(), lines > 1); // After the header, there is a record.
         const QByteArray why =
             read ? read->damage.value_or(base::Error{}).message : read.error().message;
         const QByteArray place = "line " + QByteArray::number(lines + 1) + ": ";
@@ -128,7 +128,7 @@ void TestExportFile::cutExportCanBeResumed()
         SimDisk disk(imageWith(whole.first(length)));
         ExportFile file(disk, kPath);
         const auto resumed = file.resume(kHeader);
-        QCOMPARE(resumed.ok(), length >= headerEnd);
+        QCOMPARE(resumed.has_value(), length >= headerEnd);
         if (!resumed)
             continue;
         QVERIFY(writeRest(file));
