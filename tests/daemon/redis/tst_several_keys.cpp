@@ -166,7 +166,7 @@ private Q_SLOTS:
     void eachRunDrawsTheSameNumbers()
     {
         redis::TransactionProgram all{{{{.valueBytesMax = 9999}, "redis/0/"}}};
-        all.faultOf = [](auto &, bool) { return QByteArray(); };
+        all.faultOf = [](auto &, bool) { return redis::Fault(); };
         redis::appendCommand(all.steps[0].program.commands,
                              {"eval",
                               "for i=1,99 do redis.call('sadd','s',i) end "
