@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lints the files that were added after the first release, and checks the types of new sources.
 
-    .ci/lint/new_files.py BUILD_DIRECTORY
+    .ci/lint/new_files.py BUILD_DIRECTORY [--all]
 
 Tests are linted too, but need no types. The files of the first release get neither check, also after a move.
+clang-tidy is slow, so without `--all` it skips the files that it has passed with the same content in LAST_TIDY.
 """
 
 import json
@@ -19,6 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIRST_RELEASE = "463c6de5"
+LAST_TIDY = "e75bc45c"  # A commit that has passed `.ci/run all-new-files`.
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 WORK = ROOT / "build/lint"
@@ -43,6 +45,15 @@ def new_files() -> list[str]:
             old = old - {source} | {target}
     present = output_of("git", "ls-files", "--cached", "--others", "--exclude-standard").splitlines()
     return [name for name in present if name not in old and Path(name).is_file()]
+
+
+def changed_since_last_tidy(files: Sequence[str]) -> list[str]:
+    """Compares contents, so a move is no change. Returns all files if the history lacks that commit."""
+    if not passes("git", "cat-file", "-e", LAST_TIDY):
+        return list(files)
+    passed = set(output_of("git", "ls-tree", "-r", "--object-only", LAST_TIDY).splitlines())
+    contents = output_of("git", "hash-object", *files).splitlines()
+    return [name for name, content in zip(files, contents, strict=True) if content not in passed]
 
 
 def sources_among(files: Sequence[str]) -> list[str]:
@@ -109,6 +120,9 @@ def joined_unit(number: int, files: Sequence[str]) -> Path:
 
 def check_cpp(files: Sequence[str]) -> bool:
     """Joins the files of each library, because clang-tidy spends most of its time in Qt's headers."""
+    if "--all" not in sys.argv:
+        files = changed_since_last_tidy(files)
+        print(f"{len(files)} of them have changed since {LAST_TIDY}", flush=True)
     (WORK / "mocs").mkdir(exist_ok=True)
     groups: dict[str, list[str]] = {}
     for path in [Path(name) for name in files if not name.endswith("_windows.cpp")]:
