@@ -1,6 +1,7 @@
 dynakv_library(dynakv_window_driver
     SOURCES
         support/access_file.h support/access_file.cpp
+        support/soon.h
         support/timed_application.h support/timed_application.cpp
         support/window_driver.h support/window_driver.cpp
         support/window_test.h support/window_test.cpp

@@ -79,7 +79,7 @@ void AdminMemoryTest::millionKeysNeedLittleMemory()
     WindowDriver driver;
     QVERIFY(driver.connectTo(cluster.endpoint(0)));
     QVERIFY(driver.waitForKeys(KeyModel::kPageRows));
-    QTRY_VERIFY(driver.find<QLabel>("keyFooter").text().contains(QLocale().toString(kKeys)));
+    VERIFY_SOON(driver.find<QLabel>("keyFooter").text().contains(QLocale().toString(kKeys)));
     QVERIFY(cluster.listings() < 20); // The first page, its refreshes, and two for the delimiter.
     const int connectedMb = residentMb();
 
@@ -89,10 +89,10 @@ void AdminMemoryTest::millionKeysNeedLittleMemory()
     auto *model = static_cast<KeyModel *>(driver.keys().model());
     QVERIFY(model->loadedSegments() <= KeyModel::kLoadedSegmentsMax);
     bar->setValue(0);
-    QTRY_COMPARE(model->keyAt(0), QByteArray("key:00000000"));
+    COMPARE_SOON(model->keyAt(0), QByteArray("key:00000000"));
     bar->setValue(bar->maximum() / 2);
     const int middle = driver.keys().rowAt(5);
-    QTRY_COMPARE(model->keyAt(middle), numberedKey(middle));
+    COMPARE_SOON(model->keyAt(middle), numberedKey(middle));
     const int finalMb = residentMb();
     qInfo("memory: %d MB connected, %d MB after %d keys, %d MB after going back", connectedMb,
           scrolledMb, kPages * KeyModel::kPageRows, finalMb);
@@ -136,7 +136,7 @@ void AdminMemoryTest::memoryOfLargeValueIsFreed()
     QVERIFY(!driver.window().grab().isNull());
     const int shownMb = residentMb();
     QVERIFY(driver.open("small"));
-    QTRY_VERIFY2(residentMb() <= beforeMb * 11 / 10, qPrintable(QString::number(residentMb())));
+    VERIFY2_SOON(residentMb() <= beforeMb * 11 / 10, qPrintable(QString::number(residentMb())));
     qInfo("memory: %d MB before, %d MB with the value, %d MB after it", beforeMb, shownMb,
           residentMb());
 }
@@ -153,7 +153,7 @@ void AdminMemoryTest::tenMillionKeysInFoldersNeedLittleMemory()
     QVERIFY(driver.connectTo(cluster.endpoint(0)));
     auto &tree = driver.find<QTreeView>("keyTree");
     auto &folders = *static_cast<FolderModel *>(tree.model());
-    QTRY_COMPARE(folders.rowCount(), 10);
+    COMPARE_SOON(folders.rowCount(), 10);
     const int connectedMb = residentMb();
     auto *application = static_cast<TimedApplication *>(qApp);
     (void)application->takeLongest();
@@ -165,17 +165,17 @@ void AdminMemoryTest::tenMillionKeysInFoldersNeedLittleMemory()
         tree.scrollTo(folders.index(folders.rowCount(log) - 1, 0, log));
         return folders.rowCount(log);
     };
-    QTRY_COMPARE_WITH_TIMEOUT(scrollToEnd(), kFull, 60'000);
+    COMPARE_SOON(scrollToEnd(), kFull);
     const int scrolledMb = residentMb();
     const double longestMs = application->takeLongest().ms;
     QVERIFY(driver.clickInFolders("t3:"));
     const QModelIndex t3 = folders.index(4, 0);
-    QTRY_VERIFY(folders.rowCount(t3) > 200);
+    VERIFY_SOON(folders.rowCount(t3) > 200);
     // The last of these requests waits for all others, which takes long on a busy machine.
     driver.window().session().client()->setDeadlineMs(180'000);
     for (int row = 0; row < 100; ++row)
         tree.expand(folders.index(row, 0, t3));
-    QTRY_VERIFY_WITH_TIMEOUT(folders.loadedRows() >= FolderModel::kRowsMax, 60'000);
+    VERIFY_SOON(folders.loadedRows() >= FolderModel::kRowsMax);
     QVERIFY(!driver.window().grab().isNull());
     const int finalMb = residentMb();
     qInfo("memory: %d MB connected, %d MB after %d keys of a folder, %d MB with %d rows in 102 "

@@ -94,7 +94,7 @@ void BulkPreviewTest::stagingIsComparedWithProductionAndCopied()
         QTest::keyClick(&m_driver->find<QTableView>("previewTable"), Qt::Key_Space);
     }
     m_driver->press("previewApply");
-    QTRY_COMPARE(production.rest(0).value("config/new"), "3");
+    COMPARE_SOON(production.rest(0).value("config/new"), "3");
     for (const auto &[key, value] :
          {std::pair("changed", "2"), {"kept", "1"}, {"new", "3"}, {"only", "1"}, {"raced", "4"}})
         QCOMPARE(production.rest(0).value("config/" + QByteArray(key)), value);

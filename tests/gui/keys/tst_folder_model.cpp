@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/folder_model.h"
 #include "tests/gui/support/fake_key_source.h"
+#include "tests/gui/support/soon.h"
 
 #include <QAbstractItemModelTester>
 #include <QLocale>
@@ -53,7 +54,7 @@ void showLastRow(const FolderModel &model, const QModelIndex &folder, FakeKeySou
 {
     const int requests = source.requests();
     textAt(model.index(model.rowCount(folder) - 1, 0, folder));
-    QTRY_VERIFY(source.requests() > requests);
+    VERIFY_SOON(source.requests() > requests);
     source.answerAll();
 }
 
@@ -470,7 +471,7 @@ void FolderModelTest::lateAnswerForReopenedFolderIsIgnored()
     model.open(folder);
     source.answerAll();
     textAt(model.index(FolderModel::kPageRows, 0, folder));
-    QTRY_COMPARE(source.waiting(), std::size_t(1));
+    COMPARE_SOON(source.waiting(), std::size_t(1));
     model.close(folder);
     model.open(folder);
     QVERIFY(source.answerOne()); // The second page, requested before the folder was closed.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_finder.h"
+#include "tests/gui/support/soon.h"
 #include "tests/shared/client/fake_listing.h"
 
 #include <QTest>
@@ -168,10 +169,10 @@ void KeyFilterTest::folderCountsNoMoreThanItsParent()
     });
     FolderModel model(node);
     model.setPrefix({});
-    QTRY_COMPARE(model.rowCount(), 2);
+    COMPARE_SOON(model.rowCount(), 2);
     const QModelIndex outer = model.index(0, 0);
     model.open(outer);
-    QTRY_COMPARE(model.rowCount(outer), 2);
+    COMPARE_SOON(model.rowCount(outer), 2);
     QCOMPARE(model.summary(), QLatin1String("about %1 keys").arg(QLocale().toString(9960)));
     QCOMPARE(outer.data(KeyRows::RangeRole).value<KeyRange>().count, 9900);
     QCOMPARE(model.index(0, 0, outer).data(KeyRows::CountRole), outer.data(KeyRows::CountRole));

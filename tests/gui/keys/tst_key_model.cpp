@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
 #include "tests/gui/support/fake_key_source.h"
+#include "tests/gui/support/soon.h"
 
 #include <QAbstractItemModelTester>
 #include <QRandomGenerator>
@@ -40,7 +41,7 @@ void showRow(KeyModel &model, FakeKeySource &source, int row)
     const int before = source.requests();
     Q_UNUSED(model.index(row, 0).data())
     if (model.keyAt(row).isEmpty())
-        QTRY_VERIFY(source.requests() > before);
+        VERIFY_SOON(source.requests() > before);
     source.answerAll();
 }
 

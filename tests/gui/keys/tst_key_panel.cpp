@@ -143,14 +143,14 @@ void KeyPanelTest::filterWithoutMatchOffersNewKey()
     m_driver->filter(QStringLiteral("cart:"));
     auto *create =
         m_driver->find<QWidget>("keyPanel").findChild<QPushButton *>(QStringLiteral("emptyAction"));
-    QTRY_COMPARE(QApplication::focusWidget(), create);
+    COMPARE_SOON(QApplication::focusWidget(), create);
     QTest::keyClick(create, Qt::Key_Return);
-    QTRY_VERIFY(QApplication::activeModalWidget());
-    QTRY_COMPARE(QApplication::activeWindow(), QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
+    COMPARE_SOON(QApplication::activeWindow(), QApplication::activeModalWidget());
     QTest::keyClicks(QApplication::focusWidget(), QStringLiteral("1"));
     m_driver->press("newKeyCreate");
-    QTRY_VERIFY(m_cluster->find("cart:1"));
-    QTRY_COMPARE(highlightedKey(), QByteArray("cart:1"));
+    VERIFY_SOON(m_cluster->find("cart:1"));
+    COMPARE_SOON(highlightedKey(), QByteArray("cart:1"));
 }
 
 /// A text such as "5 min ago" gets old even if the key does not change.
@@ -159,11 +159,11 @@ void KeyPanelTest::refreshUpdatesDisplayedAges()
     connectWithKeys(3);
     const int listings = m_cluster->listings();
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
-    QTRY_VERIFY(m_cluster->listings() > listings);
+    VERIFY_SOON(m_cluster->listings() > listings);
     QCoreApplication::processEvents();
     const PaintCounter paints(m_driver->keys().viewport());
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
-    QTRY_VERIFY(paints.count() > 0);
+    VERIFY_SOON(paints.count() > 0);
 }
 
 void KeyPanelTest::narrowListHidesColumnsToShowWholeKeys()
@@ -173,10 +173,10 @@ void KeyPanelTest::narrowListHidesColumnsToShowWholeKeys()
     auto &table = m_driver->keys();
     m_driver->window().resize(1400, 700);
     splitter.setSizes({700, 700});
-    QTRY_VERIFY(!table.isColumnHidden(KeyModel::SizeColumn));
+    VERIFY_SOON(!table.isColumnHidden(KeyModel::SizeColumn));
     QVERIFY(!table.isColumnHidden(KeyModel::UpdatedColumn));
     splitter.setSizes({1, 1400}); // As narrow as it can be.
-    QTRY_VERIFY(table.isColumnHidden(KeyModel::UpdatedColumn));
+    VERIFY_SOON(table.isColumnHidden(KeyModel::UpdatedColumn));
     const QString longKey = QStringLiteral("user:12345678:address:12");
     QVERIFY(table.columnWidth(KeyModel::KeyColumn) >
             table.fontMetrics().horizontalAdvance(longKey));

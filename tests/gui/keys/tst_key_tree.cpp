@@ -61,7 +61,7 @@ void KeyTreeTest::init()
         m_cluster->putJson(key, '"' + QByteArray(key) + '"');
     m_driver->press("foldersButton");
     connectToCluster();
-    QTRY_COMPARE(tree().model()->rowCount(), 3);
+    COMPARE_SOON(tree().model()->rowCount(), 3);
     tree().setFocus();
 }
 
@@ -93,13 +93,13 @@ void KeyTreeTest::chooseInMenu(const QString &text)
         if (action->text().remove(QLatin1Char('&')).section(u'\t', 0, 0) == text)
             menu->setActiveAction(action);
     QTest::keyClick(menu, Qt::Key_Return);
-    QTRY_VERIFY(!QApplication::activePopupWidget());
+    VERIFY_SOON(!QApplication::activePopupWidget());
 }
 
 void KeyTreeTest::clickOpensAndClosesFolder()
 {
     QVERIFY(m_driver->clickInFolders("user:"));
-    QTRY_COMPARE(shownRows(), QStringLiteral("cart: config user: 42: 7").split(QLatin1Char(' ')));
+    COMPARE_SOON(shownRows(), QStringLiteral("cart: config user: 42: 7").split(QLatin1Char(' ')));
     QVERIFY(m_driver->clickInFolders("user:42:"));
     QVERIFY(m_driver->clickInFolders("user:42:tags"));
     QVERIFY(m_driver->waitForValue("\"user:42:tags\""));
@@ -115,17 +115,17 @@ void KeyTreeTest::keyboardOpensFoldersAndKeys()
     press(Qt::Key_End);
     QCOMPARE(highlighted(), QByteArray("user:"));
     press(Qt::Key_Right);
-    QTRY_COMPARE(shownRows().size(), 5);
+    COMPARE_SOON(shownRows().size(), 5);
     press(Qt::Key_Down);
     QCOMPARE(highlighted(), QByteArray("42:"));
     press(Qt::Key_Return);
-    QTRY_COMPARE(shownRows().size(), 7);
+    COMPARE_SOON(shownRows().size(), 7);
     press(Qt::Key_Down);
     QVERIFY(m_driver->waitForValue("\"user:42:name\""));
     press(Qt::Key_Left);
     QCOMPARE(highlighted(), QByteArray("42:"));
     press(Qt::Key_Left);
-    QTRY_COMPARE(shownRows().size(), 5);
+    COMPARE_SOON(shownRows().size(), 5);
     QCOMPARE(highlighted(), QByteArray("42:"));
     press(Qt::Key_Asterisk); // QTreeView would open all folders inside.
     QCOMPARE(shownRows().size(), 5);
@@ -141,10 +141,10 @@ void KeyTreeTest::keyboardReachesSecondPage()
     for (int i = 0; i < FolderModel::kPageRows * 2; ++i)
         m_cluster->putJson("log:" + QByteArray::number(i), QByteArray::number(i));
     m_driver->filter(QStringLiteral("log:"));
-    QTRY_VERIFY(tree().model()->rowCount() > FolderModel::kPageRows);
+    VERIFY_SOON(tree().model()->rowCount() > FolderModel::kPageRows);
     QTest::keyClick(&tree(), Qt::Key_End);
-    QTRY_COMPARE(tree().model()->rowCount(), FolderModel::kPageRows * 2);
-    QTRY_COMPARE(highlighted(), QByteArray("log:999"));
+    COMPARE_SOON(tree().model()->rowCount(), FolderModel::kPageRows * 2);
+    COMPARE_SOON(highlighted(), QByteArray("log:999"));
 }
 
 void KeyTreeTest::screenReaderReadsFolderNamesAndCounts()
@@ -183,11 +183,11 @@ void KeyTreeTest::refreshKeepsOpenFoldersAndKey()
     m_cluster->putJson("cart:0", "1");
     m_cluster->remove("cart:1");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
-    QTRY_COMPARE(shownRows(), QStringLiteral("a: cart: 0 2 config user:").split(QLatin1Char(' ')));
+    COMPARE_SOON(shownRows(), QStringLiteral("a: cart: 0 2 config user:").split(QLatin1Char(' ')));
     QCOMPARE(highlighted(), QByteArray("cart:2"));
     m_cluster->remove("cart:2"); // Another client deletes the open key. No other key opens.
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
-    QTRY_COMPARE(shownRows(), QStringLiteral("a: cart: 0 config user:").split(QLatin1Char(' ')));
+    COMPARE_SOON(shownRows(), QStringLiteral("a: cart: 0 config user:").split(QLatin1Char(' ')));
     QVERIFY(highlighted() != "cart:0");
     QVERIFY(highlighted() != "config");
 }
@@ -201,7 +201,7 @@ void KeyTreeTest::refreshKeepsScrollPosition()
         m_cluster->putJson(numbered(i), "1");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
     QVERIFY(m_driver->clickInFolders("log:"));
-    QTRY_COMPARE(shownRows().size(), 204);
+    COMPARE_SOON(shownRows().size(), 204);
     const auto &folders = *static_cast<FolderModel *>(tree().model());
     tree().scrollTo(folders.indexOf(numbered(200)), QAbstractItemView::PositionAtTop);
     const auto rowAtTop = [this] {
@@ -211,7 +211,7 @@ void KeyTreeTest::refreshKeepsScrollPosition()
     for (int i = 1; i < 400; i += 2)
         m_cluster->putJson(numbered(i), "1");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
-    QTRY_VERIFY(folders.indexOf(numbered(203)).isValid());
+    VERIFY_SOON(folders.indexOf(numbered(203)).isValid());
     QCOMPARE(rowAtTop(), numbered(200));
 }
 
@@ -227,8 +227,8 @@ void KeyTreeTest::enterInFilterOpensTypedKey()
     QVERIFY(m_driver->waitForValue("\"user:42:tags\""));
     QCOMPARE(highlighted(), QByteArray("user:42:tags"));
     m_driver->filter(QStringLiteral("user:4"));
-    QTRY_COMPARE(shownRows(), QStringLiteral("user:42: name tags").split(u' '));
-    QTRY_COMPARE(highlighted(), QByteArray("user:42:tags"));
+    COMPARE_SOON(shownRows(), QStringLiteral("user:42: name tags").split(u' '));
+    COMPARE_SOON(highlighted(), QByteArray("user:42:tags"));
 }
 
 void KeyTreeTest::keyboardGoesFromValueToFilterAndKeys()
@@ -247,20 +247,20 @@ void KeyTreeTest::newKeyIsShownInItsFolder()
 {
     QTest::keyClick(&tree(), Qt::Key_Home);
     chooseInMenu(QStringLiteral("New key here…"));
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     auto &name = m_driver->find<QLineEdit>("newKeyName");
     QCOMPARE(name.text(), QStringLiteral("cart:"));
     name.setText(QStringLiteral("cart:new:1"));
-    QTRY_COMPARE(QApplication::activeWindow(), name.window());
+    COMPARE_SOON(QApplication::activeWindow(), name.window());
     QTest::keyClick(&m_driver->find<QWidget>("newKeyValue"), Qt::Key_Return, Qt::ControlModifier);
-    QTRY_COMPARE(highlighted(), QByteArray("cart:new:1"));
+    COMPARE_SOON(highlighted(), QByteArray("cart:new:1"));
     const auto rows = QStringLiteral("cart: 1 2 new: 1 config user:").split(QLatin1Char(' '));
     QCOMPARE(shownRows(), rows);
     // A folder that the user closes stays closed.
     QVERIFY(m_driver->clickInFolders("cart:"));
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
     const int listings = m_cluster->listings();
-    QTRY_VERIFY(m_cluster->listings() > listings);
+    VERIFY_SOON(m_cluster->listings() > listings);
     QCOMPARE(shownRows().size(), 3);
 }
 
@@ -270,7 +270,7 @@ void KeyTreeTest::switchToFoldersShowsOpenKey()
     QVERIFY(m_driver->clickKey("user:42:tags"));
     QVERIFY(m_driver->waitForValue("\"user:42:tags\""));
     m_driver->press("foldersButton");
-    QTRY_COMPARE(highlighted(), QByteArray("user:42:tags"));
+    COMPARE_SOON(highlighted(), QByteArray("user:42:tags"));
 }
 
 void KeyTreeTest::folderCanBeShownAsList()
@@ -281,7 +281,7 @@ void KeyTreeTest::folderCanBeShownAsList()
     QVERIFY(m_driver->keys().isVisible() && !tree().isVisible());
     QCOMPARE(m_driver->find<QLineEdit>("keyFilter").text(), QStringLiteral("user:"));
     m_driver->press("foldersButton");
-    QTRY_COMPARE(shownRows(), QStringLiteral("user:42: user:7").split(QLatin1Char(' ')));
+    COMPARE_SOON(shownRows(), QStringLiteral("user:42: user:7").split(QLatin1Char(' ')));
     QCOMPARE(m_driver->keys().model()->rowCount(), 0); // The hidden list keeps no rows.
 }
 
@@ -296,8 +296,8 @@ void KeyTreeTest::fullFolderLinksToList()
     const auto lastRow = [&] {
         return folder.model()->index(folder.model()->rowCount(folder) - 1, 0, folder);
     };
-    QTRY_VERIFY((tree().scrollTo(lastRow()), folder.model()->rowCount(folder) == kRows));
-    QTRY_COMPARE(lastRow().data().toString(), QStringLiteral("~1 more: show as list"));
+    VERIFY_SOON((tree().scrollTo(lastRow()), folder.model()->rowCount(folder) == kRows));
+    COMPARE_SOON(lastRow().data().toString(), QStringLiteral("~1 more: show as list"));
     tree().scrollTo(lastRow());
     QTest::mouseClick(tree().viewport(), Qt::LeftButton, {}, tree().visualRect(lastRow()).center());
     QVERIFY(m_driver->waitForKeys(KeyModel::kPageRows));
@@ -318,14 +318,14 @@ void KeyTreeTest::viewAndDelimiterAreRestored()
     delimiter.lineEdit()->selectAll();
     QTest::keyClicks(delimiter.lineEdit(), QStringLiteral("/"));
     QTest::keyClick(delimiter.lineEdit(), Qt::Key_Return);
-    QTRY_VERIFY(shownRows().contains(QStringLiteral("path/to/")));
+    VERIFY_SOON(shownRows().contains(QStringLiteral("path/to/")));
     MainWindow next;
     next.connectTo(m_cluster->endpoint(0));
-    QTRY_COMPARE(next.findChild<QComboBox *>(QStringLiteral("folderDelimiter"))->currentText(),
+    COMPARE_SOON(next.findChild<QComboBox *>(QStringLiteral("folderDelimiter"))->currentText(),
                  QStringLiteral("/"));
     QVERIFY(next.findChild<QAbstractButton *>(QStringLiteral("foldersButton"))->isChecked());
     m_driver->shortcut(Qt::Key_L, Qt::ControlModifier | Qt::ShiftModifier);
-    QTRY_VERIFY(!delimiter.isVisible());
+    VERIFY_SOON(!delimiter.isVisible());
     const MainWindow last;
     QVERIFY(last.findChild<QAbstractButton *>(QStringLiteral("listButton"))->isChecked());
 }

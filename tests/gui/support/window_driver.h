@@ -4,15 +4,12 @@
 #include "admin-gui/cluster/node_card.h"
 #include "admin-gui/views/main_window.h"
 #include "shared/base/endpoint.h"
+#include "tests/gui/support/soon.h"
 
 #include <QLabel>
 #include <QTableView>
 #include <QTemporaryDir>
 #include <QTest>
-
-// These wait long enough for real nodes on a busy machine.
-#define VERIFY_SOON(condition) QTRY_VERIFY_WITH_TIMEOUT(condition, 30'000)
-#define COMPARE_SOON(actual, expected) QTRY_COMPARE_WITH_TIMEOUT(actual, expected, 30'000)
 
 namespace dynakv::admin {
 class ValueEditor;

@@ -42,8 +42,8 @@ void CompareTest::changesOfTwoClientsAreMerged()
     m_driver->type(QStringLiteral(R"({"x":"mine","same":0,"y":1})"));
     m_cluster->putJson("a", R"({"x":1,"same":0,"y":"theirs"})");
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(stored(), QByteArray(R"({"x":"mine","same":0,"y":"theirs"})"));
-    QTRY_VERIFY(!m_driver->window().isWindowModified());
+    COMPARE_SOON(stored(), QByteArray(R"({"x":"mine","same":0,"y":"theirs"})"));
+    VERIFY_SOON(!m_driver->window().isWindowModified());
 }
 
 void CompareTest::mouseAndKeyboardChooseSide()
@@ -60,7 +60,7 @@ void CompareTest::mouseAndKeyboardChooseSide()
     QTest::mouseClick(table().viewport(), Qt::LeftButton, {},
                       table().visualRect(theirs.siblingAtColumn(1)).center());
     QVERIFY(m_driver->answer(0));
-    QTRY_COMPARE(stored(), QByteArray(R"({"x":"theirs","same":0,"y":"mine"})"));
+    COMPARE_SOON(stored(), QByteArray(R"({"x":"theirs","same":0,"y":"mine"})"));
 }
 
 void CompareTest::changesCanBeReviewedBeforeSaving()
@@ -71,7 +71,7 @@ void CompareTest::changesCanBeReviewedBeforeSaving()
     m_driver->press("compareNext");
     m_driver->press("compareTheirs");
     QVERIFY(m_driver->answer(0));
-    QTRY_COMPARE(stored(), QByteArray(R"({"x":2,"same":0,"y":1})"));
+    COMPARE_SOON(stored(), QByteArray(R"({"x":2,"same":0,"y":1})"));
 }
 
 void CompareTest::comparisonStartsWhereBothSidesChanged()
@@ -98,7 +98,7 @@ void CompareTest::reviewKeepsMyLayout()
     QCOMPARE(table().model()->headerData(0, Qt::Horizontal).toByteArray(), "Stored now");
     QVERIFY(!table().verticalHeader()->isVisible());
     QVERIFY(m_driver->answer(0));
-    QTRY_COMPARE(stored(), mine);
+    COMPARE_SOON(stored(), mine);
 }
 
 QTEST_MAIN(CompareTest)

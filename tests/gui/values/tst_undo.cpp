@@ -54,8 +54,8 @@ void UndoTest::save(const QString &text)
 {
     m_driver->type(text);
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(stored(), text.toUtf8());
-    QTRY_VERIFY(!m_driver->window().isWindowModified()); // The answer has arrived.
+    COMPARE_SOON(stored(), text.toUtf8());
+    VERIFY_SOON(!m_driver->window().isWindowModified()); // The answer has arrived.
     QVERIFY(canUndo());
 }
 
@@ -64,8 +64,8 @@ void UndoTest::remove()
     m_driver->press("deleteButton");
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(!m_cluster->find("a"));
-    QTRY_VERIFY(canUndo());
+    VERIFY_SOON(!m_cluster->find("a"));
+    VERIFY_SOON(canUndo());
     QVERIFY(m_driver->find<QToolButton>("undoButton").text().contains(u"deletion of"));
 }
 
@@ -74,7 +74,7 @@ void UndoTest::undoRestoresPreviousValue()
     save(QStringLiteral("2"));
     save(QStringLiteral("3"));
     m_driver->press("undoButton");
-    QTRY_COMPARE(stored(), QByteArray("2"));
+    COMPARE_SOON(stored(), QByteArray("2"));
     QVERIFY(m_driver->waitForValue("2"));
     QVERIFY(!canUndo());
 }
@@ -84,7 +84,7 @@ void UndoTest::undoRestoresDeletedKey()
     save(QStringLiteral("4"));
     remove();
     m_driver->shortcut(Qt::Key_Z, Qt::ControlModifier | Qt::AltModifier);
-    QTRY_COMPARE(stored(), QByteArray("4"));
+    COMPARE_SOON(stored(), QByteArray("4"));
     QVERIFY(m_driver->waitForValue("4"));
     QVERIFY(m_driver->waitForKeys(1));
 }
@@ -95,10 +95,10 @@ void UndoTest::checkDeletionIsRefused(const QByteArray &value)
     QVERIFY(!m_driver->questionTitle().isEmpty());
     m_cluster->putJson("a", value);
     m_driver->press("choice0");
-    QTRY_COMPARE(m_driver->questionTitle(), u"Another client changed this key");
+    COMPARE_SOON(m_driver->questionTitle(), u"Another client changed this key");
     QVERIFY(m_driver->answer(1));
     const auto &notice = m_driver->find<Banner>("valueNotice");
-    QTRY_VERIFY2(notice.text().startsWith(QLatin1String("Not deleted")), qPrintable(notice.text()));
+    VERIFY2_SOON(notice.text().startsWith(QLatin1String("Not deleted")), qPrintable(notice.text()));
     QCOMPARE(stored(), value);
     notice.findChild<QPushButton *>()->click();
     QVERIFY(m_driver->waitForValue(value));
@@ -116,13 +116,13 @@ void UndoTest::undoKeepsValueOfOtherClient()
     m_cluster->putJson("a", "\"theirs\"");
     m_driver->press("undoButton");
     const QStatusBar *const bar = m_driver->window().statusBar();
-    QTRY_VERIFY(bar->currentMessage().contains(QLatin1String("was not restored")));
+    VERIFY_SOON(bar->currentMessage().contains(QLatin1String("was not restored")));
     QCOMPARE(stored(), QByteArray("\"theirs\""));
     checkDeletionIsRefused("\"theirs again\"");
     remove();
     m_cluster->putJson("a", "\"new\"");
     m_driver->press("undoButton");
-    QTRY_VERIFY(bar->currentMessage().contains(QLatin1String("was not restored")));
+    VERIFY_SOON(bar->currentMessage().contains(QLatin1String("was not restored")));
     QCOMPARE(stored(), QByteArray("\"new\""));
 }
 
@@ -132,12 +132,11 @@ void UndoTest::failedUndoCanBeRepeated()
     m_cluster->kill(0);
     m_driver->press("undoButton");
     const QStatusBar *const bar = m_driver->window().statusBar();
-    QTRY_VERIFY_WITH_TIMEOUT(bar->currentMessage().contains(QLatin1String("was not restored")),
-                             20'000);
+    VERIFY_SOON(bar->currentMessage().contains(QLatin1String("was not restored")));
     QVERIFY(canUndo());
     m_cluster->revive(0);
     m_driver->press("undoButton");
-    QTRY_COMPARE(stored(), QByteArray(R"({"old":1})"));
+    COMPARE_SOON(stored(), QByteArray(R"({"old":1})"));
 }
 
 /// A slow node can make another key open while the question is on the screen.
@@ -147,10 +146,10 @@ void UndoTest::confirmationDeletesNoOtherKey()
     m_driver->press("deleteButton");
     QVERIFY(!m_driver->questionTitle().isEmpty());
     Q_EMIT m_driver->find<KeyPanel>("keyPanel").keyChosen("b");
-    QTRY_COMPARE(m_driver->find<TextLabel>("valueKey").fullText(), QStringLiteral("b"));
+    COMPARE_SOON(m_driver->find<TextLabel>("valueKey").fullText(), QStringLiteral("b"));
     QVERIFY(m_driver->answer(0));
     const QStatusBar *const bar = m_driver->window().statusBar();
-    QTRY_VERIFY2(bar->currentMessage().contains(QStringLiteral("“a” was not changed")),
+    VERIFY2_SOON(bar->currentMessage().contains(QStringLiteral("“a” was not changed")),
                  qPrintable(bar->currentMessage()));
     QVERIFY(m_cluster->find("a") && m_cluster->find("b"));
 }

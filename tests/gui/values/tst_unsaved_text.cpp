@@ -83,7 +83,7 @@ void UnsavedTextTest::closingWindowAsksAboutUnsavedText()
     QVERIFY(m_driver->window().isVisible());
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Save the changes?"));
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(!m_driver->window().isVisible());
+    VERIFY_SOON(!m_driver->window().isVisible());
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("2"));
 }
 
@@ -100,7 +100,7 @@ void UnsavedTextTest::saveAsksBeforeOverwritingOtherClient()
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0)); // Overwrite.
-    QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("\"mine\""));
+    COMPARE_SOON(m_cluster->find("a")->bytes, QByteArray("\"mine\""));
     m_driver->type(QStringLiteral("\"again\""));
     m_cluster->remove("a");
     m_driver->shortcut(Qt::Key_S);
@@ -115,12 +115,12 @@ void UnsavedTextTest::expiredKeyIsSavedWithOriginalTimeToLive()
     connectToCluster();
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("\"mine\""));
-    QTRY_COMPARE(m_driver->find<QAbstractButton>("expiryButton").text(), u"Expired");
+    COMPARE_SOON(m_driver->find<QAbstractButton>("expiryButton").text(), u"Expired");
     m_cluster->remove("a"); // The fake cluster does not expire keys.
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("The key has expired"));
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(m_cluster->find("a"));
+    VERIFY_SOON(m_cluster->find("a"));
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("\"mine\""));
     QCOMPARE(m_cluster->find("a")->ttlSeconds, 3);
 }
@@ -135,7 +135,7 @@ void UnsavedTextTest::deletedKeyIsSavedWithRemainingTimeToLive()
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("This key was deleted"));
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(m_cluster->find("a"));
+    VERIFY_SOON(m_cluster->find("a"));
     const qint64 left = m_cluster->find("a")->ttlSeconds;
     QVERIFY2(left > 3600 && left <= 7200, qPrintable(QString::number(left)));
 }
@@ -149,8 +149,8 @@ void UnsavedTextTest::secondSaveRunsAfterFirst()
     m_driver->type(QStringLiteral("33"));
     m_driver->shortcut(Qt::Key_S);
     m_cluster->node(0).setHolding(false);
-    QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("33"));
-    QTRY_VERIFY(!m_driver->window().isWindowModified());
+    COMPARE_SOON(m_cluster->find("a")->bytes, QByteArray("33"));
+    VERIFY_SOON(!m_driver->window().isWindowModified());
     QCOMPARE(m_driver->editor().utf8(), QByteArray("33"));
 }
 
@@ -166,7 +166,7 @@ void UnsavedTextTest::closingWindowSavesTextTypedDuringSave()
     QVERIFY(m_driver->answer(0));
     m_driver->type(QStringLiteral("44"));
     m_cluster->node(0).setHolding(false);
-    QTRY_VERIFY(!m_driver->window().isVisible());
+    VERIFY_SOON(!m_driver->window().isVisible());
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("44"));
 }
 
@@ -179,7 +179,7 @@ void UnsavedTextTest::refreshShowsValueOfOtherClient()
     m_driver->type(QStringLiteral("\"mine\""));
     m_cluster->putJson("a", "3");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
-    QTRY_VERIFY(m_driver->notice().contains(QLatin1String("was changed after")));
+    VERIFY_SOON(m_driver->notice().contains(QLatin1String("was changed after")));
     QCOMPARE(m_driver->editor().utf8(), QByteArray("\"mine\""));
 }
 
@@ -194,10 +194,10 @@ void UnsavedTextTest::textUndoneDuringSaveIsUnsaved()
     QCOMPARE(m_driver->editor().utf8(), QByteArray("1"));
     QVERIFY(!m_driver->window().isWindowModified());
     m_cluster->node(0).setHolding(false);
-    QTRY_VERIFY(m_driver->window().isWindowModified());
+    VERIFY_SOON(m_driver->window().isWindowModified());
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("22"));
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("1"));
+    COMPARE_SOON(m_cluster->find("a")->bytes, QByteArray("1"));
 }
 
 void UnsavedTextTest::cancelStopsPendingClose()
@@ -212,7 +212,7 @@ void UnsavedTextTest::cancelStopsPendingClose()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(2)); // Cancel.
     m_cluster->node(0).setHolding(false);
-    QTRY_VERIFY(!m_driver->window().isWindowModified());
+    VERIFY_SOON(!m_driver->window().isWindowModified());
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("22"));
     QVERIFY(m_driver->window().isVisible());
 }
@@ -237,7 +237,7 @@ void UnsavedTextTest::valueIsNotReloadedDuringQuestion()
         m_cluster->putJson("a", json);
         m_driver->find<QAbstractButton>("refreshButton").click();
         const QAbstractItemModel *keys = m_driver->keys().model();
-        QTRY_COMPARE(keys->index(0, 0).data(KeyModel::RangeRole).value<KeyRange>().version,
+        COMPARE_SOON(keys->index(0, 0).data(KeyModel::RangeRole).value<KeyRange>().version,
                      m_cluster->find("a")->version);
     };
     chooseFile("fromFileButton", file);
@@ -263,10 +263,10 @@ void UnsavedTextTest::failedReplacementCanBeRepeated()
     chooseFile("fromFileButton", file);
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(m_driver->notice().contains(QLatin1String("Your text is kept")));
+    VERIFY_SOON(m_driver->notice().contains(QLatin1String("Your text is kept")));
     QCOMPARE(m_driver->editor().utf8(), QByteArray("\"typed\""));
     m_cluster->revive(0);
-    QTRY_VERIFY(m_driver->isConnected());
+    VERIFY_SOON(m_driver->isConnected());
     m_driver->find<Banner>("valueNotice").findChild<QPushButton *>()->click();
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Replace the value?"));
     QVERIFY(m_driver->questionText().contains(QLatin1String("unsaved changes")));

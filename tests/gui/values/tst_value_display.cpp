@@ -80,7 +80,7 @@ void ValueDisplayTest::findStepsThroughMatchesInEditor()
     auto &field = m_driver->find<QLineEdit>("findField");
     QCOMPARE(QApplication::focusWidget(), &field);
     QTest::keyClicks(&field, QStringLiteral("NAME"));
-    QTRY_COMPARE(foundCount(), QStringLiteral("1 of 2"));
+    COMPARE_SOON(foundCount(), QStringLiteral("1 of 2"));
     QCOMPARE(editor.textCursor().selectedText(), QStringLiteral("Name"));
     pressKey(Qt::Key_Return);
     QCOMPARE(foundCount(), QStringLiteral("2 of 2"));
@@ -92,7 +92,7 @@ void ValueDisplayTest::findStepsThroughMatchesInEditor()
     pressKey(Qt::Key_Return, Qt::ShiftModifier);
     QCOMPARE(foundCount(), QStringLiteral("1 of 2"));
     QTest::keyClicks(&field, QStringLiteral("less"));
-    QTRY_COMPARE(foundCount(), QStringLiteral("No matches"));
+    COMPARE_SOON(foundCount(), QStringLiteral("No matches"));
     pressKey(Qt::Key_Escape);
     QVERIFY(!field.isVisible());
     QCOMPARE(QApplication::focusWidget(), &editor);
@@ -110,7 +110,7 @@ void ValueDisplayTest::findStepsThroughMatchesInLargeValue()
     pressKey(Qt::Key_F, Qt::ControlModifier);
     QTest::keyClicks(&m_driver->find<QLineEdit>("findField"), QStringLiteral("needle"));
     pressKey(Qt::Key_Return); // The search has not finished yet.
-    QTRY_COMPARE(foundCount(), QStringLiteral("2 of 2"));
+    COMPARE_SOON(foundCount(), QStringLiteral("2 of 2"));
     QCOMPARE(copySelection(viewer), QStringLiteral("Needle"));
     QCOMPARE(viewer.verticalScrollBar()->value(), viewer.verticalScrollBar()->maximum());
     pressKey(Qt::Key_Return);
@@ -127,15 +127,15 @@ void ValueDisplayTest::editUpdatesMatchesAndKeepsCursor()
     editor.setFocus();
     pressKey(Qt::Key_F, Qt::ControlModifier);
     QTest::keyClicks(&m_driver->find<QLineEdit>("findField"), QStringLiteral("1"));
-    QTRY_COMPARE(foundCount(), QStringLiteral("1 of 3"));
+    COMPARE_SOON(foundCount(), QStringLiteral("1 of 3"));
     editor.setFocus();
     editor.moveCursor(QTextCursor::End);
     pressKey(Qt::Key_Backspace);
     QTest::keyClicks(&editor, QStringLiteral(", 1]"));
-    QTRY_COMPARE(foundCount(), QStringLiteral("4 found"));
+    COMPARE_SOON(foundCount(), QStringLiteral("4 found"));
     QCOMPARE(editor.textCursor().position(), editor.utf8().size());
     pressKey(Qt::Key_F3, Qt::ShiftModifier);
-    QTRY_COMPARE(foundCount(), QStringLiteral("4 of 4"));
+    COMPARE_SOON(foundCount(), QStringLiteral("4 of 4"));
 }
 
 void ValueDisplayTest::findContinuesInNextValue()
@@ -144,9 +144,9 @@ void ValueDisplayTest::findContinuesInNextValue()
     openValue({"[\"x\", \"y\"]"});
     m_driver->press("findButton");
     QTest::keyClicks(&m_driver->find<QLineEdit>("findField"), QStringLiteral("y"));
-    QTRY_COMPARE(foundCount(), QStringLiteral("1 of 1"));
+    COMPARE_SOON(foundCount(), QStringLiteral("1 of 1"));
     QVERIFY(m_driver->open("other"));
-    QTRY_COMPARE(foundCount(), QStringLiteral("1 of 2"));
+    COMPARE_SOON(foundCount(), QStringLiteral("1 of 2"));
 }
 
 void ValueDisplayTest::findShortcutOutsideValueFocusesKeyFilter()
@@ -180,7 +180,7 @@ void ValueDisplayTest::compressedJsonIsUnpackedAndReadOnly()
     QVERIFY(m_driver->editor().utf8().contains("Anna"));
     QVERIFY(!m_driver->window().isWindowModified());
     chooseFormat(QStringLiteral("Hex, as &stored"));
-    QTRY_COMPARE(format(), QStringLiteral("Hex"));
+    COMPARE_SOON(format(), QStringLiteral("Hex"));
     QCOMPARE(m_driver->copyReadOnlyValue().left(15), QStringLiteral("00000000  1f 8b"));
 }
 
@@ -189,33 +189,33 @@ void ValueDisplayTest::formatCanBeChosen()
     m_cluster->put("other", {QByteArray("\x92\1\2", 3), true, "application/octet-stream"});
     openValue({"{\"a\": 1}"});
     chooseFormat(QStringLiteral("Hex"));
-    QTRY_COMPARE(format(), QStringLiteral("Hex"));
+    COMPARE_SOON(format(), QStringLiteral("Hex"));
     QVERIFY(m_driver->copyReadOnlyValue().startsWith(QLatin1String("00000000  7b 22")));
     chooseFormat(QStringLiteral("&Automatic"));
     QCOMPARE(format(), QStringLiteral("JSON"));
     chooseFormat(QStringLiteral("JSON")); // The value stays editable.
-    QTRY_VERIFY(m_driver->check().startsWith(QLatin1String("Valid JSON")));
+    VERIFY_SOON(m_driver->check().startsWith(QLatin1String("Valid JSON")));
     m_driver->type(QStringLiteral("[1]"));
     // Another format would discard the unsaved text.
     QVERIFY(!m_driver->find<ValueKindButton>("valueKind").isEnabled());
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("k")->bytes, QByteArray("[1]"));
+    COMPARE_SOON(m_cluster->find("k")->bytes, QByteArray("[1]"));
     QVERIFY(m_driver->open("other"));
-    QTRY_COMPARE(format(), QStringLiteral("Hex"));
+    COMPARE_SOON(format(), QStringLiteral("Hex"));
     chooseFormat(QStringLiteral("MessagePack"));
-    QTRY_COMPARE(m_driver->editor().utf8(), QByteArray("[\n  1,\n  2\n]"));
+    COMPARE_SOON(m_driver->editor().utf8(), QByteArray("[\n  1,\n  2\n]"));
     chooseFormat(QStringLiteral("CBOR"));
-    QTRY_COMPARE(m_driver->notice(), QStringLiteral("This value is not CBOR."));
+    COMPARE_SOON(m_driver->notice(), QStringLiteral("This value is not CBOR."));
 }
 
 void ValueDisplayTest::chosenFormatStaysWhenValueChanges()
 {
     openValue({"{\"a\": 1}"});
     chooseFormat(QStringLiteral("Hex"));
-    QTRY_COMPARE(format(), QStringLiteral("Hex"));
+    COMPARE_SOON(format(), QStringLiteral("Hex"));
     m_cluster->putJson("k", "[1]");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
-    QTRY_VERIFY(m_driver->copyReadOnlyValue().startsWith(QLatin1String("00000000  5b 31 5d")));
+    VERIFY_SOON(m_driver->copyReadOnlyValue().startsWith(QLatin1String("00000000  5b 31 5d")));
 }
 
 void ValueDisplayTest::imageIsShownWithSize()
@@ -236,7 +236,7 @@ void ValueDisplayTest::imageIsShownWithSize()
     const QImage shown = view.grab().toImage();
     QCOMPARE(shown.pixelColor(shown.rect().center()), QColor(Qt::red));
     chooseFormat(QStringLiteral("Hex"));
-    QTRY_VERIFY(!view.isVisible());
+    VERIFY_SOON(!view.isVisible());
     QVERIFY(m_driver->copyReadOnlyValue().startsWith(QLatin1String("00000000  89 50")));
 }
 
@@ -301,7 +301,7 @@ void ValueDisplayTest::editKeepsStoredLayout()
     QVERIFY(editor.find(QStringLiteral("xxx")));
     pressKey(Qt::Key_Y);
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("k")->bytes, withName("y" + QByteArray(97, 'x')));
+    COMPARE_SOON(m_cluster->find("k")->bytes, withName("y" + QByteArray(97, 'x')));
 }
 
 void ValueDisplayTest::minifyRemovesSpacesFromSingleLine()
@@ -309,7 +309,7 @@ void ValueDisplayTest::minifyRemovesSpacesFromSingleLine()
     openValue({"[\"" + QByteArray(100, 'x') + "\", 1]"});
     m_driver->press("minifyButton");
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("k")->bytes, "[\"" + QByteArray(100, 'x') + "\",1]");
+    COMPARE_SOON(m_cluster->find("k")->bytes, "[\"" + QByteArray(100, 'x') + "\",1]");
 }
 
 void ValueDisplayTest::formatSavesIndentedText()
@@ -319,7 +319,7 @@ void ValueDisplayTest::formatSavesIndentedText()
     m_driver->press("formatButton");
     QVERIFY(m_driver->window().isWindowModified());
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("k")->bytes, dynakv::text::prettyJson(text));
+    COMPARE_SOON(m_cluster->find("k")->bytes, dynakv::text::prettyJson(text));
 }
 
 QList<int> ValueDisplayTest::visibleLines()
@@ -376,7 +376,7 @@ void ValueDisplayTest::findingAndTypingOpenFold()
     QCOMPARE(visibleLines().size(), 6);
     pressKey(Qt::Key_F, Qt::ControlModifier);
     QTest::keyClicks(&m_driver->find<QLineEdit>("findField"), QStringLiteral("\"b\""));
-    QTRY_COMPARE(visibleLines().size(), 11);
+    COMPARE_SOON(visibleLines().size(), 11);
     pressKey(Qt::Key_Escape);
     pressKey(Qt::Key_Minus, Qt::ControlModifier | Qt::AltModifier);
     QCOMPARE(editor.textCursor().blockNumber(), 2); // The cursor moved out of the folded lines.

@@ -57,11 +57,11 @@ void ValueEditorTest::editedValueIsSavedByteForByte()
     QCOMPARE(m_driver->editor().utf8(), QByteArray("{\"b\": 12345678901234567890,\n\"a\": 1.0}"));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->type(QStringLiteral("{\"z\":1e300,\"y\":[0.10,\"grün\"]}"));
-    QTRY_VERIFY(m_driver->find<QPushButton>("saveButton").isEnabled());
+    VERIFY_SOON(m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("k")->bytes,
+    COMPARE_SOON(m_cluster->find("k")->bytes,
                  QByteArray("{\"z\":1e300,\"y\":[0.10,\"gr\xC3\xBCn\"]}"));
-    QTRY_VERIFY(!m_driver->window().isWindowModified());
+    VERIFY_SOON(!m_driver->window().isWindowModified());
 }
 
 void ValueEditorTest::invalidJsonIsLocatedAndNotSaved_data()
@@ -81,7 +81,7 @@ void ValueEditorTest::invalidJsonIsLocatedAndNotSaved()
     connectToCluster();
     QVERIFY(m_driver->open("k"));
     m_driver->type(text);
-    QTRY_VERIFY(m_driver->check().startsWith(QStringLiteral("Line 1, column %1:").arg(column)));
+    VERIFY_SOON(m_driver->check().startsWith(QStringLiteral("Line 1, column %1:").arg(column)));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->shortcut(Qt::Key_S);
     // A save would have arrived before the answer to this later request.
@@ -125,7 +125,7 @@ void ValueEditorTest::newKeyIsCreatedAndOpened()
 {
     connectToCluster();
     m_driver->shortcut(Qt::Key_N);
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
     auto &value = m_driver->find<ValueEditor>("newKeyValue");
     value.selectAll();
@@ -135,12 +135,12 @@ void ValueEditorTest::newKeyIsCreatedAndOpened()
     QVERIFY(!m_cluster->find("user:1"));
     QTest::keyClicks(&value, QStringLiteral("1}"));
     m_driver->press("newKeyCreate");
-    QTRY_VERIFY(m_cluster->find("user:1"));
+    VERIFY_SOON(m_cluster->find("user:1"));
     QCOMPARE(m_cluster->find("user:1")->bytes, QByteArray("{\"a\":1}"));
-    QTRY_VERIFY(!QApplication::activeModalWidget());
+    VERIFY_SOON(!QApplication::activeModalWidget());
     QVERIFY(m_driver->waitForValue("{\"a\":1}"));
     QVERIFY(m_driver->waitForKeys(1));
-    QTRY_COMPARE(m_driver->keys().currentIndex().data(KeyModel::KeyRole).toByteArray(),
+    COMPARE_SOON(m_driver->keys().currentIndex().data(KeyModel::KeyRole).toByteArray(),
                  QByteArray("user:1"));
 }
 
@@ -148,7 +148,7 @@ void ValueEditorTest::newKeyGetsTimeToLive()
 {
     connectToCluster();
     m_driver->shortcut(Qt::Key_N);
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
     auto &ttl = m_driver->find<ExpiryField>("ttl");
     const auto typed = [&ttl](const char *text) {
@@ -163,7 +163,7 @@ void ValueEditorTest::newKeyGetsTimeToLive()
     QCOMPARE(typed("7 days"), 604'800);
     QCOMPARE(typed("2h"), 7200);
     m_driver->press("newKeyCreate");
-    QTRY_VERIFY(m_cluster->find("user:1"));
+    VERIFY_SOON(m_cluster->find("user:1"));
     QCOMPARE(m_cluster->find("user:1")->ttlSeconds, 7200);
 }
 
@@ -172,41 +172,41 @@ void ValueEditorTest::newKeyDoesNotOverwriteExistingKey()
     m_cluster->putJson("user:1", "\"old\"");
     connectToCluster();
     m_driver->shortcut(Qt::Key_N);
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
     auto &value = m_driver->find<ValueEditor>("newKeyValue");
     value.selectAll();
     QTest::keyClicks(&value, QStringLiteral("\"new\""));
     m_driver->press("newKeyCreate");
-    QTRY_VERIFY(
+    VERIFY_SOON(
         m_driver->find<QLabel>("newKeyMessage").text().contains(QLatin1String("already exists")));
     QCOMPARE(m_cluster->find("user:1")->bytes, QByteArray("\"old\""));
     QCOMPARE(value.utf8(), QByteArray("\"new\""));
     m_driver->press("newKeyCancel");
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Discard the new key?"));
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(!QApplication::activeModalWidget());
+    VERIFY_SOON(!QApplication::activeModalWidget());
 }
 
 void ValueEditorTest::closingNewKeyDialogTooEarlyWarns()
 {
     connectToCluster();
     m_driver->shortcut(Qt::Key_N);
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
     m_cluster->node(0).setHolding(true);
     m_driver->press("newKeyCreate");
     m_driver->press("newKeyCancel");
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Close without waiting?"));
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(!QApplication::activeModalWidget());
+    VERIFY_SOON(!QApplication::activeModalWidget());
 }
 
 void ValueEditorTest::enterPressesFocusedButtonOfNewKeyDialog()
 {
     connectToCluster();
     m_driver->shortcut(Qt::Key_N);
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
     auto &cancel = m_driver->find<QPushButton>("newKeyCancel");
     cancel.setFocus();
@@ -224,7 +224,7 @@ void ValueEditorTest::expiryIsVisibleInSmallWindow()
     QVERIFY(m_driver->open("k"));
     const auto &button = m_driver->find<QAbstractButton>("expiryButton");
     QVERIFY2(button.text().startsWith(u"Expires in 23 h"), qPrintable(button.text()));
-    QTRY_VERIFY(button.width() >= button.sizeHint().width());
+    VERIFY_SOON(button.width() >= button.sizeHint().width());
 }
 
 void ValueEditorTest::displayedTimeToLiveCountsDown()
@@ -235,7 +235,7 @@ void ValueEditorTest::displayedTimeToLiveCountsDown()
     const auto facts = [this] { return m_driver->find<QAbstractButton>("expiryButton").text(); };
     const QString before = facts();
     QVERIFY2(before.contains(QLatin1String("Expires in")), qPrintable(before));
-    QTRY_VERIFY(facts() != before);
+    VERIFY_SOON(facts() != before);
     QVERIFY2(facts().contains(QLatin1String("Expires in 1 h 59 min")), qPrintable(facts()));
 }
 
@@ -245,7 +245,7 @@ void ValueEditorTest::expiredValueIsClosed()
     connectToCluster();
     QVERIFY(m_driver->open("k"));
     m_cluster->remove("k"); // The fake cluster does not expire keys.
-    QTRY_VERIFY(!m_driver->editor().isVisible());
+    VERIFY_SOON(!m_driver->editor().isVisible());
 }
 
 void ValueEditorTest::deletionNeedsConfirmation()
@@ -258,15 +258,15 @@ void ValueEditorTest::deletionNeedsConfirmation()
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Delete this key?"));
     QVERIFY(m_driver->questionText().contains(QLatin1String("user:1")));
     QTest::keyClick(QApplication::activeModalWidget(), Qt::Key_Return); // Presses "Cancel".
-    QTRY_VERIFY(!QApplication::activeModalWidget());
+    VERIFY_SOON(!QApplication::activeModalWidget());
     QVERIFY(m_cluster->find("user:1"));
     QTest::keyClick(&m_driver->keys(), Qt::Key_Delete);
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(!m_cluster->find("user:1"));
+    VERIFY_SOON(!m_cluster->find("user:1"));
     QVERIFY(m_cluster->find("user:2"));
     QVERIFY(m_driver->waitForKeys(0)); // The filter still contains the deleted key.
-    QTRY_VERIFY(!m_driver->editor().isVisible());
+    VERIFY_SOON(!m_driver->editor().isVisible());
 }
 
 void ValueEditorTest::enterPressesFocusedButtonOfQuestion()
@@ -278,11 +278,11 @@ void ValueEditorTest::enterPressesFocusedButtonOfQuestion()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QWidget *dialog = QApplication::activeModalWidget();
     const auto *remove = dialog->findChild<QPushButton *>(QStringLiteral("choice0"));
-    QTRY_COMPARE(QApplication::activeWindow(), dialog);
+    COMPARE_SOON(QApplication::activeWindow(), dialog);
     QTest::keyClick(QApplication::focusWidget(), Qt::Key_Tab);
     QCOMPARE(QApplication::focusWidget(), remove);
     QTest::keyClick(QApplication::focusWidget(), Qt::Key_Return);
-    QTRY_VERIFY(!m_cluster->find("user:1"));
+    VERIFY_SOON(!m_cluster->find("user:1"));
 }
 
 QTEST_MAIN(ValueEditorTest)

@@ -44,7 +44,7 @@ void ValueViewerTest::binaryValueIsReadOnlyHexDump()
     QVERIFY(m_driver->questionTitle().size() > 0);
     QVERIFY(m_driver->questionText().contains(QLatin1String("bin\\xff\\x00k")));
     QVERIFY(m_driver->answer(0));
-    QTRY_VERIFY(!m_cluster->find(key));
+    VERIFY_SOON(!m_cluster->find(key));
 }
 
 void ValueViewerTest::megabyteOnOneLineOpensQuickly()
@@ -154,7 +154,7 @@ void ValueViewerTest::selectionSurvivesResize()
     pressKey(Qt::Key_End, Qt::ControlModifier);
     pressKey(Qt::Key_Home, Qt::ShiftModifier);
     m_driver->window().resize(m_driver->window().size() - QSize(100, 0));
-    QTRY_COMPARE(copySelection(viewer), QStringLiteral("end"));
+    COMPARE_SOON(copySelection(viewer), QStringLiteral("end"));
 }
 
 QTEST_MAIN(ValueViewerTest)

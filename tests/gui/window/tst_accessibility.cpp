@@ -90,7 +90,7 @@ void AccessibilityTest::everyControlHasNameAndTabStop()
     open(driver, cluster);
     const QWidget &window =
         QApplication::activeModalWidget() ? *QApplication::activeModalWidget() : driver.window();
-    QTRY_VERIFY(QApplication::focusWidget() && QApplication::focusWidget()->window() == &window);
+    VERIFY_SOON(QApplication::focusWidget() && QApplication::focusWidget()->window() == &window);
 
     QVERIFY(controlsOf(window).size() > 1);
     QSet<QWidget *> reached;

@@ -27,12 +27,6 @@
 using namespace dynakv::admin;
 using namespace dynakv::test;
 
-namespace {
-
-constexpr int kWaitMs = 30'000;
-
-} // namespace
-
 /// The real main window against real daemons.
 class AdminDaemonsTest final : public DaemonsWindowTest
 {
@@ -64,18 +58,18 @@ void AdminDaemonsTest::keysAreCreatedEditedAndDeleted()
 {
     connectWindow();
     m_driver->shortcut(Qt::Key_N);
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
     auto &value = m_driver->find<ValueEditor>("newKeyValue");
     value.selectAll();
     QTest::keyClicks(&value, QStringLiteral("{\"b\":12345678901234567890,\"a\":1.0}"));
     m_driver->press("newKeyCreate");
     QVERIFY(m_cluster->waitForValue("user:1", R"({"b":12345678901234567890,"a":1.0})"));
-    QTRY_VERIFY(!QApplication::activeModalWidget());
+    VERIFY_SOON(!QApplication::activeModalWidget());
     QVERIFY(m_driver->waitForValue(R"({"b":12345678901234567890,"a":1.0})"));
 
     m_driver->type(QStringLiteral("{\"a\":oops}"));
-    QTRY_VERIFY(m_driver->check().startsWith(QLatin1String("Line 1, column 6:")));
+    VERIFY_SOON(m_driver->check().startsWith(QLatin1String("Line 1, column 6:")));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_cluster->rest(0).value("user:1"),
@@ -84,7 +78,7 @@ void AdminDaemonsTest::keysAreCreatedEditedAndDeleted()
     m_driver->type(QStringLiteral("[1e2,\"edited\"]"));
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(m_cluster->waitForValue("user:1", "[1e2,\"edited\"]"));
-    QTRY_VERIFY(!m_driver->window().isWindowModified());
+    VERIFY_SOON(!m_driver->window().isWindowModified());
 
     m_driver->press("deleteButton");
     QVERIFY(!m_driver->questionTitle().isEmpty());
@@ -112,11 +106,11 @@ void AdminDaemonsTest::saveAsksBeforeOverwritingOtherClient()
     QCOMPARE(m_cluster->rest(0).value("a"), QByteArray("\"theirs\""));
     QVERIFY(m_driver->answer(0)); // Overwrite.
     QVERIFY(m_cluster->waitForValue("a", "\"mine\""));
-    QTRY_VERIFY(!m_driver->window().isWindowModified());
+    VERIFY_SOON(!m_driver->window().isWindowModified());
     m_driver->type(QStringLiteral("\"again\""));
     m_driver->shortcut(Qt::Key_S); // The window's own last save is no conflict.
     QVERIFY(m_cluster->waitForValue("a", "\"again\""));
-    QTRY_VERIFY(!m_driver->window().isWindowModified());
+    VERIFY_SOON(!m_driver->window().isWindowModified());
     QCOMPARE(m_cluster->rest(0).del("/key/a").status, 200);
     m_driver->type(QStringLiteral("\"once more\""));
     QVERIFY(m_cluster->waitForValue("a", {}));
@@ -140,7 +134,7 @@ void AdminDaemonsTest::editKeepsExpiry()
     QVERIFY(m_driver->open("a"));
     QVERIFY(m_driver->find<QAbstractButton>("expiryButton").text().startsWith(u"Expires in"));
     m_driver->window().resize(1280, 800);
-    QTRY_VERIFY(!m_driver->keys().isColumnHidden(KeyModel::ExpiresColumn));
+    VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyModel::ExpiresColumn));
     const QString listed =
         m_driver->keys().model()->index(0, KeyModel::ExpiresColumn).data().toString();
     QVERIFY2(listed.startsWith(QLatin1String("1 h 5")) || listed == QLatin1String("2 h"),
@@ -152,7 +146,7 @@ void AdminDaemonsTest::editKeepsExpiry()
 
     QCOMPARE(m_cluster->rest(0).begin("PATCH", "/key/a?ttl=9000").finish().status, 200);
     const QDateTime renewed = expiry();
-    QTRY_VERIFY(m_driver->find<QToolButton>("undoButton").isVisible());
+    VERIFY_SOON(m_driver->find<QToolButton>("undoButton").isVisible());
     m_driver->press("undoButton");
     QVERIFY(m_cluster->waitForValue("a", "1"));
     QCOMPARE(expiry(), renewed);
@@ -167,7 +161,7 @@ void AdminDaemonsTest::undoRestoresDeletedKeyWithExpiry()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
     QVERIFY(m_cluster->waitForValue("a", {}));
-    QTRY_VERIFY(m_driver->find<QToolButton>("undoButton").isVisible());
+    VERIFY_SOON(m_driver->find<QToolButton>("undoButton").isVisible());
     m_driver->press("undoButton");
     QVERIFY(m_cluster->waitForValue("a", "[1,2]"));
     QVERIFY(m_driver->waitForValue("[1,2]"));
@@ -197,7 +191,7 @@ void AdminDaemonsTest::keysArePagedAndFiltered()
     QVERIFY(m_driver->clickKey("cart:2"));
     QVERIFY(m_driver->waitForValue("2"));
     write("cart:3", "3"); // The key appears without any action of the user.
-    QTRY_COMPARE_WITH_TIMEOUT(m_driver->keys().model()->rowCount(), 3, kWaitMs);
+    COMPARE_SOON(m_driver->keys().model()->rowCount(), 3);
     QCOMPARE(m_driver->keys().currentIndex().data(KeyModel::KeyRole).toByteArray(),
              QByteArray("cart:2"));
 }
@@ -222,11 +216,11 @@ void AdminDaemonsTest::foldersShowChangesOfOtherClients()
     QVERIFY(m_driver->waitForValue("1"));
     write("user:3", "3"); // The keys appear without any action of the user.
     write("cart:1", "3");
-    QTRY_COMPARE_WITH_TIMEOUT(rowsIn(user), QByteArray("1: 2 3"), kWaitMs);
-    QTRY_COMPARE_WITH_TIMEOUT(rowsIn({}), QByteArray("cart: config user:"), kWaitMs);
+    COMPARE_SOON(rowsIn(user), QByteArray("1: 2 3"));
+    COMPARE_SOON(rowsIn({}), QByteArray("cart: config user:"));
     QCOMPARE(tree.currentIndex().data(KeyRows::KeyRole).toByteArray(), QByteArray("user:2"));
     QCOMPARE(m_cluster->rest(2).del("/key/user:3").status, 200);
-    QTRY_COMPARE_WITH_TIMEOUT(rowsIn(user), QByteArray("1: 2"), kWaitMs);
+    COMPARE_SOON(rowsIn(user), QByteArray("1: 2"));
 }
 
 void AdminDaemonsTest::memberTableShowsNodeFailureAndReturn()
@@ -234,14 +228,14 @@ void AdminDaemonsTest::memberTableShowsNodeFailureAndReturn()
     connectWindow();
     m_driver->shortcut(Qt::Key_2);
     auto &table = m_driver->find<QTableView>("memberTable");
-    QTRY_COMPARE(table.model()->rowCount(), 3);
+    COMPARE_SOON(table.model()->rowCount(), 3);
     const auto address = m_cluster->node(2).address();
-    QTRY_COMPARE(m_driver->memberState(address), QByteArray("alive"));
+    COMPARE_SOON(m_driver->memberState(address), QByteArray("alive"));
     m_cluster->node(2).killHard();
-    QTRY_COMPARE_WITH_TIMEOUT(m_driver->memberState(address), QByteArray("down"), kWaitMs);
+    COMPARE_SOON(m_driver->memberState(address), QByteArray("down"));
     QVERIFY(m_driver->banner().isEmpty()); // The window uses another node, which still runs.
     QVERIFY(m_cluster->node(2).restart());
-    QTRY_COMPARE_WITH_TIMEOUT(m_driver->memberState(address), QByteArray("alive"), kWaitMs);
+    COMPARE_SOON(m_driver->memberState(address), QByteArray("alive"));
 }
 
 void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
@@ -251,18 +245,16 @@ void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
     connectWindow();
     const auto headline = [this] { return m_driver->find<QLabel>("safetyHeadline").text(); };
     // A node compares its keys with one other node every ten seconds.
-    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on all 3 nodes."),
-                              3 * kWaitMs);
+    COMPARE_SOON(headline(), QStringLiteral("Both keys are on all 3 nodes."));
     m_cluster->node(2).killHard();
-    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on 2 of 3 nodes."),
-                              kWaitMs);
+    COMPARE_SOON(headline(), QStringLiteral("Both keys are on 2 of 3 nodes."));
 }
 
 void AdminDaemonsTest::clusterPageShowsLayout()
 {
     connectWindow();
     const auto &table = m_driver->find<QTableView>("memberTable");
-    QTRY_VERIFY_WITH_TIMEOUT(table.isColumnHidden(MemberModel::PartitionsColumn), kWaitMs);
+    VERIFY_SOON(table.isColumnHidden(MemberModel::PartitionsColumn));
     QVERIFY(table.isColumnHidden(MemberModel::ZoneColumn));
     DaemonProcess &fourth = m_cluster->add();
     fourth.setOptions({QStringLiteral("--zone=east")});
@@ -270,8 +262,7 @@ void AdminDaemonsTest::clusterPageShowsLayout()
     const auto shows = [this](const char *label, const char *text) {
         return m_driver->find<QLabel>(label).text().contains(QLatin1String(text));
     };
-    QTRY_VERIFY_WITH_TIMEOUT(shows("safetyHeadline", "3 copies of each key, across 4 nodes."),
-                             3 * kWaitMs);
+    VERIFY_SOON(shows("safetyHeadline", "3 copies of each key, across 4 nodes."));
     QVERIFY(!table.isColumnHidden(MemberModel::PartitionsColumn));
     QVERIFY(!table.isColumnHidden(MemberModel::ZoneColumn));
 }
@@ -288,7 +279,7 @@ void AdminDaemonsTest::otherClusterAtKnownAddressIsNotUsed()
     QObject context;
     connect(&m_driver->window().session(), &Session::stillUnreachable, &context,
             [&reason](const QString &why) { reason = why; });
-    QTRY_VERIFY2_WITH_TIMEOUT(reason.contains(u"another one"), qPrintable(reason), kWaitMs);
+    VERIFY2_SOON(reason.contains(u"another one"), qPrintable(reason));
     QCOMPARE(m_driver->window().session().status().clusterId, id);
 }
 
@@ -299,9 +290,9 @@ void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
     connectWindow();
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("{\"unsaved\": true}"));
-    QTRY_COMPARE(m_driver->memberState(m_cluster->node(1).address()), QByteArray("alive"));
+    COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), QByteArray("alive"));
     m_cluster->node(0).killHard();
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("instead of")), kWaitMs);
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("instead of")));
     const auto now = m_driver->window().session().nodeInUse();
     QVERIFY(now != m_cluster->node(0).address());
     QVERIFY(m_driver->banner().contains(QString::fromUtf8(now.toString())));
@@ -309,13 +300,12 @@ void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
     QVERIFY(m_driver->window().isWindowModified());
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(m_cluster->waitForValue("a", "{\"unsaved\": true}"));
-    QTRY_VERIFY_WITH_TIMEOUT(!m_driver->window().isWindowModified(), kWaitMs);
+    VERIFY_SOON(!m_driver->window().isWindowModified());
 
     m_driver->type(QStringLiteral("\"kept\""));
     m_cluster->node(1).killHard();
     m_cluster->node(2).killHard();
-    QTRY_VERIFY_WITH_TIMEOUT(
-        m_driver->banner().contains(QLatin1String("No node of the cluster answers")), kWaitMs);
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("No node of the cluster answers")));
     QCOMPARE(m_driver->editor().utf8(), QByteArray("\"kept\""));
     for (int i = 0; i < 3; ++i)
         QVERIFY(m_cluster->node(i).restart());
@@ -334,13 +324,12 @@ void AdminDaemonsTest::hangingNodeIsReplacedByAnother()
     QVERIFY(m_cluster->waitForValue("a", "1"));
     connectWindow();
     QVERIFY(m_driver->open("a"));
-    QTRY_COMPARE(m_driver->memberState(m_cluster->node(1).address()), QByteArray("alive"));
+    COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), QByteArray("alive"));
     m_cluster->node(0).pause();
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("did not answer in time")),
-                             kWaitMs);
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("did not answer in time")));
     m_driver->type(QStringLiteral("2"));
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE_WITH_TIMEOUT(m_cluster->rest(1).value("a"), QByteArray("2"), kWaitMs);
+    COMPARE_SOON(m_cluster->rest(1).value("a"), QByteArray("2"));
     m_cluster->node(0).resume();
     QVERIFY(m_cluster->waitForValue("a", "2"));
 }
@@ -478,7 +467,7 @@ void AdminDaemonsTest::actionsWithoutRightsAreDisabled()
         m_driver = std::make_unique<WindowDriver>();
         m_driver->window().setAccessFile(file);
         m_driver->press("connectButton"); // The access file contains the address of the node.
-        QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+        VERIFY_SOON(m_driver->isConnected());
     };
     connectWith({.readPrefixes = {"a/"}, .writePrefixes = {"a/w/"}});
     QVERIFY(m_driver->waitForKeys(2)); // The token does not allow to read the third key.
@@ -510,7 +499,7 @@ void AdminDaemonsTest::outageIsShownWithTheSecret()
     m_driver->window().setAccessFile(file.fileName());
     QVERIFY(m_driver->connectTo(cluster.node(0).address()));
     cluster.node(0).killHard();
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(u"No node of the cluster"), kWaitMs);
+    VERIFY_SOON(m_driver->banner().contains(u"No node of the cluster"));
 }
 
 /// Tokens expire while the window is open.
@@ -525,7 +514,7 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
     writeAccess(file, cluster.node(0), {.writePrefixes = {""}});
     m_driver->window().setAccessFile(file);
     m_driver->press("connectButton");
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+    VERIFY_SOON(m_driver->isConnected());
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("2"));
     const auto access = dynakv::client::readAccessFile(file);
@@ -535,10 +524,10 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
     const HttpResult revoked =
         cluster.rest(0).begin("POST", "/v1/admin/revoke?token=" + id + "&until=" + until).finish();
     QVERIFY2(revoked.status == 200, revoked.body.constData());
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("access file")), kWaitMs);
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("access file")));
     QCOMPARE(m_driver->editor().utf8(), QByteArray("2"));
     writeAccess(file, cluster.node(0), {.writePrefixes = {""}});
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+    VERIFY_SOON(m_driver->isConnected());
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(cluster.waitForValue("a", "2"));
 
@@ -547,9 +536,9 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
     const QByteArray secret = dynakv::security::ClusterSecret::generate().toText();
     cluster.node(0).protect(secret);
     QVERIFY(cluster.node(0).launch());
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(u"secret has changed"), kWaitMs);
+    VERIFY_SOON(m_driver->banner().contains(u"secret has changed"));
     writeAccess(file, cluster.node(0), {.writePrefixes = {"b"}}, secret);
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+    VERIFY_SOON(m_driver->isConnected());
     QVERIFY(m_driver->waitForKeys(2)); // The list follows the narrower prefix.
 }
 
@@ -560,20 +549,20 @@ void AdminDaemonsTest::readOnlyConnectionShowsCompressedValue()
     QCOMPARE(m_cluster->rest(1).put("/key/a?raw&w=all", gzip).status, 200);
     connectWindow();
     m_driver->find<QAction>("editConnectionAction").trigger();
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("connectionName"), QStringLiteral("Production"));
     QTest::keyClick(&m_driver->find<QCheckBox>("connectionReadOnly"), Qt::Key_Space);
     m_driver->press("connectionSave");
-    QTRY_VERIFY(!QApplication::activeModalWidget());
+    VERIFY_SOON(!QApplication::activeModalWidget());
     QVERIFY(m_driver->open("a"));
-    QTRY_VERIFY(m_driver->editor().utf8().contains("Anna"));
+    VERIFY_SOON(m_driver->editor().utf8().contains("Anna"));
     m_driver->shortcut(Qt::Key_F3, Qt::NoModifier);
     QTest::keyClicks(&m_driver->find<QLineEdit>("findField"), QStringLiteral("anna"));
-    QTRY_COMPARE(m_driver->find<QLabel>("findCount").text(), QStringLiteral("1 of 1"));
+    COMPARE_SOON(m_driver->find<QLabel>("findCount").text(), QStringLiteral("1 of 1"));
     QVERIFY(!m_driver->find<QToolButton>("deleteButton").isEnabled());
     // The connection stays read only when the window switches to another node.
     m_cluster->node(0).killHard();
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("Using")), kWaitMs);
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("Using")));
     QVERIFY(m_driver->find<QWidget>("readOnlyPill").isVisible());
     QVERIFY(!m_driver->find<QPushButton>("newKeyButton").isEnabled());
     QCOMPARE(m_cluster->rest(1).get("/key/a?raw").body, gzip);

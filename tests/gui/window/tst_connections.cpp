@@ -55,14 +55,14 @@ void ConnectionsTest::init()
 void ConnectionsTest::markAsProduction()
 {
     m_driver->find<QAction>("editConnectionAction").trigger();
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("connectionName"), QStringLiteral("Production"));
     auto &colour = m_driver->find<QComboBox>("connectionColour");
     QTest::keyClick(&colour, Qt::Key_Down);
     QCOMPARE(colour.currentText(), QStringLiteral("Purple"));
     QTest::keyClick(&m_driver->find<QCheckBox>("connectionReadOnly"), Qt::Key_Space);
     m_driver->press("connectionSave");
-    QTRY_VERIFY(!QApplication::activeModalWidget());
+    VERIFY_SOON(!QApplication::activeModalWidget());
 }
 
 void ConnectionsTest::readOnlyConnectionDisablesChanges()
@@ -90,7 +90,7 @@ void ConnectionsTest::readOnlyConnectionDisablesChanges()
     QByteArray refusal;
     m_driver->window().session().client()->remove(
         "a", this, [&refusal](const auto &answer) { refusal = answer.failure.message; });
-    QTRY_COMPARE(refusal, QByteArray("This connection is read only."));
+    COMPARE_SOON(refusal, QByteArray("This connection is read only."));
     QVERIFY(m_cluster->find("a"));
 }
 
@@ -98,7 +98,7 @@ void ConnectionsTest::connectionSettingsApplyToAllNodes()
 {
     markAsProduction();
     m_driver->find<QAction>("disconnectAction").trigger();
-    QTRY_VERIFY(m_driver->find<QLineEdit>("connectAddress").isVisible());
+    VERIFY_SOON(m_driver->find<QLineEdit>("connectAddress").isVisible());
     auto &saved = m_driver->find<QPushButton>("savedConnection");
     QVERIFY2(saved.text().startsWith(QLatin1String("Production")), qPrintable(saved.text()));
     QVERIFY(m_driver->connectTo(m_cluster->endpoint(1)));
@@ -123,9 +123,9 @@ void ConnectionsTest::listSaysThatItCannotBeRefreshed()
     const auto &footer = m_driver->find<QLabel>("keyFooter");
     m_cluster->kill(0);
     m_cluster->kill(1);
-    QTRY_COMPARE_WITH_TIMEOUT(footer.text(), QStringLiteral("Cannot refresh. 1 key"), 30'000);
+    COMPARE_SOON(footer.text(), QStringLiteral("Cannot refresh. 1 key"));
     m_cluster->revive(0);
-    QTRY_COMPARE_WITH_TIMEOUT(footer.text(), QStringLiteral("1 key"), 30'000);
+    COMPARE_SOON(footer.text(), QStringLiteral("1 key"));
 }
 
 QTEST_MAIN(ConnectionsTest)

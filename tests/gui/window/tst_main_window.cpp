@@ -78,11 +78,11 @@ void MainWindowTest::firstPageOffersLastConnection()
     for (QAction *action : actions)
         if (action->text() == QLatin1String("&Disconnect"))
             action->trigger();
-    QTRY_VERIFY(m_driver->find<QLineEdit>("connectAddress").isVisible());
+    VERIFY_SOON(m_driver->find<QLineEdit>("connectAddress").isVisible());
     QCOMPARE(m_driver->find<QPushButton>("savedConnection").text(), address);
     m_driver->press("savedConnection");
     // An empty cluster shows an explanation instead of the list, but always the filter.
-    QTRY_VERIFY(m_driver->isConnected() && m_driver->find<QLineEdit>("keyFilter").isVisible());
+    VERIFY_SOON(m_driver->isConnected() && m_driver->find<QLineEdit>("keyFilter").isVisible());
 }
 
 void MainWindowTest::firstPageExplainsFailedConnection_data()
@@ -103,14 +103,14 @@ void MainWindowTest::firstPageExplainsFailedConnection()
     field.setText(address);
     m_driver->press("connectButton");
     auto &message = m_driver->find<QLabel>("connectMessage");
-    QTRY_VERIFY(message.text().contains(words));
+    VERIFY_SOON(message.text().contains(words));
     QVERIFY(!message.text().front().isLower() && message.text().endsWith(u'.'));
     QVERIFY(field.isEnabled());
     QCOMPARE(field.text(), address);
     // A long message must not squeeze the other parts of the card.
     message.setText(message.text().repeated(8));
     const QWidget &card = *message.parentWidget();
-    QTRY_VERIFY(card.height() >= card.heightForWidth(card.width()));
+    VERIFY_SOON(card.height() >= card.heightForWidth(card.width()));
     connectToCluster();
 }
 
@@ -131,7 +131,7 @@ void MainWindowTest::nodeUrlIsAcceptedAsAddress()
     field.selectAll();
     field.paste();
     QTest::keyClick(&field, Qt::Key_Return);
-    QTRY_VERIFY(m_driver->isConnected());
+    VERIFY_SOON(m_driver->isConnected());
     QCOMPARE(m_driver->window().session().nodeInUse(), m_cluster->endpoint(0));
 }
 
@@ -144,10 +144,10 @@ void MainWindowTest::hintIsNotCutOff()
         labels, [](const QLabel *each) { return each->text().startsWith(u"Ctrl+L"); });
     QVERIFY(hint != labels.end());
     const QLabel &label = **hint;
-    QTRY_VERIFY(label.isVisible());
+    VERIFY_SOON(label.isVisible());
     const QRect needed =
         label.fontMetrics().boundingRect(label.contentsRect(), Qt::TextWordWrap, label.text());
-    QTRY_VERIFY(label.height() >= needed.height());
+    VERIFY_SOON(label.height() >= needed.height());
 }
 
 void MainWindowTest::restoredWindowFitsScreen()
@@ -289,18 +289,18 @@ void MainWindowTest::deleteShortcutIsOffOnClusterPage()
     connectToCluster();
     QVERIFY(m_driver->open("user:1"));
     m_driver->shortcut(Qt::Key_2);
-    QTRY_VERIFY(m_driver->find<QWidget>("nodePicture").isVisible());
+    VERIFY_SOON(m_driver->find<QWidget>("nodePicture").isVisible());
     m_driver->shortcut(Qt::Key_Delete, Qt::ControlModifier | Qt::ShiftModifier);
     QVERIFY(!QApplication::activeModalWidget());
     m_driver->shortcut(Qt::Key_1);
-    QTRY_VERIFY(m_driver->editor().isVisible());
+    VERIFY_SOON(m_driver->editor().isVisible());
     m_driver->shortcut(Qt::Key_Delete, Qt::ControlModifier | Qt::ShiftModifier);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Delete this key?"));
     QVERIFY(m_driver->answer(1));
     // The shortcut for a new key switches back to the page with the keys.
     m_driver->shortcut(Qt::Key_2);
     m_driver->shortcut(Qt::Key_N);
-    QTRY_VERIFY(QApplication::activeModalWidget());
+    VERIFY_SOON(QApplication::activeModalWidget());
     QVERIFY(m_driver->editor().isVisible());
 }
 
@@ -312,16 +312,16 @@ void MainWindowTest::keysArePagedAndFilteredByPrefix()
         m_cluster->putJson("cart:" + QByteArray::number(i), "1");
     connectToCluster();
     QVERIFY(m_driver->waitForKeys(KeyModel::kPageRows)); // Not all of them.
-    QTRY_VERIFY(m_driver->find<QLabel>("keyFooter").text().contains(QLatin1String("of about")));
+    VERIFY_SOON(m_driver->find<QLabel>("keyFooter").text().contains(QLatin1String("of about")));
     QVERIFY(m_driver->scrollUntil(KeyModel::kPageRows + 1));
     QCOMPARE(m_driver->keys().model()->rowCount(), KeyModel::kPageRows * 2);
     QVERIFY(m_driver->scrollUntil(KeyModel::kPageRows * 2 + 10));
     m_driver->filter(QStringLiteral("cart:"));
     QVERIFY(m_driver->waitForKeys(3));
-    QTRY_COMPARE(m_driver->find<QLabel>("keyFooter").text(), QStringLiteral("3 keys"));
+    COMPARE_SOON(m_driver->find<QLabel>("keyFooter").text(), QStringLiteral("3 keys"));
     m_driver->filter(QStringLiteral("nobody"));
     QVERIFY(m_driver->waitForKeys(0));
-    QTRY_VERIFY(!m_driver->keys().isVisible()); // A text explains the empty list.
+    VERIFY_SOON(!m_driver->keys().isVisible()); // A text explains the empty list.
     // Typing filters without Enter, but not with a request for each letter.
     const int before = m_cluster->listings();
     auto &field = m_driver->find<QLineEdit>("keyFilter");
@@ -362,19 +362,19 @@ void MainWindowTest::memberTableUpdatesAndKeepsSelection()
     m_driver->shortcut(Qt::Key_2);
     m_driver->press("tableView");
     auto &table = m_driver->find<QTableView>("memberTable");
-    QTRY_VERIFY(table.isVisible());
-    QTRY_COMPARE(table.model()->rowCount(), 3);
+    VERIFY_SOON(table.isVisible());
+    COMPARE_SOON(table.model()->rowCount(), 3);
     table.selectRow(1);
     const QString selected = table.currentIndex().siblingAtColumn(1).data().toString();
     m_cluster->kill(2);
-    QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(2)), QByteArray("down"));
+    COMPARE_SOON(m_driver->memberState(m_cluster->endpoint(2)), QByteArray("down"));
     m_cluster->setState(1, "suspect");
-    QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(1)), QByteArray("suspect"));
+    COMPARE_SOON(m_driver->memberState(m_cluster->endpoint(1)), QByteArray("suspect"));
     QCOMPARE(m_driver->find<QAbstractButton>("healthPill").text().toUtf8(), "1 of 3 nodes up");
     QCOMPARE(table.currentIndex().siblingAtColumn(1).data().toString(), selected);
     QVERIFY(table.selectionModel()->hasSelection());
     m_cluster->revive(2);
-    QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(2)), QByteArray("alive"));
+    COMPARE_SOON(m_driver->memberState(m_cluster->endpoint(2)), QByteArray("alive"));
 }
 
 void MainWindowTest::lateStatusIsNotShownAsHealthy()
@@ -385,10 +385,10 @@ void MainWindowTest::lateStatusIsNotShownAsHealthy()
     m_driver->window().session().client()->setDeadlineMs(1'800'000);
     for (int i = 0; i < 3; ++i)
         m_cluster->node(i).setHolding(true);
-    QTRY_COMPARE_WITH_TIMEOUT(health.text().toUtf8(), "Waiting for an answer", 60'000);
+    COMPARE_SOON(health.text().toUtf8(), "Waiting for an answer");
     for (int i = 0; i < 3; ++i)
         m_cluster->node(i).setHolding(false);
-    QTRY_COMPARE(health.text().toUtf8(), "3 of 3 nodes up");
+    COMPARE_SOON(health.text().toUtf8(), "3 of 3 nodes up");
 }
 
 /// Real nodes can finish a move between two polls, so fake ones report it.
@@ -404,12 +404,12 @@ void MainWindowTest::moveIsShownUntilItEnds()
     connectToCluster();
     m_driver->shortcut(Qt::Key_2);
     const auto &progress = m_driver->find<QProgressBar>("moveProgress");
-    QTRY_VERIFY(progress.isVisible());
+    VERIFY_SOON(progress.isVisible());
     QVERIFY(m_driver->find<QLabel>("clusterCauses").text().contains(u"Moving"));
     const auto &states = m_driver->find<PartitionMap>("partitionMap").content().states;
     QCOMPARE(std::ranges::count(states, Copies::Moving), 10);
     m_cluster->editStatus({});
-    QTRY_VERIFY(!progress.isVisible());
+    VERIFY_SOON(!progress.isVisible());
 }
 
 void MainWindowTest::failedNodeIsReplacedByAnother()
@@ -419,26 +419,26 @@ void MainWindowTest::failedNodeIsReplacedByAnother()
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("\"unsaved\""));
     m_cluster->kill(0);
-    QTRY_VERIFY(m_driver->banner().contains(QLatin1String("instead of")));
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("instead of")));
     QVERIFY(m_driver->banner().contains(QString::fromUtf8(m_cluster->endpoint(0).toString())));
     const QString now = QString::fromUtf8(m_driver->window().session().nodeInUse().toString());
     QVERIFY(m_driver->banner().contains(QStringLiteral("Using ") + now));
-    QTRY_VERIFY(m_driver->find<QLabel>("statusNode").text().contains(now));
+    VERIFY_SOON(m_driver->find<QLabel>("statusNode").text().contains(now));
     QCOMPARE(m_driver->editor().utf8(), QByteArray("\"unsaved\""));
     QVERIFY(m_driver->window().isWindowModified());
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("\"unsaved\""));
+    COMPARE_SOON(m_cluster->find("a")->bytes, QByteArray("\"unsaved\""));
 }
 
 void MainWindowTest::bannerHidesWhenFailedNodeReturns()
 {
     connectToCluster();
     m_cluster->kill(0);
-    QTRY_VERIFY(!m_driver->banner().isEmpty());
-    QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(0)), QByteArray("down"));
+    VERIFY_SOON(!m_driver->banner().isEmpty());
+    COMPARE_SOON(m_driver->memberState(m_cluster->endpoint(0)), QByteArray("down"));
     QVERIFY(!m_driver->banner().isEmpty());
     m_cluster->revive(0);
-    QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(0)), QByteArray("alive"));
+    COMPARE_SOON(m_driver->memberState(m_cluster->endpoint(0)), QByteArray("alive"));
     QCOMPARE(m_driver->banner(), QString());
 }
 
@@ -450,17 +450,17 @@ void MainWindowTest::contentStaysWhenAllNodesFail()
     m_driver->type(QStringLiteral("\"unsaved\""));
     for (int i = 0; i < 3; ++i)
         m_cluster->kill(i);
-    QTRY_VERIFY(m_driver->banner().contains(QLatin1String("No node of the cluster answers")));
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("No node of the cluster answers")));
     QCOMPARE(m_driver->find<Banner>("banner").tone(), Tone::Bad);
     m_driver->shortcut(Qt::Key_S);
-    QTRY_VERIFY(m_driver->notice().contains(QLatin1String("Your text is kept")));
+    VERIFY_SOON(m_driver->notice().contains(QLatin1String("Your text is kept")));
     QCOMPARE(m_driver->editor().utf8(), QByteArray("\"unsaved\""));
     QCOMPARE(m_driver->keys().model()->rowCount(), 1);
     m_cluster->revive(1);
-    QTRY_VERIFY(m_driver->banner().contains(QLatin1String("Connected again")) ||
+    VERIFY_SOON(m_driver->banner().contains(QLatin1String("Connected again")) ||
                 m_driver->banner().contains(QLatin1String("Using")));
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("\"unsaved\""));
+    COMPARE_SOON(m_cluster->find("a")->bytes, QByteArray("\"unsaved\""));
 }
 
 int main(int argc, char **argv)

@@ -2,6 +2,7 @@
 #include "admin-gui/session/connections.h"
 #include "admin-gui/session/key_document.h"
 #include "admin-gui/session/session.h"
+#include "tests/gui/support/soon.h"
 #include "tests/shared/client/fake_cluster.h"
 
 #include <QSettings>
@@ -83,7 +84,7 @@ void SessionTest::cleanup()
 void SessionTest::connectToCluster()
 {
     m_session->connectTo(m_cluster->endpoint(0));
-    QTRY_COMPARE(m_session->state(), State::Connected);
+    COMPARE_SOON(m_session->state(), State::Connected);
 }
 
 void SessionTest::openWith(const dynakv::client::Value &value)
@@ -92,7 +93,7 @@ void SessionTest::openWith(const dynakv::client::Value &value)
     connectToCluster();
     m_document = std::make_unique<KeyDocument>(*m_session);
     m_document->open("k");
-    QTRY_COMPARE(m_document->state(), KeyDocument::State::Ready);
+    COMPARE_SOON(m_document->state(), KeyDocument::State::Ready);
 }
 
 void SessionTest::memberStatesAreUpdated()
@@ -100,7 +101,7 @@ void SessionTest::memberStatesAreUpdated()
     connectToCluster();
     QCOMPARE(m_session->status().members.size(), std::size_t{3});
     m_cluster->setState(2, "suspect");
-    QTRY_COMPARE(m_session->status().members[2].state, QByteArray("suspect"));
+    COMPARE_SOON(m_session->status().members[2].state, QByteArray("suspect"));
 }
 
 void SessionTest::failedFirstRequestEndsConnecting()
@@ -109,7 +110,7 @@ void SessionTest::failedFirstRequestEndsConnecting()
     QSignalSpy failed(m_session.get(), &Session::connectFailed);
     m_session->connectTo(m_cluster->endpoint(0));
     QCOMPARE(m_session->state(), State::Connecting);
-    QTRY_COMPARE(failed.size(), 1);
+    COMPARE_SOON(failed.size(), 1);
     QCOMPARE(m_session->state(), State::Idle);
     QVERIFY(failed[0][0].toString().contains(QLatin1String("refused")));
 }
@@ -120,8 +121,8 @@ void SessionTest::failedNodeIsReplacedByAnother()
     QSignalSpy changed(m_session.get(), &Session::nodeChanged);
     QSignalSpy states(m_session.get(), &Session::stateChanged);
     m_cluster->kill(0);
-    QTRY_COMPARE(changed.size(), 1);
-    QTRY_COMPARE(m_session->status().members[0].state, QByteArray("down"));
+    COMPARE_SOON(changed.size(), 1);
+    COMPARE_SOON(m_session->status().members[0].state, QByteArray("down"));
     QVERIFY(states.isEmpty());
 }
 
@@ -130,10 +131,10 @@ void SessionTest::reconnectsAfterAllNodesFailed()
     connectToCluster();
     for (int i = 0; i < 3; ++i)
         m_cluster->kill(i);
-    QTRY_COMPARE(m_session->state(), State::Unreachable);
+    COMPARE_SOON(m_session->state(), State::Unreachable);
     QCOMPARE(m_session->status().members.size(), std::size_t{3}); // The last status is kept.
     m_cluster->revive(2);
-    QTRY_COMPARE(m_session->state(), State::Connected);
+    COMPARE_SOON(m_session->state(), State::Connected);
     QCOMPARE(m_session->nodeInUse(), m_cluster->endpoint(2));
 }
 
@@ -152,14 +153,14 @@ void SessionTest::keyIsReadSavedAndDeleted()
     QCOMPARE(document.value().bytes, QByteArray("1"));
     QSignalSpy saved(&document, &KeyDocument::saved);
     document.save({"2", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 1);
+    COMPARE_SOON(saved.size(), 1);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("2"));
     QCOMPARE(document.value().version, m_cluster->find("k")->version);
     document.save({"3", false, {}, {}}); // The document's own last save is no conflict.
-    QTRY_COMPARE(saved.size(), 2);
+    COMPARE_SOON(saved.size(), 2);
     QSignalSpy removed(&document, &KeyDocument::removed);
     document.remove();
-    QTRY_COMPARE(removed.size(), 1);
+    COMPARE_SOON(removed.size(), 1);
     QVERIFY(!m_cluster->find("k"));
     QVERIFY(!document.isOpen());
 }
@@ -180,7 +181,7 @@ void SessionTest::deletionDoesNotTrustStaleRead()
     connect(m_document.get(), &KeyDocument::changed, this,
             [&](const KeyDocument::Change &change) { forUndo = change.before.bytes; });
     m_document->remove();
-    QTRY_VERIFY(!m_document->isOpen());
+    VERIFY_SOON(!m_document->isOpen());
     QVERIFY(!m_cluster->find("k"));
     QCOMPARE(forUndo, "2");
 }
@@ -194,7 +195,7 @@ void SessionTest::saveIsOneConditionalRequest()
     m_cluster->node(0).forgetSeen();
     QSignalSpy saved(&document, &KeyDocument::saved);
     document.save({"2", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 1);
+    COMPARE_SOON(saved.size(), 1);
     std::vector<FakeRequest> keyRequests;
     for (const FakeRequest &request : m_cluster->node(0).seen())
         if (request.target.startsWith("/key/k"))
@@ -238,7 +239,7 @@ void SessionTest::saveFindsConflicts()
     QSignalSpy saved(m_document.get(), &KeyDocument::saved);
     QSignalSpy conflicts(m_document.get(), &KeyDocument::conflictFound);
     m_document->save({"\"mine\""});
-    QTRY_COMPARE(saved.size() + conflicts.size(), 1);
+    COMPARE_SOON(saved.size() + conflicts.size(), 1);
     QCOMPARE(conflicts.isEmpty() ? -1
                                  : static_cast<int>(conflicts[0][0].value<KeyDocument::Conflict>()),
              conflict);
@@ -258,17 +259,17 @@ void SessionTest::nothingIsSavedWithoutCheck()
     QSignalSpy saved(m_document.get(), &KeyDocument::saved);
     QSignalSpy conflicts(m_document.get(), &KeyDocument::conflictFound);
     m_document->save({"2"});
-    QTRY_COMPARE(conflicts.size(), 1);
+    COMPARE_SOON(conflicts.size(), 1);
     QCOMPARE(conflicts[0][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Unchecked);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("1"));
     m_document->save({"2"}, true);
-    QTRY_COMPARE(saved.size(), 1);
+    COMPARE_SOON(saved.size(), 1);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("2"));
     // If the nodes answer again when the user decides, a conflict is found.
     m_cluster->putJson("k", "\"theirs\"");
     m_cluster->setHome(FakeCluster::Home::Judges);
     m_document->save({"3"}, true);
-    QTRY_COMPARE(conflicts.size(), 2);
+    COMPARE_SOON(conflicts.size(), 2);
     QCOMPARE(conflicts[1][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Changed);
 }
 
@@ -278,7 +279,7 @@ void SessionTest::unknownOutcomeIsSettledByMajority()
     m_cluster->setHome(FakeCluster::Home::ForgetsToAnswer);
     const QSignalSpy saved(m_document.get(), &KeyDocument::saved);
     m_document->save({"2"});
-    QTRY_COMPARE(saved.size(), 1);
+    COMPARE_SOON(saved.size(), 1);
     const auto asksMajority = [](const auto &each) { return each.target.contains("r=quorum"); };
     QVERIFY(std::ranges::any_of(m_cluster->node(0).seen(), asksMajority));
 }
@@ -287,9 +288,9 @@ void SessionTest::watchFollowsChosenNode()
 {
     openWith({"1"});
     const auto isWatch = [](const auto &each) { return each.target.startsWith("/v1/watch"); };
-    QTRY_VERIFY(std::ranges::any_of(m_cluster->node(0).seen(), isWatch));
+    VERIFY_SOON(std::ranges::any_of(m_cluster->node(0).seen(), isWatch));
     m_session->useNode(m_cluster->endpoint(1));
-    QTRY_VERIFY(std::ranges::any_of(m_cluster->node(1).seen(), isWatch));
+    VERIFY_SOON(std::ranges::any_of(m_cluster->node(1).seen(), isWatch));
 }
 
 void SessionTest::saveKeepsExpiry()
@@ -305,7 +306,7 @@ void SessionTest::saveKeepsExpiry()
     m_cluster->put("k", {"1", false, {}, {}, 9000}); // A renewal keeps the version.
     m_cluster->setVersion("k", version);
     document.save(edited);
-    QTRY_COMPARE(saved.size(), 1);
+    COMPARE_SOON(saved.size(), 1);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("2"));
     QCOMPARE(m_cluster->find("k")->ttlSeconds, 9000);
 }
@@ -317,17 +318,17 @@ void SessionTest::overwriteKeepsStoredExpiry()
     m_cluster->putJson("k", "\"theirs, without expiry\"");
     QSignalSpy saved(&document, &KeyDocument::saved);
     document.overwrite({"2", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 1);
+    COMPARE_SOON(saved.size(), 1);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("2"));
     QCOMPARE(m_cluster->find("k")->ttlSeconds, qint64{0});
     QCOMPARE(document.expiresAtMs(), qint64{0});
     m_cluster->put("k", {"1", false, {}, {}, 3600});
     document.overwrite({"3", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 2);
+    COMPARE_SOON(saved.size(), 2);
     QVERIFY(m_cluster->find("k")->ttlSeconds > 3500);
     m_cluster->remove("k"); // The key is created again with its old expiry.
     document.overwrite({"4", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 3);
+    COMPARE_SOON(saved.size(), 3);
     QVERIFY(m_cluster->find("k")->ttlSeconds > 3500);
 }
 
@@ -337,12 +338,12 @@ void SessionTest::missingKeyIsReportedAsGone()
     KeyDocument document(*m_session);
     QSignalSpy failed(&document, &KeyDocument::loadFailed);
     document.open("absent");
-    QTRY_COMPARE(failed.size(), 1);
+    COMPARE_SOON(failed.size(), 1);
     QVERIFY(failed[0][1].toBool());
     for (int i = 0; i < 3; ++i)
         m_cluster->kill(i);
     document.reload();
-    QTRY_COMPARE(failed.size(), 2);
+    COMPARE_SOON(failed.size(), 2);
     QVERIFY(!failed[1][1].toBool());
 }
 
@@ -354,7 +355,7 @@ void SessionTest::failedSaveKeepsReadValue()
         m_cluster->kill(i);
     QSignalSpy failed(&document, &KeyDocument::saveFailed);
     document.save({"2", false, {}, {}});
-    QTRY_COMPARE(failed.size(), 1);
+    COMPARE_SOON(failed.size(), 1);
     QCOMPARE(document.state(), KeyDocument::State::Ready);
     QCOMPARE(document.value().bytes, QByteArray("1"));
 }
@@ -368,7 +369,7 @@ void SessionTest::answerForPreviousKeyIsIgnored()
     QSignalSpy loaded(&document, &KeyDocument::loaded);
     document.open("a");
     document.open("b");
-    QTRY_COMPARE(loaded.size(), 1);
+    COMPARE_SOON(loaded.size(), 1);
     QCOMPARE(document.value().bytes, QByteArray("\"b\""));
     QVERIFY(QSignalSpy(m_session.get(), &Session::clusterUpdated).wait(30'000));
     QCOMPARE(loaded.size(), 1);
@@ -439,13 +440,13 @@ void SessionTest::nodeThatMissesWritesIsLeftUnlessChosen()
     connectToCluster();
     m_cluster->setProblem(0, "no_majority");
     m_cluster->setProblem(1, "disk_full");
-    QTRY_COMPARE(m_session->nodeInUse(), m_cluster->endpoint(2));
+    COMPARE_SOON(m_session->nodeInUse(), m_cluster->endpoint(2));
     m_cluster->setProblem(1, "disk_nearly_full");
     m_cluster->setProblem(2, "memory_full");
-    QTRY_COMPARE(m_session->nodeInUse(), m_cluster->endpoint(1));
+    COMPARE_SOON(m_session->nodeInUse(), m_cluster->endpoint(1));
     m_session->useNode(m_cluster->endpoint(0));
     const QSignalSpy polls(m_session.get(), &Session::clusterUpdated);
-    QTRY_VERIFY(polls.size() > 5);
+    VERIFY_SOON(polls.size() > 5);
     QCOMPARE(m_session->nodeInUse(), m_cluster->endpoint(0));
 }
 
