@@ -172,9 +172,9 @@ void StorageWorker::run()
             doPeriodicWork();
             continue;
         }
-        const auto start = Clock::now();
+        const auto start = workClock();
         commitBatch(std::move(batch));
-        const auto end = Clock::now();
+        const auto end = workClock();
         m_nextMark = end + kMarkAfter;
         m_engine->metrics().commitUs.add(
             std::chrono::duration_cast<std::chrono::microseconds>(end - start).count());
@@ -191,7 +191,7 @@ StorageWorker::Batch StorageWorker::takeBatch()
         const auto workTime = nextWorkTime();
         if (!workTime) {
             m_alarm->changed.wait(lock, isReady);
-        } else if (!m_alarm->changed.wait_until(lock, *workTime, isReady)) {
+        } else if (!m_alarm->changed.wait_until(lock, *workTime - ahead(), isReady)) {
             lock.unlock();
             doPeriodicWork();
             lock.lock();
@@ -226,7 +226,7 @@ std::optional<StorageWorker::Clock::time_point> StorageWorker::nextWorkTime() co
 void StorageWorker::doPeriodicWork()
 {
     syncIfDue();
-    const auto now = Clock::now();
+    const auto now = workClock();
     if (now >= m_nextMeasurement) {
         m_nextMeasurement = now + kMeasureInterval;
         m_rewrites->setWaiting(true);
@@ -243,7 +243,8 @@ void StorageWorker::doPeriodicWork()
         // Writing the mark may have failed, for example on a full disk. Then try again later.
         m_nextMark = now + kMarkAfter;
     }
-    m_rewrites->startIfNeeded(m_engine->takeSyncUs());
+    m_rewrites->startIfNeeded(m_engine->takeSyncUs(),
+                              now.time_since_epoch() / std::chrono::microseconds(1));
     if (now >= m_nextStatus || m_engine->broken()) {
         m_nextStatus = now + kStatusInterval;
         publishStatus();
@@ -301,12 +302,12 @@ void StorageWorker::commitBatch(Batch batch)
         batch[i].done(std::move(result));
     });
     if (!wasSyncDue)
-        m_nextSync = Clock::now() + kSyncInterval;
+        m_nextSync = workClock() + kSyncInterval;
 }
 
 void StorageWorker::syncIfDue()
 {
-    if (!m_engine->isSyncDue() || Clock::now() < m_nextSync)
+    if (!m_engine->isSyncDue() || workClock() < m_nextSync)
         return;
     if (const auto synced = m_engine->sync(); !synced)
         qCWarning(lcWorker, "up to a second of acknowledged writes may not survive a power cut");

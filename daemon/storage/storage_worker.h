@@ -64,6 +64,8 @@ public:
     void makeSpaceForStart();
     /// Commits and waits for the result. Only for startup, before the event loops run.
     base::Result<void> commitAndWait(CommitRequest request);
+    /// Moves the clock of the periodic work forward, so that a test need not wait for that work.
+    void advanceClock(std::chrono::seconds time) { m_aheadS += time.count(); }
 
     [[nodiscard]] core::Durability durability() const { return m_durability; }
 
@@ -86,6 +88,11 @@ private:
     };
     using Batch = std::vector<Job>;
 
+    [[nodiscard]] std::chrono::seconds ahead() const
+    {
+        return std::chrono::seconds(m_aheadS.load());
+    }
+    [[nodiscard]] Clock::time_point workClock() const { return Clock::now() + ahead(); }
     void push(Job job);
     void run();
     Batch takeBatch();
@@ -104,6 +111,7 @@ private:
     std::unique_ptr<StorageJobs> m_rewrites;
     Metas m_metas;
     std::atomic<bool> m_isOpen = false;
+    std::atomic<qint64> m_aheadS = 0;
     // Storage thread only:
     Clock::time_point m_nextSync = {};
     Clock::time_point m_nextMark = {};

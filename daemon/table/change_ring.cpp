@@ -73,11 +73,11 @@ void ChangeRing::limitTo(std::size_t bytesMax)
     m_segmentsMax = std::clamp<std::size_t>(bytesMax / m_segmentBytes, 2, m_segmentsMax);
 }
 
-void ChangeRing::append(const KeyChange &change)
+void ChangeRing::append(const KeyChange &change, qint64 nowNs)
 {
     const quint64 seq = m_lastSeq.load(std::memory_order_relaxed) + 1;
     const auto keyBytes = static_cast<std::size_t>(change.key.size());
-    const qint64 nowMs = steadyNs() / kNsPerMs;
+    const qint64 nowMs = nowNs / kNsPerMs;
     if (!m_tail || m_tailBytes + kHeaderBytes + keyBytes > m_segmentBytes ||
         !std::in_range<quint32>(nowMs - m_tailMs))
         startSegment(seq, nowMs);

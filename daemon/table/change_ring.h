@@ -75,7 +75,7 @@ public:
     explicit ChangeRing(std::size_t bytesMax = kBytesMax);
     Q_DISABLE_COPY_MOVE(ChangeRing)
 
-    void append(const KeyChange &change);
+    void append(const KeyChange &change, qint64 nowNs = steadyNs());
 
     /// Returns the number of the last change; 0 if there was none.
     [[nodiscard]] quint64 lastSeq() const { return m_lastSeq.load(); }

@@ -134,33 +134,32 @@ FileStatus StorageJobs::status() const
     return status;
 }
 
-void StorageJobs::startIfNeeded(std::optional<qint64> syncUs)
+void StorageJobs::startIfNeeded(std::optional<qint64> syncUs, qint64 nowUs)
 {
-    const qint64 now = base::monotonicUs();
     StorageJob job;
     bool mustRewrite = false;
     {
         const std::scoped_lock lock(m_mutex);
         mustRewrite = m_mustRewrite;
         if (syncUs)
-            m_pacer.addSync(*syncUs, now);
-        if (now < m_nextCheckUs || m_isRunning || m_isStopping)
+            m_pacer.addSync(*syncUs, base::monotonicUs());
+        if (nowUs < m_nextCheckUs || m_isRunning || m_isStopping)
             return;
     }
-    m_nextCheckUs = now + kCheckIntervalUs;
+    m_nextCheckUs = nowUs + kCheckIntervalUs;
     if (m_engine.broken()) {
         job.kind = StorageJob::Kind::Healing;
         m_healRetryUs = qBound(kCheckIntervalUs, 2 * m_healRetryUs, kRetryUsMax);
-        m_nextCheckUs = now + m_healRetryUs;
+        m_nextCheckUs = nowUs + m_healRetryUs;
     } else {
         m_healRetryUs = 0;
         if (!mustRewrite && !isCompactionWorthIt())
             return setWhyNotCompacted({});
         if (const auto checked = m_reserve.checkCopy(); !checked) {
-            if (now >= m_nextWarningUs)
+            if (nowUs >= m_nextWarningUs)
                 qCWarning(lcJobs, "cannot compact storage.db: %s",
                           checked.error().message.constData());
-            m_nextWarningUs = qMax(m_nextWarningUs, now + kRetryUsMax);
+            m_nextWarningUs = qMax(m_nextWarningUs, nowUs + kRetryUsMax);
             return setWhyNotCompacted(checked.error().message);
         }
     }

@@ -50,7 +50,7 @@ public:
     /// Starts a repair if the engine is broken, or a compaction if the file holds too much
     /// superseded data. The storage thread calls it regularly. \a syncUs is the duration of the
     /// last sync, if there was one since the last call.
-    void startIfNeeded(std::optional<qint64> syncUs);
+    void startIfNeeded(std::optional<qint64> syncUs, qint64 nowUs);
 
     base::Result<quint64> compact() override;
     [[nodiscard]] std::optional<StorageJob> job(quint64 id) const override;

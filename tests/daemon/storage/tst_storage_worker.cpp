@@ -109,7 +109,7 @@ private Q_SLOTS:
         worker.commit({{makeRecord("k", 1)}, {}}, [&](const CommitResult &) {
             disk.hangs = true;
             base::Wakes::request(flag);
-            std::this_thread::sleep_for(std::chrono::seconds(1)); // Then a measurement is due.
+            worker.advanceClock(std::chrono::seconds(1)); // Then a measurement is due.
         });
         const bool wasWoken = QTest::qWaitFor([&] { return flag->isSet.load(); }, 30'000);
         disk.hangs = false;

@@ -34,10 +34,9 @@ private Q_SLOTS:
                 bench.worker->commitAndWait({{makeRecord("k", clock, QByteArray(1000, 'v'))}, {}}));
         }
         // The worker checks once a second, after a commit, whether a compaction is needed.
-        for (quint64 clock = 301; clock <= 330; ++clock) {
-            QTest::qWait(50);
-            QVERIFY(bench.worker->commitAndWait({{makeRecord("k", clock)}, {}}));
-        }
+        bench.worker->advanceClock(std::chrono::seconds(1));
+        QVERIFY(bench.worker->commitAndWait({{makeRecord("k", 301)}, {}}));
+        bench.worker->runAndWait([] {}); // Runs after that check.
         QCOMPARE(!bench.worker->keeper().jobs().empty(), isCompacted);
     }
 

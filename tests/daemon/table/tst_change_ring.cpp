@@ -25,10 +25,10 @@ QByteArray keyOf(quint64 number)
     return "key/" + QByteArray::number(number);
 }
 
-void append(ChangeRing &ring, quint64 first, quint64 last)
+void append(ChangeRing &ring, quint64 first, quint64 last, qint64 nowNs = steadyNs())
 {
     for (quint64 i = first; i <= last; ++i)
-        ring.append(changeOf(i, keyOf(i)));
+        ring.append(changeOf(i, keyOf(i)), nowNs);
 }
 
 struct Seen
@@ -66,14 +66,13 @@ private Q_SLOTS:
     void placeOfTimeIsBeforeLaterChanges()
     {
         ChangeRing ring(kSmall);
-        append(ring, 1, 3);
-        QTest::qSleep(2); // The ring counts milliseconds.
-        const qint64 timeNs = steadyNs();
+        const qint64 timeNs = 5'000'000;
+        append(ring, 1, 3, timeNs - 1'000'000); // The ring counts milliseconds.
         QCOMPARE(ring.placeAt(timeNs), 3U);
-        append(ring, 4, 6);
+        append(ring, 4, 6, timeNs);
         QCOMPARE(ring.placeAt(timeNs), 3U);
         QCOMPARE(ring.placeAt(1), 0U);
-        append(ring, 7, 100'000);
+        append(ring, 7, 100'000, timeNs);
         QVERIFY(!ring.holdsAllAfter(ring.placeAt(timeNs)));
     }
 
