@@ -290,7 +290,8 @@ void TestSerializable::requestsHaveOneOrder()
 
 void TestSerializable::earlyPurgesKeepThatOrder()
 {
-    const int seeds = std::max(1, environmentOr("DYNAKV_SIM_SEEDS", 100) / 4);
+    // The purges vary a lot between seeds, so their mean needs twenty.
+    const int seeds = std::max(20, environmentOr("DYNAKV_SIM_SEEDS", 100) / 4);
     Counts counts = runSeeds(seeds, {Trouble::EarlyPurges});
     QVERIFY(counts["purged"] > 5 * seeds && counts["transaction done"] > 5 * seeds);
 }
