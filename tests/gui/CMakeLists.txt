@@ -9,11 +9,6 @@ dynakv_library(dynakv_window_driver
 target_link_libraries(dynakv_window_driver PRIVATE dynakv_test_options)
 dynakv_optimize_less(-Og dynakv_window_driver)
 
-dynakv_tests(place_tests
-    TESTS keys/tst_key_filter keys/tst_places
-    LINK dynakv_window_driver
-    LABELS gui
-    TIMEOUT 240)
 dynakv_tests(admin_tests
     TESTS
         cluster/tst_cluster_state cluster/tst_member_model cluster/tst_node_layout
@@ -36,25 +31,11 @@ dynakv_tests(window_tests
     LINK dynakv_window_driver
     LABELS gui
     TIMEOUT 240)
-dynakv_tests(key_command_tests TESTS keys/tst_key_commands LINK dynakv_window_driver LABELS gui TIMEOUT 240)
-dynakv_tests(safeguard_tests
-    TESTS keys/tst_partial_prefix values/tst_undo_last_write
-    LINK dynakv_window_driver
-    LABELS gui
-    TIMEOUT 240)
-dynakv_tests(drawer_tests TESTS window/tst_console_drawer LINK dynakv_window_driver LABELS gui TIMEOUT 240)
-dynakv_tests(editing_tests
-    TESTS values/tst_busy_key values/tst_value_edit values/tst_value_tabs
-    LINK dynakv_window_driver
-    LABELS gui
-    TIMEOUT 240)
-dynakv_tests(cluster_setup_tests
-    TESTS cluster/tst_cluster_setup
-    LINK dynakv_window_driver
-    LABELS gui
-    TIMEOUT 240)
-dynakv_tests(tables_tests
-    TESTS tables/tst_collection_model tables/tst_collection_table
+dynakv_tests(window_part_tests
+    TESTS
+        cluster/tst_cluster_setup keys/tst_key_commands keys/tst_key_filter keys/tst_partial_prefix keys/tst_places
+        tables/tst_collection_model tables/tst_collection_table values/tst_busy_key values/tst_undo_last_write
+        values/tst_value_edit values/tst_value_tabs window/tst_console_drawer
     LINK dynakv_window_driver
     LABELS gui
     TIMEOUT 240)
