@@ -147,6 +147,8 @@ rule "no meaningless names: Manager, Helper, Util" \
     "$(search_outside '\b(class|struct|namespace) +[A-Za-z_]*(Manager|Helper|Util)s?\b' \
         '(class|struct) Q[A-Z]' "${sources[@]}")"
 rule "log rules know each log category" "$(log_categories_that_differ)"
+rule "the tests of the window wait with the macros of tests/gui/support/soon.h" \
+    "$(search_outside 'QTRY_' '^tests/gui/support/soon\.h:' 'tests/gui/*.h' 'tests/gui/*.cpp')"
 rule "the tests that docs/testing.md names exist" "$(named_tests_that_do_not_exist)"
 
 echo "check-sources: $passed passed, $failed failed"
