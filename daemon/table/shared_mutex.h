@@ -8,8 +8,7 @@
 namespace dynakv::table {
 
 #ifdef __MINGW32__
-/// Replaces the std::shared_mutex of MinGW, which never frees its handles, and can fail if two
-/// threads are the first to lock it.
+/// Replaces the std::shared_mutex of MinGW, which locks a mutex for each reader too.
 class SharedMutex : private QReadWriteLock
 {
 public:
