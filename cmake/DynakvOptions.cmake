@@ -25,7 +25,8 @@ else()
     if(MINGW)
         # With MinGW the stack protector is a separate library. This option links it.
         target_link_options(dynakv_options INTERFACE -fstack-protector-strong)
-        target_link_libraries(dynakv_options INTERFACE stdc++exp) # For std::print.
+        # For std::print and clock_gettime(). The compiler comes without the DLL of winpthreads.
+        target_link_libraries(dynakv_options INTERFACE stdc++exp -l:libwinpthread.a)
     endif()
     # Release builds use the same hardening options as Debian packages.
     if(NOT DYNAKV_SANITIZE AND UNIX AND NOT APPLE)

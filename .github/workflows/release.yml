@@ -109,7 +109,7 @@ jobs:
           cat build/windows-{,small-}libraries/libraries.txt >dist/windows.libraries
           dpkg-query -W {libxxhash,rapidjson}-dev >>dist/windows.libraries
           micromamba list --prefix "$PWD/build/tools/mingw" |
-            awk '$1 ~ /^(libgcc|libstdcxx)-devel|-crt-git$/ { print $1, $2 }' >>dist/windows.libraries
+            awk '$1 ~ /^(libgcc|libstdcxx)-devel|-(crt|winpthreads)-git$/ { print $1, $2 }' >>dist/windows.libraries
       - uses: actions/upload-artifact@v5
         with: { name: windows, path: dist }
 

@@ -42,6 +42,7 @@ installer/windows/build-small-libraries.sh "$small" "$libraries/mingw.cmake"
 
 # The resource compiler, the linker and strip write fixed times, so that two builds give the same files.
 export QT_RCC_SOURCE_DATE_OVERRIDE=1
+export CXXFLAGS=-ffile-prefix-map=$mingw=. # The assertions of the C++ library name its headers.
 cmake -G Ninja -S "$checkout" -B "$build" -DCMAKE_BUILD_TYPE=Release \
     -DDYNAKV_JOIN_SOURCES=ON -DDYNAKV_PRECOMPILE=ON -DDYNAKV_BUILD_TESTS=$tests \
     -DCMAKE_EXE_LINKER_FLAGS=-Wl,--no-insert-timestamp \
