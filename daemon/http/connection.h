@@ -37,8 +37,7 @@ class Connection final : public QObject, public server::Client
 {
 public:
     /// Owns \a descriptor from now on. If the system refuses it, hasSocket() is false. The worker
-    /// of
-    /// \a site is the parent of the connection.
+    /// of \a site is the parent of the connection.
     Connection(qintptr descriptor, Site &site);
 
     /// Refuses the request or closes the connection if a deadline has passed.

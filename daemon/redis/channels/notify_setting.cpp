@@ -49,14 +49,12 @@ QByteArray expandedNotifyFlags(QByteArray flags)
 
 std::expected<QByteArray, Error> checkedNotifyFlags(const QByteArray &flags)
 {
-    using Result = std::expected<QByteArray, Error>;
     if (!hasOnlyKnownFlags(flags))
-        return Result(std::unexpect, "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+        return std::unexpected("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
     const QByteArray normal = normalNotifyFlags(flags);
     if (flags.contains('m') || (!normal.contains('A') && std::ranges::any_of(flags, isUnsentClass)))
-        return Result(std::unexpect,
-                      Error(Error::Kind::Notifications,
-                            "DynaKV sends no notifications of the classes t, d and m"));
+        return std::unexpected(Error(Error::Kind::Notifications,
+                                     "DynaKV sends no notifications of the classes t, d and m"));
     return normal;
 }
 

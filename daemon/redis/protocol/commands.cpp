@@ -58,15 +58,14 @@ std::vector<QByteArray> Command::furtherKeys(const Args &args, const QByteArray 
 
 std::expected<QByteArray, const char *> databasePrefix(const QByteArray &word)
 {
-    using Result = std::expected<QByteArray, const char *>;
     const auto database = toInteger(word);
     if (!database)
-        return Result(std::unexpect, kNotAnInteger);
+        return std::unexpected(kNotAnInteger);
     if (*database != static_cast<int>(*database))
-        return Result(std::unexpect,
-                      "ERR value is out of range, value must between -2147483648 and 2147483647");
+        return std::unexpected(
+            "ERR value is out of range, value must between -2147483648 and 2147483647");
     if (*database < 0 || *database >= kDatabases)
-        return Result(std::unexpect, "ERR DB index is out of range");
+        return std::unexpected("ERR DB index is out of range");
     return prefixOf(static_cast<int>(*database));
 }
 

@@ -22,10 +22,9 @@ void ErrorNotes::add(ErrorNote added)
     if (added.kind == Error::Kind::Plain)
         return;
     added.reply = reply;
-    added.isOfCall = isInScript;
     for (auto note = m_notes.rbegin(); note != m_notes.rend() && note->reply == reply; ++note) {
         if (note->kind == added.kind && note->missing == added.missing &&
-            note->isOfCall == isInScript) {
+            note->isOfCall == added.isOfCall) {
             ++note->count;
             return;
         }

@@ -93,7 +93,7 @@ struct ErrorNote
     bool isUnknown = false;
     QByteArray missing = {};
     std::size_t reply = 0; ///< The index of its reply, among those of a program.
-    bool isOfCall = false; ///< A script has got it, and may have hidden it from the client.
+    bool isOfCall = false; ///< A script has got it, and has hidden it from the client.
     qint64 count = 1;
 
     /// Whether it comes from the state of the node or the cluster, and not from the command.
@@ -122,7 +122,6 @@ public:
     static ErrorNotes fromBytes(const QByteArray &bytes);
 
     std::size_t reply = 0; ///< The index of the reply that is being written.
-    bool isInScript = false;
 
 private:
     std::vector<ErrorNote> m_notes = {};

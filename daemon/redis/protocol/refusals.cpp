@@ -109,15 +109,13 @@ void countRefusals(std::span<const ErrorNote> notes, const RefusedCommand &comma
         const RefusalKind kind = refusalKindOf(note);
         if (kind.name.isEmpty())
             continue;
-        if (note.isOfCall && !command.hasFailed) // Only a write can make a value too large.
+        if (note.isOfCall) // Only a write can make a value too large.
             addRefusals(kind, note.count, "a command in a script",
                         note.kind == Error::Kind::ValueSize ? 1 : 0);
         else
             addRefusals(kind, note.count,
                         command.name.isEmpty() ? "a command" : command.name.toByteArray().toUpper(),
-                        !command.isWrite ? 0
-                        : note.isOfCall  ? 1
-                                         : note.count);
+                        command.isWrite ? note.count : 0);
     }
 }
 

@@ -20,8 +20,6 @@ struct RefusedCommand
 {
     QByteArrayView name = {}; ///< Empty if it is not known.
     bool isWrite = false;
-    bool hasFailed =
-        true; ///< Otherwise the errors are inside its reply, or a script has hidden them.
 };
 
 /// Counts the refusals among the \a notes of one reply.

@@ -196,7 +196,7 @@ int missingGlobal(lua_State *lua)
 {
     const QByteArrayView name = stringArgument(lua, 2);
     if (name == QByteArrayView("cmsgpack") || name == QByteArrayView("struct")) {
-        ScriptRun::of(lua).keyContext->notes.add({Error::Kind::Other});
+        ScriptRun::of(lua).keyContext->notes.add({.kind = Error::Kind::Other, .isOfCall = true});
         return luaL_error(lua, "DynaKV lacks the Lua library '%s' of Redis", name.data());
     }
     return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'",

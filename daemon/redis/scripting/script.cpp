@@ -26,12 +26,12 @@ std::expected<ScriptCode, Error> codeOf(const QByteArray &source)
     static const QByteArrayList kFlags{"no-writes", "allow-oom", "allow-stale", "no-cluster",
                                        "allow-cross-slot-keys"};
     const auto refusal = [](const char *why, const QByteArray &word = {}) {
-        return std::expected<ScriptCode, Error>(std::unexpect, why + word);
+        return std::unexpected(Error(why + word));
     };
     if (source.size() > kScriptBytesMax)
-        return std::expected<ScriptCode, Error>(
-            std::unexpect, Error::Kind::ScriptLimit,
-            "ERR Error compiling script (new function): a script has at most 64 KiB");
+        return std::unexpected(
+            Error(Error::Kind::ScriptLimit,
+                  "ERR Error compiling script (new function): a script has at most 64 KiB"));
     if (!source.startsWith("#!"))
         return ScriptCode{source};
     const qsizetype lineBytes = source.indexOf('\n');
@@ -112,6 +112,17 @@ int scriptMain(lua_State *lua)
 
 } // namespace
 
+void ScriptRun::keepCallNotes(bool isHidden)
+{
+    if (callNotes.all().empty())
+        return;
+    for (ErrorNote note : callNotes.all()) {
+        note.isOfCall = isHidden;
+        keyContext->notes.add(std::move(note));
+    }
+    callNotes = {};
+}
+
 QByteArray shaOf(QByteArrayView source)
 {
     return QCryptographicHash::hash(source, QCryptographicHash::Sha1).toHex();
@@ -138,9 +149,9 @@ void runScript(const ScriptCall &call, KeyContext &keyContext, Reply &reply)
     ScriptRun run{call.keys, call.arguments, &keyContext,
                   script->isReadOnly.value_or(call.isReadOnly), reply.isResp3()};
     const QScopedValueRollback isInScript(keyContext.isInScript, true);
-    keyContext.notes.isInScript = true;
     const char *const why = LuaSandbox(keyContext.budget, &run).run(script->code, scriptMain);
-    keyContext.notes.isInScript = false;
+    run.keepCallNotes(why != nullptr ||
+                      run.callReply != (run.error ? errorReply(*run.error) : run.result));
     if (why != nullptr) {
         if (!keyContext.fault) {
             keyContext.needsSlowRun = true;

@@ -43,8 +43,9 @@ bool breaksReadOnly(const ScriptRun &run, const Command &command)
 /// Runs the command on the stack, and puts its reply into ScriptRun::callReply.
 void runCall(lua_State *lua, ScriptRun &run)
 {
+    run.keepCallNotes(true);
     run.callReply.resize(0);
-    Reply reply(run.callReply, run.isResp3, &run.keyContext->notes);
+    Reply reply(run.callReply, run.isResp3, &run.callNotes);
     if (const char *const error = readCall(lua, run))
         return reply.error(error);
     const Command *const command = findCommand(run.call[0]);

@@ -23,10 +23,15 @@ struct ScriptRun
 
     Args call = {};            ///< The last command of the script.
     QByteArray callReply = {}; ///< Its reply.
+    ErrorNotes callNotes = {}; ///< Those of that reply, until keepCallNotes().
 
     QByteArray result = {}; ///< The reply for the client, unless there is an error.
     std::optional<QByteArray> error = {};
     QByteArray errorPlace = {}; ///< Such as `@user_script:1`. Empty for an error of the compiler.
+
+    /// Passes the notes of the last call to the key context. \a isHidden: the script has not ended
+    /// with its error.
+    void keepCallNotes(bool isHidden);
 
     static ScriptRun &of(lua_State *lua)
     {

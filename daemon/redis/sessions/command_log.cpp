@@ -71,8 +71,8 @@ void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply,
     if (isError)
         countError(notes);
     if (!notes.empty())
-        countRefusals(notes, {trace.command ? trace.command->name : QByteArrayView(), trace.isWrite,
-                              isError});
+        countRefusals(notes,
+                      {trace.command ? trace.command->name : QByteArrayView(), trace.isWrite});
     if (!m_accessLog.wants(tookUs))
         return;
     // The name of an unknown command can be anything, such as a password.

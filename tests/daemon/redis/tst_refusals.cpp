@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/protocol/refusals.h"
 #include "daemon/redis/protocol/unsupported_commands.h"
+#include "shared/base/writes_beyond_limit.h"
 #include "tests/daemon/redis/stepped_node.h"
 
 #include <QRegularExpression>
@@ -94,6 +95,23 @@ private Q_SLOTS:
         node.context.valueBytesMax = 100;
         SteppedClient client(node);
         QCOMPARE(countedFor(client, input), counted);
+    }
+
+    void onlyAnErrorThatEndsAScriptIsAFailedWrite()
+    {
+        SteppedNode node;
+        SteppedClient client(node);
+        const auto failedWritesOf = [&client](const QByteArray &input) {
+            const qint64 before = base::WritesBeyondLimit::ofProcess().total();
+            client.send(input);
+            return base::WritesBeyondLimit::ofProcess().total() - before;
+        };
+        const QByteArray call = "call('set', KEYS[1], 1, 'exat', 253402300801)";
+        const QByteArray failing = "eval \"redis." + call + "\" 1 a\n";
+        QCOMPARE(failedWritesOf(failing), 1);
+        QCOMPARE(failedWritesOf("eval \"return redis.p" + call + "\" 1 a\n"), 1);
+        QCOMPARE(failedWritesOf("multi\n" + failing + failing + "exec\n"), 2);
+        QCOMPARE(failedWritesOf("eval \"redis.p" + call + " error('mine')\" 1 a\n"), 0);
     }
 
     void refusalOfTheClusterCounts()
