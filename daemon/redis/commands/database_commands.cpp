@@ -210,7 +210,8 @@ void flushNextPage(Flush job, Session &session)
             return endFlush(job, kNoSpace, session);
         job.hasBegun = true;
         session.store.write(std::move(deletes), [job, memory, &session](const auto &errors) {
-            const auto failed = std::ranges::find_if(errors, &Fault::has_value);
+            const auto failed =
+                std::ranges::find_if(errors, [](const Fault &fault) { return fault.has_value(); });
             if (failed == errors.end())
                 flushNextPage(job, session);
             else
