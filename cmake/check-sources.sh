@@ -54,7 +54,7 @@ without_licence() {
 named_tests_that_do_not_exist() {
     local name
     # shellcheck disable=SC2016  # Backquotes of Markdown.
-    sed -n '/^## Security bugs/,/^## What/p' docs/testing.md | grep '^|' | grep -oE '`[^`]+`' | tr -d '`' |
+    sed -n '/^## Security bugs/,$p' docs/testing.md | grep '^|' | grep -oE '`[^`]+`' | tr -d '`' |
         while read -r name; do
             grep -rqE "void ${name##* }\(\);" tests || echo "$name"
         done

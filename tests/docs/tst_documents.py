@@ -69,8 +69,6 @@ CHANGES = {
     r"^dynakv watch locks/app --values": r"\g<0> --count 1",
     r"^(dynakv lock .*) -- ./app": r"\1 --ttl 10m -- ./app &\nawait web1 'dynakv leader locks/app'",
     r"\?ttl=15\b": "?ttl=600",
-    r"^python3 watcher.py$": r"\g<0> >seen &\ndynakv put flags/a 1; await flags/a 'cat seen'; dynakv put flags/a changed;"
-                             r"await changed 'cat seen'; dynakv delete flags/a; await empty 'tail -1 seen | sed s/{}/empty/'",
     r"^curl -N .*": r"\g<0> -m 5 #> event: bookmark (exit code 28)",
     r"--tls-key privkey.pem$": r"\g<0> &\nawait ok 'curl -k https://localhost:6660/livez'",
 }
