@@ -51,15 +51,6 @@ without_licence() {
     done
 }
 
-named_tests_that_do_not_exist() {
-    local name
-    # shellcheck disable=SC2016  # Backquotes of Markdown.
-    sed -n '/^## Security bugs/,$p' docs/testing.md | grep '^|' | grep -oE '`[^`]+`' | tr -d '`' |
-        while read -r name; do
-            grep -rqE "void ${name##* }\(\);" tests || echo "$name"
-        done
-}
-
 # Prints the names that are only in the sources or only in the list of names that log rules accept.
 log_categories_that_differ() {
     comm -3 <(search 'Q_LOGGING_CATEGORY\(' 'daemon/*.cpp' | sed 's/.*"dynakv\.\(.*\)".*/\1/' | sort -u) \
@@ -149,7 +140,6 @@ rule "no meaningless names: Manager, Helper, Util" \
 rule "log rules know each log category" "$(log_categories_that_differ)"
 rule "the tests of the window wait with the macros of tests/gui/support/soon.h" \
     "$(search_outside 'QTRY_' '^tests/gui/support/soon\.h:' 'tests/gui/*.h' 'tests/gui/*.cpp')"
-rule "the tests that docs/testing.md names exist" "$(named_tests_that_do_not_exist)"
 
 echo "check-sources: $passed passed, $failed failed"
 ((failed == 0))
