@@ -5,6 +5,7 @@
 #include "shared/console/terminal.h"
 
 #include <cerrno>
+#include <tuple>
 
 namespace dynakv::cli {
 namespace {
@@ -78,7 +79,7 @@ bool ImportInput::isJudgedByEnd()
             return piece;
         },
         m_format);
-    (void)source.next(); // The next reader reports an error.
+    std::ignore = source.next(); // The next reader reports an error.
     m_rest = [start, rest = m_rest](qint64 bytesMax) mutable -> Result<QByteArray> {
         const QByteArray piece = start.left(bytesMax);
         start.remove(0, piece.size());

@@ -50,7 +50,7 @@ struct Error
         : text(std::move(plain))
     {
     }
-    Error(Kind cause, QByteArray why, Outcome result = Outcome::Failed)
+    Error(Kind cause, QByteArray why, Outcome result = Outcome::Failed) noexcept
         : kind(cause)
         , outcome(result)
         , text(std::move(why))
