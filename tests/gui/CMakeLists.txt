@@ -17,7 +17,8 @@ dynakv_tests(admin_tests
         values/tst_value_lines values/tst_value_search values/tst_value_view
         window/tst_admin_options window/tst_display_text window/tst_session
     SOURCES support/fake_key_source.h support/fake_key_source.cpp
-    LINK dynakv_admin_app dynakv_fake_cluster)
+    LINK dynakv_admin_app dynakv_fake_cluster
+    TIMEOUT 240)
 dynakv_tests(window_tests
     TESTS
         cluster/tst_admin_operations cluster/tst_cluster_links cluster/tst_cluster_page

@@ -44,4 +44,5 @@ if(DYNAKV_SANITIZE)
         APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
     set_property(TEST tst_availability APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=5)
 endif()
-dynakv_slow_tests(ALWAYS tst_false_downs tst_large_cluster tst_lone_accuser tst_capacity tst_two_faults tst_availability)
+dynakv_slow_tests(ALWAYS tst_false_downs tst_large_cluster tst_lone_accuser tst_capacity tst_two_faults
+    tst_availability tst_monitors tst_moves tst_purge_faults)
