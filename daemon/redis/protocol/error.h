@@ -50,11 +50,20 @@ struct Error
         : text(std::move(plain))
     {
     }
-    Error(Kind cause, QByteArray why, Outcome result = Outcome::Failed) noexcept
+    Error(Kind cause, QByteArray why, Outcome result = Outcome::Failed)
         : kind(cause)
         , outcome(result)
         , text(std::move(why))
     {
+    }
+    /// For constants. Without memory for them, the program cannot start anyway.
+    Error(Kind cause, const char *why, Outcome result = Outcome::Failed) noexcept
+        : Error(cause, QByteArray(why), result)
+    {
+    }
+    static Error unchanged(Kind cause, const char *why) noexcept
+    {
+        return {cause, why, Outcome::Unchanged};
     }
     static Error unchanged(Kind cause, QByteArray why)
     {

@@ -92,7 +92,7 @@ void Session::takeMessages()
     if (!state.subscriber)
         return;
     if (!state.subscriber->takeTurn() && !m_hasEnded) {
-        countRefusal({Error::Kind::MissedMessage, {}}, {"subscribe"});
+        countRefusal({Error::Kind::MissedMessage, ""}, {"subscribe"});
         end();
     }
     writeMessages();
