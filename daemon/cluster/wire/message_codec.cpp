@@ -3,6 +3,9 @@
 
 #include "daemon/cluster/wire/message_fields.h"
 
+#include <algorithm>
+#include <array>
+
 namespace dynakv::cluster {
 namespace {
 
@@ -68,16 +71,16 @@ Decoded decodeAs(const Frame &frame)
 template <std::size_t... indexes>
 Decoded decodeAny(const Frame &frame, std::index_sequence<indexes...>)
 {
-    Decoded result = std::optional<Message>();
-    const bool isKnown = ((static_cast<quint8>(kTypes[indexes]) == frame.type &&
-                           (result = decodeAs<indexes>(frame), true)) ||
-                          ...);
-    if (!isKnown && (frame.flags & kMustUnderstand) != 0)
+    static constexpr std::array kDecoders{&decodeAs<indexes>...};
+    const auto *const known = std::ranges::find(kTypes, static_cast<MessageType>(frame.type));
+    if (known != std::end(kTypes))
+        return kDecoders[static_cast<std::size_t>(known - std::begin(kTypes))](frame);
+    if ((frame.flags & kMustUnderstand) != 0)
         return base::Error{base::ErrorCode::Unsupported,
                            "this version does not know the required frame type " +
                                QByteArray::number(frame.type) +
                                "; upgrade this node to the other node's version"};
-    return result;
+    return std::optional<Message>();
 }
 
 } // namespace
