@@ -104,6 +104,7 @@ def measure(dynakvd, dumps):
     program.chmod(0o755)
     for size, kinds in KINDS.items():
         with LocalCluster(program, size, "--slow-request-ms", "0", has_redis=True) as cluster:
+            time.sleep(3)  # A node takes its slow start under valgrind for a pause, and refuses writes for a moment.
             rest("PUT", "?timeout=60000")(cluster)  # This makes the keys, and lets valgrind translate the code.
             if size == 1:
                 make_redis_keys(cluster.nodes[0].redis_port)
