@@ -114,7 +114,7 @@ struct ErrorNote
 };
 
 /// The notes for some replies. They stay beside the bytes, also on the way from another member, so
-/// nobody has to read a text. Plain errors have none.
+/// no code has to read a text. Plain errors have none.
 class ErrorNotes
 {
 public:

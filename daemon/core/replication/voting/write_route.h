@@ -5,7 +5,7 @@
 
 namespace dynakv::core {
 
-/// Who has given a write to the WriteRoute.
+/// Where a write comes from.
 enum class Origin : quint8 { Client, Batch, Peer };
 
 /// Takes the writes that a part needs for its own work, such as the steps of a transaction. Router
