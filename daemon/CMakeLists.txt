@@ -1,5 +1,6 @@
 add_subdirectory(core)
 add_subdirectory(updates)
+add_subdirectory(pages)
 add_subdirectory(table)
 add_subdirectory(storage)
 add_subdirectory(cluster)

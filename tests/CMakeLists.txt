@@ -19,8 +19,8 @@ endif()
 foreach(folder IN ITEMS
         support integration gui sim
         daemon/rest daemon/core daemon/cluster daemon/storage daemon/table daemon/http daemon/app clients/cli
-        daemon/redis daemon/updates shared/bulk shared/client shared/transfer shared/console shared/base shared/security
-        shared/text contract bench)
+        daemon/redis daemon/pages daemon/updates shared/bulk shared/client shared/transfer shared/console shared/base
+        shared/security shared/text contract bench)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
         if(NOT folder STREQUAL "gui" OR DYNAKV_BUILD_ADMIN)
             add_subdirectory(${folder})

@@ -404,7 +404,10 @@ func (c *Cache) applyMissing(ctx context.Context) error {
 			get := keyRequest("GET", key, Options{AcceptStale: true}, "meta", "true")
 			get.headers["DynaKV-At-Least"] = e.Version
 			var err error
-			if found, err = c.ask(ctx, c.watched, get); err != nil && !errors.Is(err, ErrNotFound) {
+			var refusal *Error
+			if found, err = c.ask(ctx, c.watched, get); errors.As(err, &refusal) && refusal.Code == "large_collection" {
+				found = e.answer
+			} else if err != nil && !errors.Is(err, ErrNotFound) {
 				return err
 			}
 		}

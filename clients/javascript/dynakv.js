@@ -967,7 +967,11 @@ class Cache {
       if (this.error && event.transaction) continue;
       let found = name === "put" ? event : undefined;
       if (found && !("value" in found)) {
-        found = await this.#ask(node, keyTarget(key, { meta: true }), { "DynaKV-At-Least": event.version }, true);
+        const headers = { "DynaKV-At-Least": event.version };
+        found = await this.#ask(node, keyTarget(key, { meta: true }), headers, true).catch((error) => {
+          if (error.code !== "large_collection") throw error;
+          return event;
+        });
       }
       this.#unsettled.delete(key);
       this.#change(new Map([[key, found && entryOf(found)]]));

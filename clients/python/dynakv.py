@@ -130,7 +130,7 @@ def _to_json(value):
 
 def _entry_of(row, page=None):
     is_raw = row.get("encoding") == "base64"
-    value = Raw(base64.b64decode(row["value"]), row["content_type"]) if is_raw else row["value"]
+    value = Raw(base64.b64decode(row["value"]), row["content_type"]) if is_raw else row.get("value")
     return Entry(value, row["version"], "stale" in (page or row))
 
 
@@ -979,7 +979,11 @@ class Cache:
                 continue
             found = event if name == "put" else None
             if found and "value" not in found:
-                found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": event["version"]}, True)
+                try:
+                    found = self._ask(node, _key_target(key, meta="true"), {"DynaKV-At-Least": event["version"]}, True)
+                except Error as error:
+                    if error.code != "large_collection":
+                        raise
             self._unsettled.pop(key, None)
             self._change({key: found and _entry_of(found)})
 

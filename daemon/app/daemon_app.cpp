@@ -288,7 +288,9 @@ std::optional<StartFailure> DaemonApp::startNode()
                       : StartFailure{ExitCode::Unavailable, started.error().message};
     }
     if (hasFile)
-        m_import = std::make_unique<tools::KeyImport>(m_options.dataDir, *m_node, m_isImporting);
+        m_import = std::make_unique<tools::KeyImport>(
+            m_options.dataDir, *m_node, m_isImporting,
+            pages::Shape{m_options.valueBytesMax, m_options.pageBytes});
     return updateNotes();
 }
 
@@ -361,6 +363,7 @@ std::optional<StartFailure> DaemonApp::startApi()
         return names;
     };
     config.api.valueBytesMax = m_options.valueBytesMax;
+    config.api.pageBytes = m_options.pageBytes;
     config.server.connectionsMax = m_options.connectionsMax;
     config.server.whenFull = [this] {
         constexpr qint64 kShownMs = 10'000;
@@ -402,6 +405,7 @@ void DaemonApp::addRedisCommands(rest::RestServerConfig &config)
     m_redis =
         std::make_unique<redis::Context>(*m_table, *m_node, rest::clockOf(*m_node), m_audience);
     m_redis->valueBytesMax = m_options.valueBytesMax;
+    m_redis->pageBytes = m_options.pageBytes;
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
     m_redis->runsScripts = m_options.redisPort != 0;

@@ -2,6 +2,7 @@
 #include "daemon/app/options.h"
 
 #include "daemon/http/host_rule.h"
+#include "daemon/pages/collection_view.h"
 #include "shared/base/limits.h"
 #include "shared/console/address.h"
 
@@ -223,7 +224,7 @@ std::vector<Option> withSharing(std::vector<Option> rows, QByteArrayList &argume
     const QByteArrayList shared{
         "redis-service",   "durability",    "write-replicas", "read-replicas",   "max-memory",
         "max-value-bytes", "purge-after-s", "no-retiring",    "max-connections", "allowed-host",
-        "allowed-origin",  "log-level",     "log-format",     "slow-request-ms"};
+        "allowed-origin",  "log-level",     "log-format",     "slow-request-ms", "page-bytes"};
     for (Option &each : rows) {
         if (!shared.contains(each.name))
             continue;
@@ -311,6 +312,12 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
         row("max-value-bytes", Value, "SIZE", into(options.valueBytesMax, parseValueBytes),
             "the largest value, for example 512K, and at most 16M",
             QByteArray::number(kValueBytesDefault >> 20) + 'M'),
+        row("page-bytes", Value, "BYTES",
+            into(options.pageBytes, number(pages::Shape::kPageBytesMin, pages::Shape::kPageBytesMax,
+                                           "number of bytes")),
+            "the size of the pages of large Redis collections. Those of up to 64 pages stay one "
+            "value",
+            QByteArray::number(pages::Shape::kPageBytesDefault)),
         row("purge-after-s", Value, "SECONDS",
             into(options.purgeAfterS, number(1, 30 * 24 * 3600, "number of seconds")),
             "keep the records of deleted and expired keys for this time. Those of deleted keys go "

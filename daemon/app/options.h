@@ -71,6 +71,7 @@ struct Options
     int httpThreads = 0;   ///< 0: chosen by the number of cores.
     int connectionsMax = 0;
     qsizetype valueBytesMax = 0;
+    int pageBytes = 0;
     std::vector<QByteArray> allowedHosts = {};
     std::vector<QByteArray> allowedOrigins = {};
     bool allowsRemote = false;

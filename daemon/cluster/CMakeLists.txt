@@ -24,7 +24,7 @@ dynakv_library(dynakv_cluster
         driver/node_service.h driver/node_service.cpp
         driver/note_relay.h driver/note_relay.cpp
         driver/write_window.h driver/write_window.cpp
-    LINK dynakv_core dynakv_net dynakv_table dynakv_storage Qt6::Core Qt6::Network OpenSSL::SSL)
+    LINK dynakv_core dynakv_net dynakv_pages dynakv_table dynakv_storage Qt6::Core Qt6::Network OpenSSL::SSL)
 if(WIN32)
     target_link_libraries(dynakv_cluster PRIVATE ws2_32)
 endif()

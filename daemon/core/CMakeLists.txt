@@ -23,6 +23,7 @@ dynakv_library(dynakv_core
         data/member.h
         data/message.h data/message.cpp
         data/node_config.h
+        data/pages.h data/pages.cpp
         data/prefix_rules.h
         data/purge_bound.h
         data/random.h
@@ -97,6 +98,7 @@ dynakv_library(dynakv_core
         replication/transactions/joining.cpp
         replication/transactions/lock_settler.h replication/transactions/lock_settler.cpp
         replication/transactions/locking.cpp
+        replication/transactions/page_sweeper.h replication/transactions/page_sweeper.cpp
         replication/transactions/reading.cpp
         replication/transactions/slot_pool.h replication/transactions/slot_pool.cpp
         replication/transactions/step_sender.h replication/transactions/step_sender.cpp

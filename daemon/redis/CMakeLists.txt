@@ -24,6 +24,7 @@ dynakv_library(dynakv_redis
         channels/subscriptions.h channels/subscriptions.cpp
         channels/task_gate.h
         sentinel/sentinel.h sentinel/sentinel.cpp
+        programs/key_collections.cpp
         programs/key_context.h programs/key_context.cpp
         programs/program.h programs/program.cpp
         programs/script_budget.h
@@ -80,6 +81,6 @@ dynakv_library(dynakv_redis
         commands/subscribe_commands.cpp
         commands/transaction_commands.cpp
         commands/value_commands.cpp
-    LINK dynakv_server dynakv_table dynakv_text)
+    LINK dynakv_pages dynakv_server dynakv_table dynakv_text)
 target_include_directories(dynakv_redis SYSTEM PRIVATE "${LUA51_INCLUDE_DIR}")
 target_link_libraries(dynakv_redis PRIVATE "${LUA51_LIBRARY}")

@@ -24,11 +24,13 @@ dynakv_library(dynakv_rest
         keys/snapshot_handle.h keys/snapshot_handle.cpp
         keys/snapshot_handler.cpp
         keys/list_page.h keys/list_page.cpp
+        keys/parts_handler.cpp
         keys/prefix_deletions.h keys/prefix_deletions.cpp
         keys/redis_handler.cpp
         keys/redis_json.h keys/redis_json.cpp
         keys/restored_handler.cpp
         keys/usage_handler.cpp
+        keys/whole_values.h keys/whole_values.cpp
         metrics/http_metrics.h metrics/http_metrics.cpp
         metrics/metrics_handler.cpp
         metrics/metrics_text.h metrics/metrics_text.cpp

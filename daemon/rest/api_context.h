@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
+#include "daemon/pages/collection_view.h"
 #include "daemon/redis/sessions/request.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/metrics/http_metrics.h"
@@ -46,6 +47,7 @@ struct ApiSettings
     qint64 watchesMax = std::numeric_limits<qint64>::max();
     ProcessHooks process = {};
     redis::Context *redis = nullptr; ///< Outlives the server. Null: Redis commands get 503.
+    qsizetype pageBytes = pages::Shape::kPageBytesDefault;
 };
 
 /// The objects and settings that handlers use. All of them outlive the handlers, and any thread may
@@ -84,10 +86,13 @@ struct FileWork
 
 /// A further step may follow these requests: for example, the writes of a batch after its gets.
 template <typename Request>
-requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::ListingRequest> ||
-    std::same_as<Request, core::WriteGroup> || std::same_as<Request, core::WaitForWrites> ||
-    std::same_as<Request, core::SnapshotRequest> || std::same_as<Request, core::CutRequest> ||
-    std::same_as<Request, FileWork>
+    requires std::same_as<Request, core::ReadGroup> ||
+             std::same_as<Request, core::ListingRequest> ||
+             std::same_as<Request, core::WriteGroup> ||
+             std::same_as<Request, core::WaitForWrites> ||
+             std::same_as<Request, core::SnapshotRequest> ||
+             std::same_as<Request, core::CutRequest> || std::same_as<Request, core::ReadRequest> ||
+             std::same_as<Request, core::TransactionRequest> || std::same_as<Request, FileWork>
 struct Pending<Request>
 {
     Request request = {};

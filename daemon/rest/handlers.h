@@ -17,6 +17,8 @@ Handler patchKey; ///< Merges the body into the value. Without a body, it sets o
 Handler postKey;  ///< Adds to a counter.
 Handler deleteKey;
 Handler getKeyReplicas; ///< What each member holds for the key, or why that is unknown.
+Handler getPart;        ///< Some entries of a collection of any size.
+Handler postPart;       ///< Adds some to an upload. The key gets all of them with the last part.
 /// Returns the key of a request: the rest of the path, percent-decoded once, or `k64`.
 base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query);
 

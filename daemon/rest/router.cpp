@@ -19,6 +19,8 @@ constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl",
 constexpr ParameterNames kPostNames{"k64", "add",        "min",     "max", "ttl",
                                     "w",   "durability", "timeout", "node"};
 constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout", "node"};
+constexpr ParameterNames kUploadNames{"upload",     "part",    "last", "ttl",
+                                      "expires_at", "timeout", "node"};
 constexpr ParameterNames kListNames{
     "prefix",   "delimiter", "from", "after",        "limit",   "reverse", "values",       "search",
     "majority", "history",   "node", "value_search", "partial", "kind",    "changed_since"};
@@ -88,6 +90,8 @@ constexpr std::array kRoutes{
           {"prefix", "delimiter", "after", "node"}},
     Route{Method::Get, "/v1/key-replicas/{key}", getKeyReplicas, Permission::ReadKey, {"timeout"}},
     Route{Method::Get, "/v1/key-replicas", getKeyReplicas, Permission::ReadKey, {"k64", "timeout"}},
+    Route{Method::Get, "/v1/parts/{key}", getPart, Permission::ReadKey, {"from", "node"}},
+    Route{Method::Post, "/v1/parts/{key}", postPart, Permission::WriteKey, kUploadNames},
     Route{Method::Post, "/v1/admin/compact", postCompact, Permission::Everything, {"node"}},
     Route{Method::Post,
           "/v1/admin/log-level",

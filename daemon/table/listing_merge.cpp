@@ -2,6 +2,7 @@
 #include "daemon/table/listing_merge.h"
 
 #include "daemon/core/data/history.h"
+#include "daemon/core/data/pages.h"
 
 #include <algorithm>
 #include <utility>
@@ -45,8 +46,8 @@ void ListingCursor::fetchSlice()
             m_isAtEnd = true;
             return;
         }
-        if (!m_query->hasHidden && core::isHidden(record->key())) {
-            skip(base::api::kHiddenPrefix);
+        if (m_query->hasHidden ? core::isPageKey(record->key()) : core::isHidden(record->key())) {
+            skip(m_query->hasHidden ? record->key().chopped(8) : base::api::kHiddenPrefix);
             last = nullptr;
             scan.seek(m_bound);
             continue;
@@ -54,7 +55,7 @@ void ListingCursor::fetchSlice()
         const bool isLive =
             (m_query->hasDead || record->isLive(m_query->hasExpired ? 0 : m_query->wallMs) ||
              (m_query->hasLocked && record->isLocked())) &&
-            !core::isSlotKey(record->key());
+            !core::isSlotKey(record->key()) && !core::isAnchorKey(record->key());
         const qsizetype groupBytes = isLive ? m_query->groupBytesOf(record->key()) : 0;
         if (groupBytes == 0) {
             if (isLive)
@@ -77,7 +78,7 @@ void ListingCursor::fetchSlice()
 void ListingCursor::addKey(const PackedRecord &record)
 {
     const QByteArrayView key = record.key();
-    m_rows.push_back({m_bytes.size(), key.size(), false, record.tag(), record.valueBytes(),
+    m_rows.push_back({m_bytes.size(), key.size(), false, record.tag(), record.shownBytes(),
                       record.expiresAtMs(), record.aheadS()});
     m_bytes.insert(m_bytes.end(), key.begin(), key.end());
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/lock.h"
+#include "daemon/core/data/pages.h"
 #include "daemon/table/record_pool.h"
 
 #include <QByteArrayView>
@@ -57,6 +58,10 @@ public:
     [[nodiscard]] core::Version tag() const { return has(kHasContext) ? tagOf(view()) : version(); }
     [[nodiscard]] bool isLocked() const { return has(kHasContext) && core::isLocked(view()); }
     [[nodiscard]] qint64 valueBytes() const { return m_valueBytes; }
+    [[nodiscard]] qint64 shownBytes() const
+    {
+        return m_contentTypeBytes == 0 ? m_valueBytes : core::shownBytesOf(view());
+    }
     [[nodiscard]] qint64 expiresAtMs() const { return has(kHasExpiry) ? tail().expiresAtMs : 0; }
     [[nodiscard]] quint32 aheadS() const { return has(kIsAhead) ? tail().aheadS : 0; }
     /// Returns about how much memory the record takes, with its entries in the table's indexes.

@@ -2,6 +2,7 @@
 #include "daemon/table/table.h"
 
 #include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/pages.h"
 #include "daemon/core/data/tombstone_marks.h"
 #include "daemon/table/listing_merge.h"
 #include "daemon/table/redis_effect.h"
@@ -87,6 +88,8 @@ void Table::Impl::addToStats(const core::RecordView &record, const PackedRecord 
             dead.add(&held);
     } else if (core::isSlotKey(record.key)) {
         slotCount += 1;
+    } else if (core::isOfTree(record.key)) {
+        pages += 1;
     } else if (core::isHidden(record.key)) {
         entries += 1;
         entryBytes += held.chargedBytes();
@@ -108,6 +111,8 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
         tombstoneBytes -= record.chargedBytes();
     } else if (core::isSlotKey(record.key())) {
         slotCount -= 1;
+    } else if (core::isOfTree(record.key())) {
+        pages -= 1;
     } else if (core::isHidden(record.key())) {
         entries -= 1;
         entryBytes -= record.chargedBytes();
@@ -118,7 +123,7 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
 
 qint64 Table::Impl::estimate(const ListQuery &query)
 {
-    const qint64 live = qMax<qint64>(0, records - tombstones - entries - slotCount -
+    const qint64 live = qMax<qint64>(0, records - tombstones - entries - slotCount - pages -
                                             expiries.expiredAt(query.wallMs));
     if (query.prefix.isEmpty() && query.partitions.all())
         return live;
@@ -151,11 +156,17 @@ qint64 Table::Impl::estimate(const ListQuery &query)
 
 namespace {
 
+quint32 changeBytesOf(const core::RecordView &record)
+{
+    constexpr qint64 kBytesMax = std::numeric_limits<qint32>::max();
+    return static_cast<quint32>(std::min(core::shownBytesOf(record), kBytesMax));
+}
+
 KeyChange expiryChange(ChangeKind kind, const PackedRecord &record, qint64 atMs)
 {
     return {kind,
             record.tag(),
-            static_cast<quint32>(record.valueBytes()),
+            changeBytesOf(record.view()),
             record.key(),
             static_cast<quint32>((atMs + 999) / 1000),
             record.aheadS()};
@@ -251,11 +262,10 @@ Applied Table::apply(const core::RecordView &record)
             effect = RedisEffect::of(record, nullptr, false);
         if (untoldExpiry)
             m_impl->changes.append(*untoldExpiry);
-        m_impl->changes.append({isDelete ? ChangeKind::Delete : ChangeKind::Put, tagOf(record),
-                                isDelete && isOfRedis && !hadValue
-                                    ? KeyChange::kOfNoValue
-                                    : static_cast<quint32>(record.value.size()),
-                                record.key, laterS, record.aheadS, false, effect});
+        m_impl->changes.append(
+            {isDelete ? ChangeKind::Delete : ChangeKind::Put, tagOf(record),
+             isDelete && isOfRedis && !hadValue ? KeyChange::kOfNoValue : changeBytesOf(record),
+             record.key, laterS, record.aheadS, false, effect});
     }
     return Applied::Newer;
 }
@@ -316,6 +326,19 @@ qsizetype Table::valueBytesOf(QByteArrayView key) const
 {
     return m_impl->withRecord(
         key, [](const PackedRecord *held) -> qsizetype { return held ? held->valueBytes() : 0; });
+}
+
+bool Table::hasPages() const
+{
+    return m_impl->pages > 0;
+}
+
+QByteArray Table::rootTypeOf(QByteArrayView key) const
+{
+    return m_impl->withRecord(key, [](const PackedRecord *held) {
+        return held && core::isRoot(held->view()) ? held->view().contentType.toByteArray()
+                                                  : QByteArray();
+    });
 }
 
 bool Table::hasLocks() const
@@ -437,7 +460,7 @@ qint64 Table::recordCount() const
 qint64 Table::liveCount() const
 {
     return qMax<qint64>(0, m_impl->records - m_impl->tombstones - m_impl->entries -
-                               m_impl->slotCount - m_impl->expiries.expired());
+                               m_impl->slotCount - m_impl->pages - m_impl->expiries.expired());
 }
 
 qint64 Table::byteCount() const
@@ -513,8 +536,8 @@ Listing Table::list(const ListQuery &request) const
 
 TableStats Table::stats() const
 {
-    return {m_impl->records, m_impl->tombstones, m_impl->bytes,    m_impl->memoryBytes(),
-            m_impl->purged,  m_impl->entries,    m_impl->slotCount};
+    return {m_impl->records, m_impl->tombstones, m_impl->bytes,     m_impl->memoryBytes(),
+            m_impl->purged,  m_impl->entries,    m_impl->slotCount, m_impl->pages};
 }
 
 quint64 Table::newestClock() const

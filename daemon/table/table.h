@@ -36,9 +36,10 @@ struct TableStats
     qint64 purged = 0;      ///< Records removed by purge() so far.
     qint64 entries = 0;     ///< History entries among the records, without their tombstones.
     qint64 slotCount = 0;   ///< The slots of transactions among the records.
+    qint64 pages = 0;       ///< The pages and anchors of large collections among them.
 
     /// Returns the number of keys with a value, which may have expired.
-    [[nodiscard]] qint64 keys() const { return records - tombstones - entries - slotCount; }
+    [[nodiscard]] qint64 keys() const { return records - tombstones - entries - slotCount - pages; }
     bool operator==(const TableStats &) const = default;
 };
 
@@ -79,6 +80,7 @@ public:
                      const core::KeyVisitor &visit) const override;
     void visitFrom(quint8 partition, const QByteArray &first,
                    const std::function<bool(const core::RecordView &)> &visit) const override;
+    [[nodiscard]] bool hasPages() const override;
     [[nodiscard]] bool hasLocks() const override;
     [[nodiscard]] std::vector<core::HeldLock> locks(const QByteArray &prefix) const override;
     [[nodiscard]] std::vector<core::Attempt> lockingAttempts() const override;
@@ -97,6 +99,8 @@ public:
     std::optional<core::Version>
     readLive(QByteArrayView key, qint64 wallMs,
              const std::function<void(const core::Record *)> &read) const;
+    /// Returns the type of the record of \a key if that is the root of a large collection.
+    [[nodiscard]] QByteArray rootTypeOf(QByteArrayView key) const;
     /// Returns a number that grows when apply() begins and when it ends. So it is odd in between.
     [[nodiscard]] quint64 applySteps() const;
     /// Returns the values of a Redis \a database that have not expired at \a wallMs.

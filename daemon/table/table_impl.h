@@ -96,6 +96,7 @@ struct Table::Impl
     std::atomic<qint64> tombstones = 0;
     std::atomic<qint64> entries = 0; ///< See TableStats.
     std::atomic<qint64> slotCount = 0;
+    std::atomic<qint64> pages = 0;
     std::atomic<qint64> tombstoneBytes = 0; ///< Their PackedRecord::chargedBytes().
     std::atomic<qint64> entryBytes = 0;     ///< The same for the entries.
     std::atomic<qint64> bytes = 0;

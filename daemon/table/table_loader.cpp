@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/table/table_loader.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/table/table_impl.h"
 
 #include <algorithm>
@@ -40,6 +41,8 @@ bool TableLoader::append(const core::RecordView &record)
         m_use.deletedBytes += held->chargedBytes();
     } else if (core::isSlotKey(record.key)) {
         ++m_stats.slotCount;
+    } else if (core::isOfTree(record.key)) {
+        ++m_stats.pages;
     } else if (core::isHidden(record.key)) {
         ++m_stats.entries;
         m_use.historyBytes += held->chargedBytes();
@@ -67,6 +70,7 @@ void TableLoader::finish()
     m_table.tombstones += static_cast<qint64>(m_deleted.size());
     m_table.entries += stats.entries;
     m_table.slotCount += stats.slotCount;
+    m_table.pages += stats.pages;
     m_table.tombstoneBytes += std::exchange(m_use.deletedBytes, 0);
     m_table.entryBytes += std::exchange(m_use.historyBytes, 0);
     m_table.bytes += stats.bytes;

@@ -8,4 +8,5 @@ dynakv_library(dynakv_tools
         file_export.cpp
         file_options.h
         key_import.h key_import.cpp
+        stored_trees.h stored_trees.cpp
     LINK dynakv_cluster dynakv_storage dynakv_console dynakv_transfer)

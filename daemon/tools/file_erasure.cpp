@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/tools/file_erasure.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/tools/doubtful_keys.h"
 #include "daemon/tools/file_commands.h"
 #include "daemon/core/data/history.h"
@@ -8,6 +9,8 @@
 #include "daemon/storage/recovery/record_removal.h"
 
 #include <QDir>
+
+#include <set>
 
 namespace dynakv::tools {
 namespace {
@@ -34,7 +37,21 @@ base::Result<void> eraseFromOtherFiles(base::FileSystem &files, const QString &d
     };
     for (const QString &name : filesSetAside(directory)) {
         const QString path = QDir(directory).absoluteFilePath(name);
-        if (const auto removed = storage::removeRecords(files, path, isErasedRecord); !removed)
+        // Only its anchor says to which key a page belongs, so that takes a second pass.
+        std::set<core::TreeId> trees;
+        auto removed = storage::removeRecords(files, path, [&](const core::RecordView &record) {
+            const auto anchor = core::isAnchorKey(record.key)
+                                    ? core::Anchor::fromBytes(record.value.toByteArray())
+                                    : std::nullopt;
+            if (anchor && keys.contains(anchor->owner))
+                trees.insert(core::treeOf(record.key));
+            return isErasedRecord(record);
+        });
+        if (removed && !trees.empty())
+            removed = storage::removeRecords(files, path, [&trees](const core::RecordView &record) {
+                return core::isOfTree(record.key) && trees.contains(core::treeOf(record.key));
+            });
+        if (!removed)
             return erasureFailure(path, removed.error());
     }
     const std::scoped_lock lock(doubtfulMutex);

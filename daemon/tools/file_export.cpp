@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/storage/recovery/merged_files.h"
+#include "daemon/tools/stored_trees.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/api/timestamp.h"
@@ -108,8 +109,37 @@ void reportDoubtful(qint64 leftOut, qint64 kept)
                            "been deleted since\n");
 }
 
-base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const States &states,
-                                            const Purges &purges, const FileOptions &options)
+/// Writes the large collection of \a root in parts. With --partial it leaves out one that lacks
+/// pages.
+base::Result<void> writeParts(const core::Record &root, StoredTrees &trees,
+                              transfer::ExportFile &file, const FileOptions &options)
+{
+    auto parted = trees.partsOf(root, std::numeric_limits<qint64>::max());
+    if (!parted && parted.error().code == base::ErrorCode::NotFound) {
+        if (!options.allowsPartial)
+            return base::Error{parted.error().code, parted.error().message +
+                                                        "; name the files of more members, or add "
+                                                        "--partial to leave that key out"};
+        console::print(stderr,
+                       "dynakvd: warning: " + parted.error().message + ", which is left out\n");
+        return {};
+    }
+    if (!parted || parted->record.kind != core::RecordKind::Value)
+        return parted ? base::Result<void>() : parted.error();
+    const core::Record &record = parted->record;
+    for (const QByteArray &part : parted->parts) {
+        transfer::ExportRecord line =
+            exportRecordOf(core::isRoot(record) ? pages::withJson(record, part) : record);
+        line.hasMore = &part != &parted->parts.back();
+        if (auto added = file.add(line).and_then([&file] { return file.flush(); }); !added)
+            return added;
+    }
+    return {};
+}
+
+base::Result<transfer::ExportTrailer> write(const StoredTrees::ReadAll &readAll,
+                                            const States &states, const Purges &purges,
+                                            const FileOptions &options)
 {
     constexpr qsizetype kFlushBytes = qsizetype{256} << 10;
     const qint64 wallMs = QDateTime::currentMSecsSinceEpoch();
@@ -123,8 +153,9 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
     qint64 expired = 0;
     qint64 doubtfulLeftOut = 0;
     qint64 doubtfulKept = 0;
+    StoredTrees trees(readAll);
     const auto written =
-        merged.read([&](const core::Record &record, bool isOnlyBehind) -> base::Result<void> {
+        readAll([&](const core::Record &record, bool isOnlyBehind) -> base::Result<void> {
             if (!record.key.startsWith(options.prefix) || base::api::isHidden(record.key))
                 return {};
             expired += record.isExpired(wallMs) ? 1 : 0;
@@ -137,6 +168,8 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
                 if (!isKept)
                     return {};
             }
+            if (core::isRoot(record))
+                return writeParts(record, trees, file, options);
             bytes += storage::encodedSize(record);
             if (auto added = file.add(exportRecordOf(record)); !added || bytes < kFlushBytes)
                 return added;
@@ -178,13 +211,17 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
         files.emplace_back(*std::move(file), *chosen);
         purges.watermark = std::max(purges.watermark, states.back().watermark);
     }
-    for (std::size_t i = 0; i < files.size(); ++i) {
-        const auto &[file, chosen] = files[i];
-        const bool isBehind = purges.isBehind(states[i]);
-        purges.current |= isBehind ? core::PartitionSet() : chosen;
-        if (const auto added = merged.add(file, chosen, isBehind); !added)
-            return added.error();
-    }
+    for (std::size_t i = 0; i < files.size(); ++i)
+        purges.current |= purges.isBehind(states[i]) ? core::PartitionSet() : files[i].second;
+    const auto readAll = [&](const StoredTrees::Visitor &visit) -> base::Result<void> {
+        storage::MergedFiles all(base::realFileSystem());
+        for (std::size_t i = 0; i < files.size(); ++i) {
+            const auto &[file, chosen] = files[i];
+            if (auto added = all.add(file, chosen, purges.isBehind(states[i])); !added)
+                return added;
+        }
+        return all.read(visit);
+    };
     const auto warnings = checkCoverage(states, timesMs);
     const base::Result<void> whole = warnings ? base::Result<void>() : warnings.error();
     if (!whole && !options.allowsPartial && !states.front().isOut())
@@ -196,7 +233,7 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
         console::print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
     for (const QByteArray &warning : warnings ? *warnings : QByteArrayList())
         console::print(stderr, "dynakvd: warning: " + warning + '\n');
-    return write(merged, states, purges, options);
+    return write(readAll, states, purges, options);
 }
 
 } // namespace

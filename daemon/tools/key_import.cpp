@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/wire/persisted_state_codec.h"
 #include "daemon/core/data/lock.h"
+#include "daemon/pages/upload.h"
 #include "daemon/storage/recovery/file_walk.h"
 #include "daemon/storage/recovery/merged_files.h"
 #include "daemon/storage/recovery/rescue.h"
@@ -92,8 +93,9 @@ bool hasFilesToImport(const QString &directory)
 }
 
 KeyImport::KeyImport(const QString &directory, core::Coordinator &node,
-                     std::atomic<bool> &isPending)
+                     std::atomic<bool> &isPending, const pages::Shape &shape)
     : m_node(node)
+    , m_shape(shape)
 {
     for (const QString &path : filesToImport(directory)) {
         const auto task = [this, path, directory, &isPending] {
@@ -130,8 +132,18 @@ void KeyImport::importFile(const QString &path)
     std::vector<core::WriteRequest> writes;
     qsizetype bytes = 0;
     transfer::FutureEntries futureEntries(QDateTime::currentMSecsSinceEpoch());
-    const auto take = [&](const core::Record &record, bool) -> base::Result<void> {
-        if (!record.isLive(QDateTime::currentMSecsSinceEpoch()) || core::isSlotKey(record.key))
+    StoredTrees trees(std::bind_front(readAll, path));
+    const auto take = [&](core::Record record, bool) -> base::Result<void> {
+        if (core::isRoot(record)) {
+            const auto parted = trees.partsOf(record, base::limits::kPartEntriesMax);
+            if (!parted)
+                return parted.error();
+            if (core::isRoot(parted->record))
+                return upload(*parted, counts);
+            record = parted->record;
+        }
+        if (!record.isLive(QDateTime::currentMSecsSinceEpoch()) || core::isSlotKey(record.key) ||
+            core::isOfTree(record.key))
             return {};
         writes.push_back(writeIfAbsent(record));
         writes.back().key = futureEntries.rewrite(record.key);
@@ -162,11 +174,62 @@ void KeyImport::importFile(const QString &path)
     qCInfo(lcImport, "%s", result.constData());
 }
 
+void KeyImport::countExisting(const QByteArray &key, Counts &counts)
+{
+    constexpr qint64 kNamedMax = 20;
+    if (++counts.existing <= kNamedMax)
+        qCInfo(lcImport, "skipped %s: the cluster has a value for it",
+               key.toPercentEncoding("/:").constData());
+}
+
+/// Repeats each part until it is decided, and begins again if the upload has ended meanwhile.
+base::Result<void> KeyImport::upload(const StoredTrees::Parted &collection, Counts &counts)
+{
+    using Status = pages::Upload::Outcome::Status;
+    const core::Record &root = collection.record;
+    if (!root.isLive(QDateTime::currentMSecsSinceEpoch()))
+        return {};
+    if (m_node.clusterView()->featureLevel < core::kPageLevel)
+        return base::Error{base::ErrorCode::Unsupported,
+                           "it has a large collection, and not all members are upgraded"};
+    pages::Upload next{.key = root.key,
+                       .kind = text::collectionKindOf(root.contentType).value_or(pages::Kind::List),
+                       .shape = m_shape,
+                       .condition = writeIfAbsent(root).condition,
+                       .expiresAtMs = root.expiresAtMs};
+    while (next.part < std::ssize(collection.parts)) {
+        // A part of a hash or a set is in the order of its tree, and has to be in that of its
+        // names.
+        const auto json = text::Collection::normalizedJson(
+            next.kind, collection.parts[static_cast<std::size_t>(next.part)]);
+        if (!json)
+            return json.error();
+        next.json = *json;
+        next.isLast = next.part + 1 == std::ssize(collection.parts);
+        const auto answer = std::make_shared<std::promise<core::TransactionOutcome>>();
+        m_node.submit(next.toRequest(),
+                      [answer](auto outcome) { answer->set_value(std::move(outcome)); });
+        const core::TransactionOutcome outcome = answer->get_future().get();
+        const auto *const added = std::any_cast<pages::Upload::Outcome>(&outcome.reply);
+        if (added != nullptr && added->status == Status::ConditionFailed) {
+            countExisting(root.key, counts);
+            return {};
+        }
+        if (added != nullptr) {
+            next.tree = added->status == Status::Done ? added->tree : 0;
+            next.part = added->status == Status::Done ? next.part + 1 : 0;
+        }
+        if ((added == nullptr || next.part == 0) && !pause())
+            return base::Error{base::ErrorCode::Busy, "the node stops"};
+    }
+    ++counts.added;
+    return {};
+}
+
 /// Repeats each write until it is decided. The condition makes that safe.
 base::Result<void> KeyImport::write(std::vector<core::WriteRequest> writes, Counts &counts)
 {
     using Status = core::WriteOutcome::Status;
-    constexpr qint64 kNamedMax = 20;
     constexpr int kTriesPerWarning = 300;
     for (int tries = 1; !writes.empty(); ++tries) {
         const auto answer = std::make_shared<std::promise<core::WriteGroup::Outcome>>();
@@ -183,9 +246,8 @@ base::Result<void> KeyImport::write(std::vector<core::WriteRequest> writes, Coun
             } else if (outcomes[i].status != Status::ConditionFailed) {
                 why = outcomes[i].detail;
                 open.push_back(std::move(writes[i]));
-            } else if (isKey && ++counts.existing <= kNamedMax) {
-                qCInfo(lcImport, "skipped %s: the cluster has a value for it",
-                       writes[i].key.toPercentEncoding("/:").constData());
+            } else if (isKey) {
+                countExisting(writes[i].key, counts);
             }
         }
         writes = std::move(open);

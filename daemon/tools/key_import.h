@@ -3,6 +3,8 @@
 
 #include "daemon/core/coordinator.h"
 #include "daemon/core/data/member.h"
+#include "daemon/pages/collection_view.h"
+#include "daemon/tools/stored_trees.h"
 #include "shared/base/result.h"
 #include "shared/base/task_thread.h"
 
@@ -38,7 +40,8 @@ class KeyImport
 {
 public:
     /// Clears \a isPending when no file is left. That flag and \a node must outlive the import.
-    KeyImport(const QString &directory, core::Coordinator &node, std::atomic<bool> &isPending);
+    KeyImport(const QString &directory, core::Coordinator &node, std::atomic<bool> &isPending,
+              const pages::Shape &shape);
     /// Interrupts the import. Stop the node first, so that no write waits for its time-out.
     ~KeyImport();
     Q_DISABLE_COPY_MOVE(KeyImport)
@@ -52,10 +55,13 @@ private:
 
     void importFile(const QString &path);
     base::Result<void> write(std::vector<core::WriteRequest> writes, Counts &counts);
+    base::Result<void> upload(const StoredTrees::Parted &collection, Counts &counts);
+    static void countExisting(const QByteArray &key, Counts &counts);
     /// Returns false if the import is interrupted.
     bool pause();
 
     core::Coordinator &m_node;
+    const pages::Shape m_shape;
     std::mutex m_mutex;
     std::condition_variable m_interrupted;
     bool m_isInterrupted = false;

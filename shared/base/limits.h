@@ -25,6 +25,8 @@ inline constexpr qsizetype kCommitBytesMax = qsizetype{15} << 20;
 /// Limits of a transaction below feature level 3: its keys, and the size of their new values.
 inline constexpr std::size_t kUnjoinedKeysMax = 256;
 inline constexpr qsizetype kUnjoinedBytesMax = qsizetype{1} << 20;
+/// So many entries of an upload fit into one commit, wherever they belong in their collection.
+inline constexpr qint64 kPartEntriesMax = 1000;
 inline constexpr qint64 kTtlMsMin = 1000;
 inline constexpr qint64 kTtlMsMax = qint64{10} * 365 * 86'400 * 1000;
 /// The key of a history entry is 74 bytes longer than the key that it belongs to.

@@ -35,6 +35,8 @@ public:
     }
 
     [[nodiscard]] qsizetype usedBytes() const;
+    /// Returns how much more memory the process may use now. 0 if that is not known.
+    [[nodiscard]] qint64 spareBytes() const { return m_spareBytes ? m_spareBytes() : 0; }
 
 private:
     friend class Reservation;

@@ -136,7 +136,11 @@ void ChangeWriter::sendTogether()
     const Premise none;
     const bool isWhole = fitsIntoTransaction(m_together, m_featureLevel, m_premise);
     const Premise &checked = isWhole ? m_premise : none;
+    const auto needsParts = [this](const Change &each) {
+        return each.after && m_client.needsParts(each.key, *each.after);
+    };
     if (m_together.size() + checked.unchanged.size() < 2 || m_client.policy().isWaived ||
+        std::ranges::any_of(m_together, needsParts) ||
         !(isWhole || fitsIntoTransaction(m_together, m_featureLevel)))
         return addAll(std::exchange(m_together, {}));
     const auto ended = [this, isWhole](const TransactionEnd &end) {
@@ -236,7 +240,8 @@ void ChangeWriter::collect(qint64 number)
     std::optional<QByteArray> text;
     if (!change.after)
         text = client::deleteLine(change.key, version);
-    else if (bytesOf(change) < kBatchBytesMax && !(change.after->keepsExpiry && hasExpiry))
+    else if (bytesOf(change) < kBatchBytesMax && !(change.after->keepsExpiry && hasExpiry) &&
+             !m_client.needsParts(change.key, *change.after))
         text = client::batchLine(change.key, *change.after,
                                  isAsPlanned ? !change.before : mode == WriteMode::OnlyMissing,
                                  isAsPlanned ? version : QByteArray());
@@ -277,6 +282,8 @@ void ChangeWriter::sendAlone(qint64 number)
     // A history entry cannot be read, so the client could not check a condition by itself.
     if (m_mode != WriteMode::Overwrite && !(change.isStale && base::api::isHidden(change.key)))
         return m_client.create(change.key, value, this, done);
+    if (m_client.needsParts(change.key, value))
+        return m_client.put(change.key, value, this, done);
     client::Request put = client::putRequest(change.key, value);
     client::addParameter(put.target, "w", m_client.policy().bulkReplicas());
     put.isWaivable = true;

@@ -2,7 +2,9 @@
 #include "shared/bulk/obstacles.h"
 
 #include "shared/base/api/amount_text.h"
+#include "shared/base/api/redis_databases.h"
 #include "shared/base/limits.h"
+#include "shared/text/collection.h"
 
 namespace dynakv::bulk {
 namespace {
@@ -19,6 +21,7 @@ qint64 estimateMemory(const QByteArray &key, const std::optional<client::Value> 
 Obstacles::Obstacles(const base::api::ClusterStatus &status, security::Rights rights)
     : m_rights(std::move(rights))
     , m_valueBytesMax(status.valueBytesMax)
+    , m_takesParts(status.hasLargeCollections())
 {
     if (const auto &capacity = status.placement.capacity)
         m_freeBytes = qMax<qint64>(capacity->maxBytes - capacity->usedBytes, 0);
@@ -30,7 +33,9 @@ QByteArray Obstacles::add(const Change &change, bool hasHistory)
         return "the token may not write it";
     if (!change.after)
         return {};
-    if (change.after->bytes.size() > m_valueBytesMax)
+    const bool hasNoLimit = m_takesParts && base::api::redisDatabaseOf(change.key) &&
+                            text::collectionKindOf(change.after->contentType);
+    if (change.after->bytes.size() > m_valueBytesMax && !hasNoLimit)
         return "its value has " + base::api::countText(change.after->bytes.size(), "byte") +
                ", and the limit of the nodes is " + base::api::sizeText(m_valueBytesMax) +
                " (--max-value-bytes)";

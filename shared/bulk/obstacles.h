@@ -31,6 +31,7 @@ public:
 private:
     security::Rights m_rights;
     qint64 m_valueBytesMax;
+    bool m_takesParts;
     std::optional<qint64> m_freeBytes = {};
     qint64 m_neededBytes = 0;
 };

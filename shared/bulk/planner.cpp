@@ -4,8 +4,11 @@
 #include "shared/base/api/hidden_keys.h"
 #include "shared/bulk/snapshot_comparison.h"
 #include "shared/client/api.h"
+#include "shared/client/collection_parts.h"
 #include "shared/client/result_reader.h"
 #include "shared/client/selection_reader.h"
+#include "shared/text/collection.h"
+#include "shared/text/collection_parts.h"
 
 #include <QPointer>
 #include <QTimer>
@@ -39,6 +42,16 @@ std::size_t compareAll(std::vector<Change *> &changes, const client::ValuePage &
     }
     changes.erase(changes.begin(), changes.begin() + static_cast<qsizetype>(count));
     return count;
+}
+
+bool haveSameEntries(const client::Value &collection, const QByteArray &json)
+{
+    const auto kind = text::collectionKindOf(collection.contentType);
+    if (!kind)
+        return false;
+    const auto one = text::Collection::normalizedJson(*kind, collection.bytes);
+    const auto other = text::Collection::normalizedJson(*kind, json);
+    return one && other && *one == *other;
 }
 
 } // namespace
@@ -172,7 +185,7 @@ void Planner::readKeys(const std::shared_ptr<Comparison> &comparison)
 {
     const std::vector<Change *> &asked = comparison->unread;
     if (asked.empty())
-        return finish(*comparison);
+        return readCollections(comparison, 0);
     std::vector<QByteArray> keys;
     std::ranges::transform(asked, std::back_inserter(keys), &Change::key);
     const auto take = [=, this](const client::Response &response) {
@@ -185,6 +198,8 @@ void Planner::readKeys(const std::shared_ptr<Comparison> &comparison)
                 isComplete ? (*reads.value)[i] : client::KeyRead{0, {}, reads.failure.message};
             if (read.value || read.status == 404)
                 asked[i]->compareWith(read.value);
+            else if (read.large)
+                asked[i]->compareWith(read.large);
             else if (read.status == kDoesNotFit)
                 comparison->large.push_back(asked[i]);
             else
@@ -198,7 +213,7 @@ void Planner::readKeys(const std::shared_ptr<Comparison> &comparison)
 void Planner::readLargeValues(const std::shared_ptr<Comparison> &comparison)
 {
     if (comparison->large.empty())
-        return finish(*comparison);
+        return readCollections(comparison, 0);
     Change *const change = comparison->large.back();
     comparison->large.pop_back();
     m_client.send(client::getRequest(change->key, m_client.policy().bulkReplicas()),
@@ -210,6 +225,39 @@ void Planner::readLargeValues(const std::shared_ptr<Comparison> &comparison)
                           change->fault = read.failure.message;
                       readLargeValues(comparison);
                   });
+}
+
+/// A node gives a large collection only in parts, and in an order of its own.
+void Planner::readCollections(const std::shared_ptr<Comparison> &comparison, std::size_t first)
+{
+    std::vector<Change> &changes = comparison->page.changes;
+    const auto mayBeSame = [](const Change &each) {
+        return each.before && each.after && each.before->largeCount > 0 &&
+               each.before->contentType == each.after->contentType;
+    };
+    while (first < changes.size() && !mayBeSame(changes[first]))
+        ++first;
+    if (first == changes.size())
+        return finish(*comparison);
+    Change &change = changes[first];
+    const auto take =
+        [=, this, &change, stored = change.before.value_or(client::Value()),
+         json = std::make_shared<QByteArray>()](const client::Result<client::Part> &part) {
+            if (part.value)
+                text::appendPart(*json, part.value->json);
+            if (part.value && part.value->next > 0)
+                return true;
+            if (part.value && change.after && haveSameEntries(*change.after, *json)) {
+                client::Value whole = stored;
+                whole.bytes = change.after->bytes;
+                whole.largeCount = 0;
+                change.compareWith(whole);
+            }
+            readCollections(comparison, first + 1);
+            return false;
+        };
+    client::readParts(m_client, {.key = change.key, .version = change.before->version}, {}, this,
+                      take);
 }
 
 void Planner::finish(Comparison &comparison)

@@ -87,6 +87,7 @@ private:
     void compareWithList(const std::shared_ptr<Comparison> &comparison);
     void readKeys(const std::shared_ptr<Comparison> &comparison);
     void readLargeValues(const std::shared_ptr<Comparison> &comparison);
+    void readCollections(const std::shared_ptr<Comparison> &comparison, std::size_t first);
     void finish(Comparison &comparison);
     void listOthers(const client::Callback<Page> &done);
     void collect(const std::shared_ptr<Collection> &collection);

@@ -98,9 +98,13 @@ void SelectionJob::copy(const QByteArray &name, bool isMove, qint64 featureLevel
     const auto gather = [=, this](const Listed &page, const Next &next) {
         sources->insert(sources->end(), page.keys.begin(), page.keys.end());
         qsizetype bytes = 0;
-        for (const client::ListedValue &each : *sources)
+        bool needsParts = false;
+        for (const client::ListedValue &each : *sources) {
             bytes += each.value.bytes.size();
-        if (std::ssize(*sources) * (isMove ? 2 : 1) <= base::limits::kBatchLinesMax &&
+            needsParts |= m_client.needsParts(each.entry.key, each.value);
+        }
+        if (!needsParts &&
+            std::ssize(*sources) * (isMove ? 2 : 1) <= base::limits::kBatchLinesMax &&
             bytes <= base::limits::kCommitBytesMax)
             next();
         else

@@ -6,6 +6,7 @@ dynakv_library(dynakv_client
         api.h api.cpp
         call.h call.cpp
         cluster_load.h cluster_load.cpp
+        collection_parts.h collection_parts.cpp
         connection_pool.h connection_pool.cpp
         credentials.h credentials.cpp
         dial.h dial.cpp

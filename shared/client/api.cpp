@@ -87,6 +87,8 @@ base::Result<std::vector<KeyRead>> readKeyReads(const Response &response)
                 return value.error();
             read.value = *std::move(value);
         } else if (read.status != 404) {
+            if (auto large = storedValueFrom(*members))
+                read.large = *std::move(large);
             read.detail = QJsonDocument::fromJson(line)[u"error"][u"detail"].toString().toUtf8();
         }
     }

@@ -26,6 +26,7 @@ struct KeyRead
     int status = 0;                  ///< The HTTP status: 200 with a value, 404 without one.
     std::optional<Value> value = {}; ///< It has its version, the time of its write, and its expiry.
     QByteArray detail = {};          ///< Why the key was not read, for people.
+    std::optional<Value> large = {}; ///< With 413 for a collection, see Value::largeCount.
 };
 /// Reads up to limits::kBatchLinesMax \a keys, with \a replicas as above. A key that does not fit
 /// into the response gets the status 413.

@@ -2,6 +2,7 @@
 #include "shared/client/exporter.h"
 
 #include "shared/base/api/hidden_keys.h"
+#include "shared/client/collection_parts.h"
 #include "shared/client/result_reader.h"
 #include "shared/client/api.h"
 
@@ -12,6 +13,16 @@
 #include <utility>
 
 namespace dynakv::client {
+namespace {
+
+transfer::ExportRecord recordOf(const ListedValue &row)
+{
+    const auto &[entry, value] = row;
+    return {entry.key,     value.bytes,       value.contentType,
+            entry.version, entry.updatedAtMs, entry.expiresAtMs};
+}
+
+} // namespace
 
 Exporter::Exporter(RestClient &client, Options options)
     : m_client(client)
@@ -142,7 +153,8 @@ void Exporter::readPages()
                               .hasHistory = m_options.isBackup,
                               .hasValues = true,
                               .isOfMajority = true,
-                              .snapshot = m_file.header().snapshot});
+                              .snapshot = m_file.header().snapshot,
+                              .leavesParts = true});
     requestPage();
 }
 
@@ -156,14 +168,7 @@ void Exporter::requestPage()
         const SelectionReader::Page &page = *answer.value;
         m_coverage.add(page.coverage);
         m_total = std::max(m_total, page.totalEstimate);
-        if (const auto written = write(page); !written)
-            return fail(written.error());
-        const QPointer<QObject> isRunning(m_running.get());
-        Q_EMIT progressed(records(), std::max(m_total, records()));
-        if (isRunning && page.isLast)
-            finish();
-        else if (isRunning)
-            requestPage();
+        write(std::make_shared<const SelectionReader::Page>(page), 0);
     });
 }
 
@@ -177,18 +182,48 @@ void Exporter::failPage(Failure failure)
     fail(failure);
 }
 
-base::Result<void> Exporter::write(const SelectionReader::Page &page)
+/// Writes the keys of \a page from the index \a first on, and goes on with the next page.
+void Exporter::write(const std::shared_ptr<const SelectionReader::Page> &page, std::size_t first)
 {
-    for (const auto &[entry, value] : page.keys) {
+    for (std::size_t i = first; i < page->keys.size(); ++i) {
+        const auto &[entry, value] = page->keys[i];
         if (entry.key == m_resumedKey || base::api::isRestoreMark(entry.key))
             continue;
-        if (auto added = m_file.add({entry.key, value.bytes, value.contentType, entry.version,
-                                     entry.updatedAtMs, entry.expiresAtMs});
-            !added)
-            return added;
+        if (value.largeCount > 0)
+            return writeLarge(page, i);
+        if (const auto added = m_file.add(recordOf(page->keys[i])); !added)
+            return fail(added.error());
         m_entries += base::api::isHidden(entry.key) ? 1 : 0;
     }
-    return m_file.flush();
+    if (const auto flushed = m_file.flush(); !flushed)
+        return fail(flushed.error());
+    const QPointer<QObject> isRunning(m_running.get());
+    Q_EMIT progressed(records(), std::max(m_total, records()));
+    if (isRunning && page->isLast)
+        finish();
+    else if (isRunning)
+        requestPage();
+}
+
+void Exporter::writeLarge(const std::shared_ptr<const SelectionReader::Page> &page,
+                          std::size_t index)
+{
+    const auto take = [=, this](const Result<Part> &part) {
+        if (!part.ok()) {
+            failPage(part.failure);
+            return false;
+        }
+        transfer::ExportRecord record = recordOf(page->keys[index]);
+        record.value = part.value->json;
+        record.hasMore = part.value->next != 0;
+        const auto written = m_file.add(record).and_then([this] { return m_file.flush(); });
+        if (!written)
+            fail(written.error());
+        else if (!record.hasMore)
+            write(page, index + 1);
+        return written.has_value();
+    };
+    readParts(m_client, page->keys[index].entry, m_file.header().snapshot, m_running.get(), take);
 }
 
 void Exporter::finish()

@@ -74,7 +74,8 @@ private:
     void readPages();
     void requestPage();
     void failPage(Failure failure);
-    base::Result<void> write(const SelectionReader::Page &page);
+    void write(const std::shared_ptr<const SelectionReader::Page> &page, std::size_t first);
+    void writeLarge(const std::shared_ptr<const SelectionReader::Page> &page, std::size_t index);
     void finish();
     void fail(const Failure &failure);
     void fail(const base::Error &error);

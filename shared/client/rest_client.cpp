@@ -139,6 +139,7 @@ void RestClient::askStatus(QObject *context, std::function<void(const Response &
         // A node that has left knows nothing of the others.
         if (const auto status = readCluster(response); status && status->state != "left") {
             m_nodes.setMembers(addressesOf(*status, response.node));
+            m_valueBytesMax = status->valueBytesMax;
             if (prefersCurrent)
                 m_lacksMajority = isCutOff(*status);
             // A node that has run alone gives up its cluster when it joins another one.

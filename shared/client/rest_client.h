@@ -97,6 +97,9 @@ public:
     /// If the majority is waived and missing, it reads what the node has. The conditions of
     /// replace(), create() and remove() are then checked against that too.
     void getSettled(const QByteArray &key, QObject *context, Callback<Value> done);
+    /// Whether \a value is a collection that the nodes take only in parts, and not in a batch. The
+    /// next three functions then send it so. The limit is that of the last status.
+    [[nodiscard]] bool needsParts(const QByteArray &key, const Value &value) const;
     /// Stores \a value, which is either JSON text (kept byte for byte) or raw bytes.
     void put(const QByteArray &key, const Value &value, QObject *context,
              const Callback<Receipt> &done);
@@ -156,6 +159,7 @@ private:
     bool m_isOneRound = false;
     bool m_isReadOnly = false;
     bool m_wantsGroups = false;
+    qint64 m_valueBytesMax = base::limits::kValueBytesDefault;
     int m_deadlineMs = 15'000;
 };
 

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/rest_client.h"
 
+#include "shared/base/api/redis_databases.h"
 #include "shared/base/limits.h"
 #include "shared/client/api.h"
+#include "shared/client/collection_parts.h"
 #include "shared/client/result_reader.h"
+#include "shared/text/collection.h"
 #include "shared/text/strict_json.h"
 
 #include <utility>
@@ -73,6 +76,12 @@ void RestClient::getSettled(const QByteArray &key, QObject *context, Callback<Va
         else
             send(settled, readValue, context, done);
     });
+}
+
+bool RestClient::needsParts(const QByteArray &key, const Value &value) const
+{
+    return value.bytes.size() > m_valueBytesMax && base::api::redisDatabaseOf(key) &&
+           text::collectionKindOf(value.contentType);
 }
 
 void RestClient::put(const QByteArray &key, const Value &value, QObject *context,
@@ -149,6 +158,8 @@ void RestClient::sendWrite(const Write &write, QObject *context, const Callback<
         request.ifNoneMatch = write.version->isEmpty() ? "*" : "";
         request.isWaivable = true;
     }
+    if (write.value && needsParts(write.key, *write.value))
+        return writeParts(*this, write.key, std::move(request), context, done);
     send(std::move(request), readReceipt, context, done);
 }
 

@@ -68,6 +68,9 @@ struct Value
     /// For a write with a version: the key keeps its expiry, and `ttlSeconds` is ignored.
     bool keepsExpiry = false;
     qint64 expiresAtMs = 0; ///< The expiry of a write without a time to live, in Unix ms. 0: never.
+    /// If it is not 0, the value is a collection with so many entries. It has no bytes then,
+    /// because a node gives it only in parts.
+    qint64 largeCount = 0;
     bool operator==(const Value &) const = default;
 };
 
@@ -92,6 +95,7 @@ struct ListQuery
     QByteArray kind =
         {}; ///< Only values of this kind, such as `hash`. It makes the listing a search.
     QByteArray snapshot = {}; ///< The id of the Snapshot to read. Empty: the keys as they are now.
+    bool leavesParts = false; ///< A SelectionReader does not read them, see Value::largeCount.
 };
 
 struct ListedValue

@@ -33,6 +33,10 @@ base::Error unexpectedResponse(const char *expected)
 base::Result<Value> valueFrom(const std::vector<text::JsonMember> &members)
 {
     const text::JsonMember *const json = text::findMember(members, "value");
+    if (const text::JsonMember *const count = json ? nullptr : text::findMember(members, "count"))
+        return Value{.isRaw = true,
+                     .contentType = text::stringMember(members, "content_type"),
+                     .largeCount = std::max<qint64>(count->text.toLongLong(), 1)};
     if (!json)
         return unexpectedResponse("a value document");
     Value value;

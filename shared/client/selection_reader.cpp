@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/selection_reader.h"
 
+#include "shared/client/collection_parts.h"
 #include "shared/client/result_reader.h"
+#include "shared/text/collection_parts.h"
 
 #include <algorithm>
 
@@ -74,7 +76,8 @@ QByteArray commonPrefix(const QByteArray &a, const QByteArray &b)
 }
 
 SelectionReader::SelectionReader(RestClient &client, Selection selection, ListQuery query)
-    : m_pages(client)
+    : m_client(client)
+    , m_pages(client)
     , m_selection(std::move(selection))
     , m_query(std::move(query))
 {
@@ -93,9 +96,30 @@ void SelectionReader::read(const Callback<Page> &done)
         if (!listed.ok())
             return done({.failure = listed.failure, .node = listed.node});
         advance(listed.value->first, listed.value->second);
-        done({std::move(listed.value->first)});
+        completeValues(std::make_shared<Page>(std::move(listed.value->first)), done);
     };
     m_pages.read(query, take, !range.isPrefix());
+}
+
+/// Reads the collections that the node has left out of \a page, and passes it on.
+void SelectionReader::completeValues(const std::shared_ptr<Page> &page, const Callback<Page> &done)
+{
+    const auto row = std::ranges::find_if(
+        page->keys, [](const ListedValue &each) { return each.value.largeCount > 0; });
+    if (row == page->keys.end() || m_query.leavesParts)
+        return done({std::move(*page)});
+    readParts(m_client, row->entry, m_query.snapshot, this, [=, this](const Result<Part> &part) {
+        if (!part.ok()) {
+            done({.failure = part.failure, .node = part.node});
+            return false;
+        }
+        text::appendPart(row->value.bytes, part.value->json);
+        if (part.value->next == 0) {
+            row->value.largeCount = 0;
+            completeValues(page, done);
+        }
+        return true;
+    });
 }
 
 /// Removes the keys that are not selected from \a page, and chooses the next request.

@@ -54,8 +54,10 @@ public:
     void read(const Callback<Page> &done);
 
 private:
+    void completeValues(const std::shared_ptr<Page> &page, const Callback<Page> &done);
     void advance(Page &page, const QByteArray &next);
 
+    RestClient &m_client;
     PageReader m_pages;
     const Selection m_selection;
     ListQuery m_query;

@@ -5,6 +5,7 @@ dynakv_library(dynakv_text
         chunked_decoder.h chunked_decoder.cpp
         byte_search.h byte_search.cpp
         collection.h collection.cpp
+        collection_parts.h collection_parts.cpp
         collection_text.h collection_text.cpp
         field_text.h field_text.cpp
         json_fault.h json_fault.cpp

@@ -242,7 +242,8 @@ QByteArray contentTypeOf(Kind kind)
 std::optional<Kind> collectionKindOf(QByteArrayView contentType)
 {
     for (std::size_t i = 0; i < kKindNames.size(); ++i) {
-        if (contentType == kKindNames[i].contentType)
+        if (contentType.startsWith('@') ? contentType.sliced(1) == kKindNames[i].redisType
+                                        : contentType == kKindNames[i].contentType)
             return static_cast<Kind>(i);
     }
     return std::nullopt;

@@ -47,7 +47,8 @@ std::optional<QByteArray> bytesOfString(QByteArrayView string);
 
 /// Returns the content type of \a kind, such as `application/vnd.dynakv.hash+json`.
 QByteArray contentTypeOf(Collection::Kind kind);
-/// Returns the kind that \a contentType names. Nothing: the value is no collection.
+/// Returns the kind that \a contentType names. Nothing: the value is no collection. Inside
+/// a node, the root of a large collection has a type such as `@hash`.
 std::optional<Collection::Kind> collectionKindOf(QByteArrayView contentType);
 /// Returns the name that Redis has for \a kind: `hash`, `set`, `zset` or `list`.
 QByteArrayView redisTypeOf(Collection::Kind kind);

@@ -3,6 +3,7 @@
 
 #include <QFileInfo>
 
+#include <limits>
 #include <utility>
 
 namespace dynakv::transfer {
@@ -14,6 +15,16 @@ using Mode = base::FileSystem::OpenMode;
 
 /// The file descriptor. C's `stdout` has a buffer, and errors when writing it would be missed.
 constexpr int kStandardOutput = 1;
+
+/// A collection whose last part is missing has to begin again. An error is left to the next reader.
+qint64 endOfWholeRecords(LineReader reader)
+{
+    qint64 end = 0;
+    auto line = reader.next();
+    for (; line && *line && (*line)->isWhole; line = reader.next())
+        end = (*line)->text.endsWith(R"(,"more":true})") ? end : reader.offset();
+    return line ? end : std::numeric_limits<qint64>::max();
+}
 
 } // namespace
 
@@ -73,15 +84,13 @@ Result<void> ExportFile::resume(const ExportHeader &header)
     if (!opened)
         return opened.error();
     m_file = std::move(*opened);
-    qint64 place = 0;
-    LineReader reader(
-        [this, &place](qint64 bytesMax) -> Result<QByteArray> {
-            auto piece = m_file->readAt(place, bytesMax);
-            place += piece ? piece->size() : 0;
-            return piece;
-        },
-        kExportLineBytesMax);
-    while (true) {
+    const auto source = [this, place = qint64{0}](qint64 bytesMax) mutable -> Result<QByteArray> {
+        auto piece = m_file->readAt(place, bytesMax);
+        place += piece ? piece->size() : 0;
+        return piece;
+    };
+    const qint64 wholeBytes = endOfWholeRecords(LineReader(source, kExportLineBytesMax));
+    for (LineReader reader(source, kExportLineBytesMax); reader.offset() < wholeBytes;) {
         const auto line = reader.next();
         if (!line)
             return base::Error{line.error().code, name + ": " + line.error().message};

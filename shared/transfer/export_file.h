@@ -27,7 +27,7 @@ public:
     /// Starts a new export and overwrites an earlier FILE.partial. While canBeginAgain(), another
     /// call drops all lines so far.
     base::Result<void> create(const ExportHeader &header);
-    /// Continues after the last complete line of FILE.partial. Conflict if that is an export of
+    /// Continues after the last complete record of FILE.partial. Conflict if that is an export of
     /// another cluster or prefix, Invalid if one of its lines is damaged.
     base::Result<void> resume(const ExportHeader &header);
 

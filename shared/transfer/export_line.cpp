@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/transfer/export_line.h"
 
+#include "shared/text/collection.h"
 #include "shared/text/field_text.h"
 #include "shared/text/member_reader.h"
 #include "shared/text/typed_value.h"
@@ -163,7 +164,11 @@ ExportLine readRecord(MemberReader &reader)
 {
     ExportRecord record = readKeyAndValue(reader);
     reader.allowOnly({"key", "key_b64", "value", "value_b64", "content_type", "version",
-                      "updated_at", "expires_at"});
+                      "updated_at", "expires_at", "more"});
+    record.hasMore = reader.has("more");
+    if (record.hasMore &&
+        (reader.source("more") != "true" || !text::collectionKindOf(record.contentType)))
+        reader.fail("only a part of a collection has 'more', which is true");
     record.version = reader.text("version");
     record.updatedAtMs = reader.timestamp("updated_at");
     if (record.version.isEmpty() || record.version.size() > kVersionBytesMax)
@@ -333,6 +338,8 @@ QByteArray textOf(const ExportRecord &record)
     json.text("version", record.version).timestamp("updated_at", record.updatedAtMs);
     if (record.expiresAtMs)
         json.timestamp("expires_at", *record.expiresAtMs);
+    if (record.hasMore)
+        json.flag("more", true);
     return json.endObject().endLine().take();
 }
 

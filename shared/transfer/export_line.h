@@ -57,6 +57,7 @@ struct ExportRecord
     std::optional<qint64> expiresAtMs = {};
     /// A time to live from the import on, in place of expiresAtMs. Never in an export.
     qint64 ttlSeconds = 0;
+    bool hasMore = false; ///< The value is a part of a collection, and the next line has another.
     bool operator==(const ExportRecord &) const = default;
 };
 

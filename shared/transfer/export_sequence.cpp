@@ -55,6 +55,12 @@ base::Result<void> ExportSequence::check(const ExportLine &line) const
         return outOfPlace("the header of an export is missing");
     if (hasHeader() && isHeader)
         return outOfPlace("a second header; one file can hold only one export");
+    if (const auto *part = std::get_if<ExportRecord>(&line); m_open) {
+        if (part == nullptr || part->key != m_open->key || part->version != m_open->version ||
+            part->contentType != m_open->contentType)
+            return outOfPlace("a part of the collection before it is missing");
+        return {};
+    }
     if (const auto *record = std::get_if<ExportRecord>(&line)) {
         if (!record->key.startsWith(m_header.prefix))
             return outOfPlace("its key does not begin with the prefix of the header");
@@ -88,7 +94,10 @@ base::Result<ExportLine> ExportSequence::take(QByteArrayView line)
         m_header = *header;
     } else if (const auto *record = std::get_if<ExportRecord>(&*parsed)) {
         m_lastKey = record->key;
-        ++m_records;
+        m_records += record->hasMore ? 0 : 1;
+        m_open.reset();
+        if (record->hasMore)
+            m_open = {record->key, {}, record->contentType, record->version};
     } else {
         m_coverage = std::get<ExportTrailer>(*parsed).coverage;
         m_isComplete = true;

@@ -56,6 +56,7 @@ public:
     base::Result<ExportLine> take(QByteArrayView line);
 
     [[nodiscard]] qint64 lines() const { return m_lines; } ///< Accepted so far.
+    /// A collection in parts counts once, with its last part.
     [[nodiscard]] qint64 records() const { return m_records; }
     [[nodiscard]] bool hasHeader() const { return m_lines > 0; }
     [[nodiscard]] bool isComplete() const { return m_isComplete; } ///< The trailer was read.
@@ -74,6 +75,7 @@ private:
     ExportHeader m_header = {};
     Coverage m_coverage = {};
     QByteArray m_lastKey = {};
+    std::optional<ExportRecord> m_open = {}; ///< The last line without its value, if it has `more`.
     qint64 m_lines = 0;
     qint64 m_records = 0;
     bool m_isComplete = false;

@@ -3,6 +3,7 @@
 
 #include "shared/base/api/hidden_keys.h"
 #include "shared/base/text_decoder.h"
+#include "shared/text/collection_parts.h"
 #include "shared/text/strict_json.h"
 #include "shared/transfer/foreign_snapshot.h"
 #include "shared/transfer/gzip_source.h"
@@ -76,6 +77,7 @@ Result<std::unique_ptr<ImportSource>> ImportSource::open(base::FileSystem &files
 
 Result<std::optional<ExportRecord>> ImportSource::next()
 {
+    QByteArray parts;
     while (m_members.empty()) {
         const auto object = m_objects.next();
         const bool isOtherText = object ? !*object || !(*object)->startsWith(kExportStart)
@@ -101,6 +103,12 @@ Result<std::optional<ExportRecord>> ImportSource::next()
         if (!*record)
             continue;
         m_hash.add(**object);
+        if ((*record)->hasMore || !parts.isEmpty())
+            text::appendPart(parts, (*record)->value);
+        if ((*record)->hasMore)
+            continue;
+        if (!parts.isEmpty())
+            (*record)->value = std::move(parts);
         ++m_records;
         return record;
     }

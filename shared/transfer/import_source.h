@@ -32,7 +32,7 @@ public:
     /// Returns the next record, or nothing at the end. Invalid if the file is cut or a record is
     /// malformed, or if etcd has left out keys or all values. Corrupt if the trailer of an export
     /// does not match. These errors begin with the line number. Also Corrupt if gzip data is
-    /// truncated or damaged.
+    /// truncated or damaged. The parts of a collection become one record.
     base::Result<std::optional<ExportRecord>> next();
     /// Returns whether next() has to read more bytes.
     [[nodiscard]] bool mayBlock() { return m_members.empty() && m_objects.mayBlock(); }

@@ -4,10 +4,11 @@ dynakv_library(dynakv_sim
         support/random_clients.h support/random_clients.cpp support/random_faults.h support/random_faults.cpp
         support/retiring_cluster.h support/split_cluster.h support/write_sessions.h support/write_sessions.cpp
         support/faulty_run.h support/serial_order.h support/serial_order.cpp
-        support/transaction_bench.h
+        support/transaction_bench.h support/clients.h support/clients.cpp support/troubled_run.h support/troubled_run.cpp
+        support/paged_clients.h support/paged_clients.cpp
         support/transaction_clients.h support/transaction_clients.cpp
         support/node_store.h support/real_store.h support/real_store.cpp support/real_wire.h support/real_wire.cpp
-    LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_updates dynakv_sim_disk)
+    LINK dynakv_map_records dynakv_cluster dynakv_redis dynakv_storage dynakv_updates dynakv_sim_disk Qt6::Test)
 
 dynakv_tests(sim_tests
     TESTS
@@ -26,7 +27,7 @@ dynakv_tests(sim_tests
         requests/tst_backup_pages requests/tst_conditional_writes requests/tst_fenced_reads requests/tst_history
         requests/tst_homes requests/tst_later_writes requests/tst_leases requests/tst_linearizable
         requests/tst_plain_reads requests/tst_quorum_reads requests/tst_renewed_keys requests/tst_stand_ins
-        requests/tst_joined_attempts requests/tst_prefix_deletions requests/tst_snapshots
+        requests/tst_joined_attempts requests/tst_pages requests/tst_prefix_deletions requests/tst_snapshots
         requests/tst_serializable requests/tst_transactions requests/tst_updates
     LINK dynakv_sim
     LABELS sim
@@ -40,7 +41,7 @@ if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)
     set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
-    set_property(TEST tst_moves tst_names tst_purge_faults tst_retiring_faults tst_serializable
+    set_property(TEST tst_moves tst_names tst_purge_faults tst_retiring_faults tst_serializable tst_pages
         APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
     set_property(TEST tst_availability APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=5)
 endif()

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/data/lock.h"
+#include "daemon/core/data/pages.h"
 #include "daemon/core/data/transaction.h"
 #include "daemon/table/table.h"
 
@@ -26,8 +27,16 @@ inline core::TransactionOutcome transactOn(table::Table &table,
             record->kind = core::RecordKind::Tombstone;
         return record ? &*record : nullptr;
     };
-    core::TransactionInput input{
-        .find = find, .wallMs = wallMs, .effort = request.effort, .purgeLimit = purgeLimit};
+    const auto page = [&table](const QByteArray &key, quint64 generation, qsizetype) {
+        const auto stored = table.find(key);
+        return stored && core::fits(stored->value, generation) ? stored->value : QByteArray();
+    };
+    core::TransactionInput input{.find = find,
+                                 .wallMs = wallMs,
+                                 .effort = request.effort,
+                                 .purgeLimit = purgeLimit,
+                                 .page = page,
+                                 .nonce = clock};
     core::TransactionResult result = request.function(input);
     for (; result.needsMoreEffort; result = request.function(input))
         input.effort = core::Effort(std::to_underlying(input.effort) + 1);
@@ -40,7 +49,7 @@ inline core::TransactionOutcome transactOn(table::Table &table,
                             change.expiresAtMs,
                             change.contentType,
                             {},
-                            change.value};
+                            change.kind == Kind::Delete ? QByteArray() : change.value};
         if (change.kind == Kind::Expiry) {
             record = *input.live(key);
             record.takeOver(tag);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/support/map_records.h"
 
+#include "daemon/core/data/pages.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -31,7 +33,7 @@ void MapRecords::count(const core::Record &record, int sign)
         m_tombstoneBytes += bytes;
     if (!record.isLive(m_wallMs))
         m_deletedBytes += bytes;
-    else if (!isValue && !core::isSlotKey(record.key))
+    else if (!isValue && !core::isSlotKey(record.key) && !core::isOfTree(record.key))
         m_historyBytes += bytes;
     if (isValue && record.expiresAtMs != 0 && (m_expiringBytes[record.expiresAtMs] += bytes) == 0)
         m_expiringBytes.erase(record.expiresAtMs);
@@ -109,6 +111,14 @@ void MapRecords::visitFrom(quint8 partition, const QByteArray &first,
         ++at;
 }
 
+bool MapRecords::hasPages() const
+{
+    const auto first = m_records.lower_bound(core::kPagePrefix.toByteArray());
+    return std::any_of(first, m_records.end(), [](const auto &each) {
+        return core::isOfTree(each.first) && each.second.kind == core::RecordKind::Value;
+    });
+}
+
 std::vector<core::HeldLock> MapRecords::locks(const QByteArray &prefix) const
 {
     std::vector<core::HeldLock> found;
@@ -168,7 +178,8 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
         if ((query.hasDead || record.isLive(query.hasExpired ? 0 : query.wallMs) ||
              (query.hasLocked && core::isLocked(record))) &&
             key.startsWith(query.prefix) && (query.hasHidden || !core::isHidden(key)) && !isPast &&
-            !core::isSlotKey(key) && query.partitions[core::slotOf(key).partition])
+            !core::isSlotKey(key) && !core::isOfTree(key) &&
+            query.partitions[core::slotOf(key).partition])
             shown.push_back(&record);
     }
     if (!isUpwards)

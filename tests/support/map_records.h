@@ -67,6 +67,7 @@ public:
                      const core::KeyVisitor &visit) const override;
     void visitFrom(quint8 partition, const QByteArray &first,
                    const std::function<bool(const core::RecordView &)> &visit) const override;
+    [[nodiscard]] bool hasPages() const override;
     [[nodiscard]] bool hasLocks() const override { return !m_locked.empty(); }
     [[nodiscard]] std::vector<core::HeldLock> locks(const QByteArray &prefix) const override;
     /// Returns how many records stamps() and records() have visited so far.

@@ -75,9 +75,13 @@ Result<Page> textPage(const Response &response, const ListOptions &options)
         const auto page = client::readValuePage(response);
         if (!page)
             return page.error();
-        for (const client::ListedValue &listed : page->keys)
-            result.lines.push_back({listed.entry.key, lineOf(listed.entry, options) + '\t' +
-                                                          oneLine(plainBytes(listed.value))});
+        for (const auto &[entry, value] : page->keys) {
+            const QByteArray text = value.largeCount == 0
+                                        ? oneLine(plainBytes(value))
+                                        : '(' + kindOf(value) + " with " +
+                                              QByteArray::number(value.largeCount) + " entries)";
+            result.lines.push_back({entry.key, lineOf(entry, options) + '\t' + text});
+        }
         result.next = page->next;
         return result;
     }

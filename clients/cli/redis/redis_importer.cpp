@@ -44,7 +44,9 @@ bool RedisImporter::openSource()
 {
     const qint64 valueBytesMax = m_redisOptions.valueBytesMax.value_or(status().valueBytesMax);
     m_source.emplace(
-        asker(), RedisSource::Options{m_url.database, options().prefix, valueBytesMax},
+        asker(),
+        RedisSource::Options{m_url.database, options().prefix, valueBytesMax,
+                             status().hasLargeCollections()},
         [this](const QByteArray &key, const QByteArray &why) { leaveBehind(key, why); });
     auto opened = m_connection.open(m_url, m_redisOptions.tlsFiles);
     if (opened)

@@ -317,6 +317,12 @@ base::Result<void> RedisSource::readTypes()
         });
 }
 
+qint64 RedisSource::bytesMaxOf(bool isCollection) const
+{
+    constexpr qint64 kNoLimitBytes = qint64{1} << 50;
+    return isCollection && m_options.hasLargeCollections ? kNoLimitBytes : m_options.valueBytesMax;
+}
+
 base::Result<void> RedisSource::readSizes()
 {
     constexpr qint64 kJsonEntryBytesMin = 3;    // As in `"",`.
@@ -331,7 +337,8 @@ base::Result<void> RedisSource::readSizes()
             if (reply.isError())
                 return leaveFailed(key, reply);
             key.bytes = key.length = qMax<qint64>(reply.number(), 0);
-            return key.length <= bytesMax / (key.type->kind ? kJsonEntryBytesMin : 1) ||
+            return key.length <=
+                       (key.type->kind ? bytesMaxOf(true) / kJsonEntryBytesMin : bytesMax) ||
                    leaveTooLarge(key);
         });
     if (!counted)
@@ -348,7 +355,7 @@ base::Result<void> RedisSource::readSizes()
             // Some servers do not allow the command. A high guess keeps their pipelines short.
             key.bytes =
                 reply.isError() ? overhead + bytesMax / 16 : qMax<qint64>(reply.number(), 0);
-            return key.bytes <= 2 * bytesMax + overhead + kSlackBytes || leaveTooLarge(key);
+            return key.bytes <= 2 * bytesMaxOf(true) + overhead + kSlackBytes || leaveTooLarge(key);
         });
 }
 
@@ -367,7 +374,7 @@ base::Result<bulk::Page> RedisSource::readValues()
             commands.push_back({"TIME"});
     }
     // A reply can be longer than the JSON, because Redis writes the score 0.1 with 17 digits.
-    const qint64 replyBytesMax = 4 * m_options.valueBytesMax + RedisReplyReader::kLineBytesMax;
+    const qint64 replyBytesMax = 4 * bytesMaxOf(true) + RedisReplyReader::kLineBytesMax;
     const auto replies = m_ask(commands, replyBytesMax);
     if (!replies)
         return replies.error();
@@ -416,7 +423,7 @@ std::optional<client::Value> RedisSource::valueOf(const Key &key,
         leave(key, "the reply does not fit the type");
         return std::nullopt;
     }
-    if (isTooLarge || bytes->size() > m_options.valueBytesMax) {
+    if (isTooLarge || bytes->size() > bytesMaxOf(kind.has_value())) {
         leaveTooLarge(key);
         return std::nullopt;
     }

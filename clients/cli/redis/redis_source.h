@@ -30,6 +30,7 @@ public:
         std::optional<int> database = {}; ///< Nothing: all databases.
         QByteArray prefix = {};           ///< Only the keys that begin with it in the cluster.
         qint64 valueBytesMax = base::limits::kValueBytesDefault;
+        bool hasLargeCollections = false; ///< That limit does not count for a whole collection.
     };
 
     RedisSource(Ask ask, Options options, Leave leave);
@@ -78,6 +79,7 @@ private:
     base::Result<void> filter(const std::function<QByteArrayList(const Key &)> &commandOf,
                               const std::function<bool(Key &, const RedisReply &)> &keeps);
     base::Result<void> readTypes();
+    [[nodiscard]] qint64 bytesMaxOf(bool isCollection) const;
     base::Result<void> readSizes();
     base::Result<bulk::Page> readValues();
     /// \a replies are those of one key in readValues(). Returns nothing if it cannot be copied.

@@ -2,6 +2,7 @@
 #include "daemon/cluster/driver/listing_worker.h"
 
 #include "daemon/core/data/view_page.h"
+#include "daemon/pages/parts.h"
 #include "daemon/table/table.h"
 
 namespace dynakv::cluster {
@@ -9,6 +10,8 @@ namespace dynakv::cluster {
 core::ListReply listFromView(const core::ListRequest &request, core::TableView &view,
                              const table::Table &table)
 {
+    if (!request.query.part.root.isEmpty())
+        return pages::partReply(request, view);
     if (request.earlierView == 0)
         return core::pageOf(request, view);
     core::ViewScope scope = view.scope();
@@ -21,6 +24,8 @@ core::ListReply listFromView(const core::ListRequest &request, core::TableView &
 
 core::ListReply listFor(const core::ListRequest &request, const table::Table &table)
 {
+    if (!request.query.part.root.isEmpty())
+        return pages::partReply(request, std::bind_front(&table::Table::find, &table));
     core::ListReply reply{request.id, true};
     // Read the sequence number before the clock and the table. So every change that the listing may
     // miss has a greater number, and the client gets it as an event.

@@ -394,6 +394,10 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     asAdded(visit)(17, m.token);
     asAdded(visit)(18, m.earlierView);
     asAdded(visit)(19, m.earlierMark);
+    asAdded(visit)(20, Bytes{m.query.part.root, base::limits::kValueBytesMax});
+    asAdded(visit)(21, Bytes{m.query.part.rootType, base::limits::kContentTypeBytesMax});
+    asAdded(visit)(22, m.query.part.from);
+    asAdded(visit)(23, m.query.part.isWhole);
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)

@@ -30,7 +30,6 @@ struct Parts
     Dissemination dissemination{node, node.random}; ///< Spreads the member table.
     Liveness liveness{node, node.detector};         ///< Finds members that are down.
     Replacement replacement{node};                  ///< Lets a new node replace a lost machine.
-    CompactionInquiry compactions{node};
     Revocations revocations{node, node.saver}; ///< Spreads the revoked tokens.
     FeatureLevels levels{node, node.saver, node.featureLevel};
     CatchUp catchUp{node}; ///< Decides when this node serves.
@@ -42,6 +41,8 @@ struct Parts
     Leases leases{node}; ///< Decides when this node may read alone.
     ClientRequests requests{node,      node.clock,    node.links, node.ownMemory, node.promises,
                             node.disk, clusterMemory, handoff,    leases,         node.random};
+    CompactionInquiry compactions{node,
+                                  std::bind_front(&PageSweeper::hasSwept, &requests.sweeper())};
     Purger purger{node, node.clock, node.saver, requests, sync};
     Evictor evictor{node, requests, leases};
     Mover mover{node, node.placement, node.saver, node.clock, node.links, requests, sync};

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/draft.h"
 
+#include "daemon/core/data/pages.h"
+
 namespace dynakv::core {
 
 void Draft::add(const QByteArray &key, const Change &change, std::size_t step)
@@ -12,6 +14,14 @@ void Draft::add(const QByteArray &key, const Change &change, std::size_t step)
         entry.change = change;
         entry.step = step;
     }
+}
+
+QByteArray Draft::page(const QByteArray &key, quint64 generation) const
+{
+    const auto at = m_entries.find(key);
+    return at != m_entries.end() && fits(at->second.change.value, generation)
+               ? at->second.change.value
+               : QByteArray();
 }
 
 const Record *Draft::find(const QByteArray &key, TransactionInput::Need need,

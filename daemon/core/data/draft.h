@@ -24,6 +24,8 @@ public:
     /// value or tombstone has the tag {kDraftClock, step}.
     const Record *find(const QByteArray &key, TransactionInput::Need need,
                        const TransactionInput::Find &before);
+    /// Returns the changed page \a key if it has \a generation, or a null array.
+    [[nodiscard]] QByteArray page(const QByteArray &key, quint64 generation) const;
     [[nodiscard]] const std::map<QByteArray, Entry> &entries() const { return m_entries; }
 
 private:

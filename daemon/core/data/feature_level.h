@@ -29,6 +29,8 @@ inline constexpr FeatureLevel kExpiringCacheLevel = 3;
 inline constexpr FeatureLevel kJoinLevel = 3;
 /// Members open views for snapshots, and each step on a slot waits for the members with a lease.
 inline constexpr FeatureLevel kSnapshotLevel = 3;
+/// A large collection is a tree of pages. An older node would take its root for a string.
+inline constexpr FeatureLevel kPageLevel = 3;
 /// The highest level that this program knows.
 inline constexpr FeatureLevel kKnownLevel = 3;
 

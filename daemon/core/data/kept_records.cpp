@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/kept_records.h"
 
+#include "daemon/core/data/pages.h"
+
 #include <algorithm>
 
 namespace dynakv::core {
@@ -49,8 +51,11 @@ void KeptRecords::index(Number number, const ViewScope &scope, int sign)
     if (sign > 0) {
         numbers.insert(number);
         m_wallMs.insert(scope.wallMs);
+        if (mayHavePages(scope.prefix))
+            m_withPages.insert(number);
     } else {
         numbers.erase(number);
+        m_withPages.erase(number);
         m_wallMs.erase(m_wallMs.find(scope.wallMs));
     }
     if (numbers.empty())
@@ -68,6 +73,10 @@ KeptRecords::Number KeptRecords::newestFor(QByteArrayView key, Number limit) con
     if (isSlotKey(key)) {
         const auto above = m_views.lower_bound(limit);
         return above == m_views.begin() ? 0 : std::prev(above)->first;
+    }
+    if (isOfTree(key)) {
+        const auto above = m_withPages.lower_bound(limit);
+        return above == m_withPages.begin() ? 0 : *std::prev(above);
     }
     Number newest = 0;
     for (const auto &[size, count] : m_prefixSizes) {

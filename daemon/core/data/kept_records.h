@@ -11,7 +11,7 @@
 
 namespace dynakv::core {
 
-/// What a TableView shows: the keys below a prefix, and the slots.
+/// What a TableView shows: the keys below a prefix, their pages, and the slots.
 struct ViewScope
 {
     quint64 id = 0;
@@ -88,6 +88,7 @@ private:
     States m_states;
     std::map<Number, View> m_views;
     std::map<QByteArray, std::set<Number>> m_byPrefix;
+    std::set<Number> m_withPages;           ///< The key of a page does not tell its prefix.
     std::map<qsizetype, int> m_prefixSizes; ///< How many views have each.
     std::array<int, kPartitionCount> m_partitionUses = {};
     std::multiset<qint64> m_wallMs;

@@ -2,6 +2,7 @@
 #include "daemon/core/data/key_hash.h"
 
 #include "daemon/core/data/history.h"
+#include "daemon/core/data/pages.h"
 
 #include <QtEndian>
 
@@ -45,7 +46,8 @@ quint64 hashJoined(QByteArrayView first, QByteArrayView second, QByteArrayView t
 KeySlot slotOf(QByteArrayView key)
 {
     const quint64 hash = hashOf(ownerOf(key), 0);
-    return {static_cast<quint8>(hash >> 56), static_cast<quint8>(hash >> 48)};
+    return {isOfTree(key) ? partitionOf(treeOf(key)) : static_cast<quint8>(hash >> 56),
+            static_cast<quint8>(hash >> 48)};
 }
 
 quint64 treeElement(quint64 clusterId, QByteArrayView key, const Stamp &stamp)

@@ -20,7 +20,7 @@ quint64 hashBytes(QByteArrayView bytes, quint64 seed);
 quint64 hashJoined(QByteArrayView first, QByteArrayView second, QByteArrayView third);
 
 /// Partition = top 8 bits of XXH3-64(key); leaf of the partition's hash tree = the next 8. A
-/// history entry has the slot of the key that it belongs to.
+/// history entry has the slot of the key that it belongs to, and a page the partition of its tree.
 struct KeySlot
 {
     quint8 partition = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/listing.h"
 
+#include "daemon/core/data/pages.h"
 #include "shared/base/limits.h"
 
 #include <algorithm>
@@ -119,6 +120,14 @@ bool areValuesOf(const std::vector<ListedKey> &keys, const std::vector<Record> &
     });
 }
 
+/// The client gets a large collection in place of its root, unless no value can be so large.
+qsizetype listedBytesOf(const Record &record)
+{
+    const qint64 shown = shownBytesOf(record);
+    return record.key.size() + record.contentType.size() +
+           (shown <= base::limits::kValueBytesMax ? shown : record.value.size());
+}
+
 /// Removes the key at \a index and everything after it in the listing order, also groups.
 void truncate(Listing &listing, std::size_t index, Order order)
 {
@@ -134,7 +143,7 @@ void truncate(Listing &listing, std::size_t index, Order order)
 
 ListedKey rowOf(const Record &record)
 {
-    return {record.key, tagOf(record), record.value.size(), record.expiresAtMs, record.aheadS};
+    return {record.key, tagOf(record), shownBytesOf(record), record.expiresAtMs, record.aheadS};
 }
 
 void addValues(ListedPage &page, const ListQuery &query, qsizetype bytesMax,
@@ -147,7 +156,7 @@ void addValues(ListedPage &page, const ListQuery &query, qsizetype bytesMax,
         auto record = find(listing.keys[i].key);
         if (!record || !(query.hasDead || record->isLive(query.wallMs)))
             continue;
-        bytes += record->key.size() + record->value.size() + record->contentType.size();
+        bytes += listedBytesOf(*record);
         if (bytes > bytesMax && !page.values.empty())
             return truncate(listing, i, query.order);
         page.values.push_back(*std::move(record));
@@ -210,7 +219,7 @@ ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages)
     int count = 0;
     for (auto &[name, row] : rows) {
         if (row.value != nullptr)
-            bytes += name.size() + row.value->value.size() + row.value->contentType.size();
+            bytes += listedBytesOf(*row.value);
         listing.hasMore = count++ == query.limit ||
                           (bytes > base::limits::kValuePageBytesMax && !joined.values.empty());
         if (listing.hasMore)

@@ -22,6 +22,16 @@ struct Bound
     bool isExclusive = false;
 };
 
+/// Asks for entries of a large collection, at a member that has its pages.
+struct PartQuery
+{
+    QByteArray root = {};
+    QByteArray rootType = {};
+    qint64 from = 0;      ///< The index of the first entry.
+    bool isWhole = false; ///< It asks for all entries, in the form of a small collection.
+    bool operator==(const PartQuery &) const = default;
+};
+
 struct ListQuery
 {
     QByteArray prefix = {};
@@ -42,6 +52,9 @@ struct ListQuery
     bool hasHidden = false;  ///< The entries of histories are listed too. Needs no delimiter.
     bool hasExpired = false; ///< Expired values are listed too. Needs no delimiter and no values.
     bool hasLocked = false;  ///< The same for all locked keys, also those without a value.
+    /// If it has a root, that of the key `prefix`, the only row has this part as its value. There
+    /// is no row if the pages do not fit the root.
+    PartQuery part = {};
 
     /// Returns where the walk begins, or nothing if no key can be listed.
     [[nodiscard]] std::optional<Bound> start() const;

@@ -101,6 +101,8 @@ public:
     /// returns false. \a visit must not call this source.
     virtual void visitFrom(quint8 partition, const QByteArray &first,
                            const std::function<bool(const RecordView &)> &visit) const = 0;
+    /// False only if no record is a page or an anchor. Cheap.
+    [[nodiscard]] virtual bool hasPages() const = 0;
     /// Whether any record is locked. Cheap.
     [[nodiscard]] virtual bool hasLocks() const = 0;
     /// Returns the locks of the keys that begin with \a prefix, in key order. Slots can have one

@@ -2,6 +2,7 @@
 #include "daemon/core/data/table_view.h"
 
 #include "daemon/core/data/history.h"
+#include "daemon/core/data/pages.h"
 
 #include <algorithm>
 #include <utility>
@@ -106,7 +107,7 @@ TableView::Changes TableView::changesFor(const ListQuery &query, const QByteArra
         const QByteArray group = key.left(query.groupBytesOf(key));
         if (!lastRow.isEmpty() && comesBefore(query.order, lastRow, group.isEmpty() ? key : group))
             return false;
-        if (isSlotKey(key) || (isHidden(key) && !query.hasHidden))
+        if (isSlotKey(key) || isOfTree(key) || (isHidden(key) && !query.hasHidden))
             return true;
         if (!group.isEmpty()) {
             changes.groups.insert(group);

@@ -16,6 +16,10 @@ struct TransactionInput
     /// Returns the record of a key, or null. It is valid until the run ends. An expired value has
     /// become a tombstone, and one that was live when it was locked stays a value.
     using Find = std::function<const Record *(const QByteArray &key, Need need)>;
+    /// Returns the page \a key of about \a bytes, if it has \a generation. Otherwise it returns a
+    /// null array: then either this run does not count, or the page is lost. A page needs no lock.
+    using FindPage =
+        std::function<QByteArray(const QByteArray &key, quint64 generation, qsizetype bytes)>;
 
     Find find = {};
     /// Whether this run cannot count any more. A function that can take long should then end.
@@ -23,6 +27,8 @@ struct TransactionInput
     qint64 wallMs = 0;
     Effort effort = Effort::Light; ///< The thread that it runs on.
     quint64 purgeLimit = 0;        ///< See NodeContext. It holds for TransactionRequest::keys.
+    FindPage page = {};
+    quint64 nonce = 0; ///< It is the same for all runs of an attempt, and for no other attempt.
 
     /// Returns the record of \a key if it has a value, or null.
     [[nodiscard]] const Record *live(const QByteArray &key, Need need = Need::Value) const
@@ -35,7 +41,8 @@ struct TransactionInput
 /// What it returns. Nothing else counts if it needs more effort.
 struct TransactionResult
 {
-    /// Of the kinds Value, Expiry and Delete. Their replies do not count.
+    /// Of the kinds Value, Expiry and Delete. Their replies do not count. A page can change only
+    /// together with its root.
     std::map<QByteArray, Change> changes = {};
     std::any reply = {}; ///< The core does not read it.
     bool needsMoreEffort = false;

@@ -43,6 +43,7 @@ struct Change
     QByteArray reply = {};       ///< See WriteOutcome. At most limits::kValueBytesMax.
     QByteArray detail = {};      ///< Why the update is rejected, for people.
     QByteArray notes = {};       ///< See WriteOutcome.
+    bool isNewPage = false;      ///< It is a page of a tree that its transaction has created.
 };
 
 /// Returns the change of a put or a delete.

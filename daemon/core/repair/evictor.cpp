@@ -120,7 +120,7 @@ void Evictor::consider(const RecordView &record)
         std::ranges::pop_heap(oldest, {}, &Candidate::version);
         oldest.pop_back();
     }
-    oldest.push_back({record.version, record.key.toByteArray(), record.value.size(), expires});
+    oldest.push_back({record.version, record.key.toByteArray(), shownBytesOf(record), expires});
     std::ranges::push_heap(oldest, {}, &Candidate::version);
 }
 
@@ -128,10 +128,13 @@ void Evictor::evict(std::vector<Candidate> candidates, const Shortage &needed, c
 {
     std::ranges::sort_heap(candidates, {}, &Candidate::version);
     Job<WriteGroup> group;
+    // The pages of an evicted collection go a moment after its root.
+    const qint64 lacking =
+        needed.bytes - m_requests.sweeper().garbageBytes(needed.bytes, turn.wallMs());
     qint64 bytes = 0;
     for (Candidate &each : candidates) {
         // The key, its rule and the lease can have changed since the walk has passed it.
-        if (bytes >= needed.bytes ||
+        if (bytes >= lacking ||
             m_requests.acceptor().stateOf(each.key, 0).version != each.version ||
             !m_node.placement.layout().isCached(each.key, each.expires) ||
             !needed.partitions[slotOf(each.key).partition])

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/sync_session.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/core/repair/early_purge.h"
 
 #include <algorithm>
@@ -250,7 +251,8 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
         if (!isOld)
             continue;
         // No intact member has the partition, so this may be the last copy of a live key.
-        if (isPurged && m_theirs.mayLack && record->isLive(turn.wallMs()) && !isHidden(key)) {
+        if (isPurged && m_theirs.mayLack && record->isLive(turn.wallMs()) && !isHidden(key) &&
+            !isRoot(*record)) {
             bytes += record->value.size();
             doubtful.push_back(*record);
         }

@@ -177,6 +177,7 @@ void ClientRequests::tick(const Tick &tick, const Turn &turn)
     m_judge.tick(turn);
     m_transactions.tick(turn);
     m_settler.tick(m_transactions.longAttempts(), turn);
+    m_sweeper.tick(turn);
     m_steps.tick();
     m_forwarder.expire(turn);
     m_inquiry.expire(turn);

@@ -9,6 +9,7 @@
 #include "daemon/core/replication/snapshots/snapshot_opener.h"
 #include "daemon/core/replication/snapshots/view_holder.h"
 #include "daemon/core/replication/transactions/lock_settler.h"
+#include "daemon/core/replication/transactions/page_sweeper.h"
 #include "daemon/core/replication/transactions/transactions.h"
 
 namespace dynakv::core {
@@ -142,6 +143,7 @@ public:
     [[nodiscard]] Transactions &transactions() { return m_transactions; }
     [[nodiscard]] const ViewHolder &views() const { return m_views; }
     [[nodiscard]] const LockSettler &settler() const { return m_settler; }
+    [[nodiscard]] PageSweeper &sweeper() { return m_sweeper; }
     [[nodiscard]] WriteWaits &waits() { return m_lists.waits(); }
     [[nodiscard]] Homes &homes() { return m_homes; }
 
@@ -167,6 +169,7 @@ private:
     StepSender m_steps{m_router, m_reads};
     Transactions m_transactions{m_node, m_clock, m_steps, m_gate, m_homes, m_leases};
     LockSettler m_settler{m_node, m_steps, m_judge, m_homes, m_leases};
+    PageSweeper m_sweeper{m_node, m_steps, m_transactions, m_homes};
     ClockCut m_cuts{m_node, m_clock, m_voters, m_leases};
     ViewHolder m_views{m_node, m_leases, m_acceptor, m_replicator};
     SnapshotOpener m_snapshots;

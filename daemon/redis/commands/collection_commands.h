@@ -9,8 +9,8 @@ namespace dynakv::redis {
 
 using Entry = Collection::Entry;
 using Entries = std::vector<Entry>;
-using Item = CollectionText::Item;
-using Span = CollectionText::Span;
+using pages::Item;
+using pages::Span;
 
 /// A name of a command, with the entry that the collection has for it.
 struct Named
@@ -23,7 +23,7 @@ class Names
 {
 public:
     /// The first of \a words is a name, and the next one follows at the distance \a step.
-    Names(const CollectionText &collection, std::span<const QByteArray> words, std::size_t step);
+    Names(const CollectionView &collection, std::span<const QByteArray> words, std::size_t step);
 
     /// Returns the different names, in the order of their bytes.
     [[nodiscard]] const std::vector<Named> &all() const { return m_all; }
@@ -42,11 +42,11 @@ inline qsizetype copiedBytesOf(const QByteArray &name)
 }
 
 /// Removes the entries of \a span.
-void removeSpan(const CollectionText &collection, Span span, KeyContext &keyContext, Reply &reply);
+void removeSpan(const CollectionView &collection, Span span, KeyContext &keyContext, Reply &reply);
 /// Returns the first or last \a count entries, or all if there are fewer.
-Span spanAtEnd(const CollectionText &collection, bool isLast, qint64 count);
+Span spanAtEnd(const CollectionView &collection, bool isLast, qint64 count);
 /// Calls \a visit for the entries of \a span.
-void visitSpan(const CollectionText &collection, Span span, bool isReverse, const auto &visit)
+void visitSpan(const CollectionView &collection, Span span, bool isReverse, const auto &visit)
 {
     if (!isReverse)
         return collection.forEach(span, visit);
@@ -56,6 +56,20 @@ void visitSpan(const CollectionText &collection, Span span, bool isReverse, cons
         span.end = item.at;
     }
 }
+/// Returns the entries of a large hash or set in the order of their names. Returns none, and sets
+/// the fault, if their names or values are too large for a reply.
+std::vector<Item> sortedItems(const CollectionView &collection, bool hasNames, bool hasValues,
+                              KeyContext &keyContext);
+/// Calls \a visit for all entries of a hash or a set, in the order of their names. It writes them
+/// to a reply, which \a hasNames and \a hasValues.
+void visitByName(const CollectionView &collection, bool hasNames, bool hasValues,
+                 KeyContext &keyContext, const auto &visit)
+{
+    if (collection.isLarge())
+        std::ranges::for_each(sortedItems(collection, hasNames, hasValues, keyContext), visit);
+    else
+        collection.forEach(collection.all(), visit);
+}
 /// Reads the count of a command that pops. Otherwise it writes an error to \a reply.
 std::optional<qint64> readPopCount(const QByteArray &text, Reply &reply);
 
@@ -63,7 +77,7 @@ std::optional<qint64> readPopCount(const QByteArray &text, Reply &reply);
 void tellSize(Collection::Kind kind, KeyContext &keyContext, Reply &reply);
 /// HDEL, SREM and ZREM.
 void removeNamed(Collection::Kind kind, const Args &args, KeyContext &keyContext, Reply &reply);
-/// HSCAN, SSCAN and ZSCAN. They return all matching entries at once, as Redis does for small ones.
+/// HSCAN, SSCAN and ZSCAN.
 void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext, Reply &reply);
 
 } // namespace dynakv::redis

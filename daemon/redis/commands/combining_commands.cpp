@@ -15,7 +15,7 @@ enum class Aggregate : quint8 { Sum, Min, Max };
 
 struct Operand
 {
-    CollectionText members;
+    CollectionView members;
     qint64 size = 0;
     double weight = 1;
 };
@@ -69,14 +69,14 @@ bool Combining::readOperands(std::span<const QByteArray> names, KeyContext &keyC
         const auto members = keyContext.collection(isSet ? Collection::Kind::Set : kind, reply);
         if (!members)
             return false;
-        // A command can name a large key thousands of times.
-        keyContext.addWork(keyContext.value().size());
+        // A command can name a large key thousands of times. Pages have a limit of their own.
+        const auto [size, isNew] = sizes.try_emplace(name);
+        keyContext.addWork(isNew && members->isLarge() ? 0 : keyContext.shownBytes());
         if (keyContext.hasWorkedTooLong()) {
             keyContext.reachLimit(Error::unchanged(Error::Kind::TransactionLimit,
                                                    "ERR the transaction handles more than 64 MiB"));
             return false;
         }
-        const auto [size, isNew] = sizes.try_emplace(name);
         if (isNew) {
             size->second = members->count(members->all());
             allMembers += size->second;
@@ -128,37 +128,51 @@ bool Combining::add(const Operand &operand, bool isFirst, Entries &result,
     const bool isSet = operand.members.kind() == Collection::Kind::Set;
     const std::size_t oldSize = result.size();
     std::vector<bool> isInBoth(oldSize);
+    // A small set has its members in the order of their names too.
+    const bool isInOrder = isSet && !operand.members.isLarge();
+    const auto scoreOf = [&](const Item &item) {
+        // As in Redis, an intersection takes infinity times 0 for 0 only in its first operand.
+        const double product = (isSet ? 1 : item.score()) * operand.weight;
+        return addsNew ? zeroIfNan(product) : product;
+    };
+    const auto merge = [&](std::size_t index, double score) {
+        isInBoth[index] = true;
+        double &held = result[index].score;
+        held = aggregate == Aggregate::Sum   ? zeroIfNan(held + score)
+               : aggregate == Aggregate::Min ? std::min(held, score)
+                                             : std::max(held, score);
+    };
+    constexpr qint64 kItemsPerSearch = 16;
+    const bool searches = operand.members.isLarge() && !addsNew &&
+                          std::ssize(result) * kItemsPerSearch < operand.size;
+    for (std::size_t i = 0; searches && i < oldSize; ++i) {
+        if (const auto item = operand.members.findAll({&result[i].name, 1}, false).front())
+            merge(i, scoreOf(*item));
+    }
     std::size_t index = 0;
-    for (CollectionText::At at = operand.members.begin(); at < operand.members.end();) {
+    for (CollectionView::At at = operand.members.begin();
+         !searches && at < operand.members.end();) {
         const Item item = operand.members.itemAt(at);
         at = item.next;
         const QByteArray name = item.name();
         const auto old = std::span(result).first(oldSize);
-        if (!isSet) {
+        if (!isInOrder) {
             index = static_cast<std::size_t>(std::ranges::lower_bound(old, name, {}, &Entry::name) -
                                              old.begin());
         }
-        // A set has its members in the order of their names too.
         while (index < oldSize && old[index].name < name)
             ++index;
-        // As in Redis, an intersection takes infinity times 0 for 0 only in its first operand.
-        const double product = (isSet ? 1 : item.score()) * operand.weight;
-        const double score = addsNew ? zeroIfNan(product) : product;
         if (index < oldSize && old[index].name == name) {
-            isInBoth[index] = true;
-            double &held = old[index].score;
-            held = aggregate == Aggregate::Sum   ? zeroIfNan(held + score)
-                   : aggregate == Aggregate::Min ? std::min(held, score)
-                                                 : std::max(held, score);
+            merge(index, scoreOf(item));
         } else if (addsNew) {
             if (!keyContext.reserve(copiedBytesOf(name)))
                 return false;
-            result.push_back({name, {}, score});
+            result.push_back({name, {}, scoreOf(item)});
         }
     }
     if (addsNew) {
         const auto added = result.begin() + static_cast<std::ptrdiff_t>(oldSize);
-        if (!isSet)
+        if (!isInOrder)
             std::ranges::sort(added, result.end(), {}, &Entry::name);
         std::ranges::inplace_merge(result, added, {}, &Entry::name);
         return true;

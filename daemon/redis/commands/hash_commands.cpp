@@ -14,11 +14,11 @@ constexpr auto kHash = Collection::Kind::Hash;
 
 /// Stores the \a pairs of fields and values. Returns the number of new fields, or nothing after an
 /// error.
-std::optional<qint64> storeFields(const CollectionText &hash, std::span<const QByteArray> pairs,
+std::optional<qint64> storeFields(const CollectionView &hash, std::span<const QByteArray> pairs,
                                   KeyContext &keyContext, Reply &reply)
 {
     const Names names(hash, pairs, 2);
-    CollectionText::Edit edit;
+    CollectionView::Edit edit;
     for (const Named &each : names.all()) {
         edit.added.push_back({each.name});
         if (each.stored)
@@ -47,7 +47,8 @@ void tellFields(QByteArray (Item::*part)() const, KeyContext &keyContext, Reply 
     if (!hash)
         return;
     reply.array(hash->count(hash->all()));
-    hash->forEach(hash->all(), [&](const Item &item) { reply.bulk((item.*part)()); });
+    visitByName(*hash, part == &Item::name, part == &Item::value, keyContext,
+                [&](const Item &item) { reply.bulk((item.*part)()); });
 }
 
 } // namespace
@@ -69,7 +70,7 @@ void hmset(const Args &args, KeyContext &keyContext, Reply &reply)
 void hsetnx(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto hash = keyContext.collection(kHash, reply);
-    if (hash && hash->find(args[2]))
+    if (hash && hash->find(args[2], false))
         reply.integer(0);
     else if (hash && storeFields(*hash, std::span(args).subspan(2), keyContext, reply))
         reply.integer(1);
@@ -78,7 +79,7 @@ void hsetnx(const Args &args, KeyContext &keyContext, Reply &reply)
 void hget(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     const auto hash = keyContext.collection(kHash, reply);
-    if (const auto entry = hash ? hash->find(args[2]) : std::nullopt)
+    if (const auto entry = hash ? hash->find(args[2], false) : std::nullopt)
         reply.bulk(entry->value());
     else if (hash)
         reply.null();
@@ -89,12 +90,13 @@ void hmget(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    const auto found = hash->findAll(std::span(args).subspan(2));
+    const auto found = hash->findAll(std::span(args).subspan(2), false);
     qsizetype bytes = 0;
     for (const std::optional<Item> &item : found)
         bytes += item ? item->valueJson.size() - 2 : 0;
     // A large field can be named many times.
-    if (bytes > std::max(keyContext.valueBytesMax(), keyContext.value().size()))
+    if (bytes > std::clamp<qint64>(keyContext.shownBytes(), keyContext.valueBytesMax(),
+                                   base::limits::kValueBytesMax))
         return reply.error(kReplyTooLarge);
     if (!keyContext.reserve(bytes))
         return;
@@ -113,7 +115,7 @@ void hgetall(const Args &, KeyContext &keyContext, Reply &reply)
     if (!hash)
         return;
     reply.map(hash->count(hash->all()));
-    hash->forEach(hash->all(), [&reply](const Item &item) {
+    visitByName(*hash, true, true, keyContext, [&reply](const Item &item) {
         reply.bulk(item.name());
         reply.bulk(item.value());
     });
@@ -127,7 +129,7 @@ void hdel(const Args &args, KeyContext &keyContext, Reply &reply)
 void hexists(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto hash = keyContext.collection(kHash, reply))
-        reply.integer(hash->find(args[2]) ? 1 : 0);
+        reply.integer(hash->find(args[2], false) ? 1 : 0);
 }
 
 void hlen(const Args &, KeyContext &keyContext, Reply &reply)
@@ -148,7 +150,7 @@ void hvals(const Args &, KeyContext &keyContext, Reply &reply)
 void hstrlen(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto hash = keyContext.collection(kHash, reply)) {
-        const auto entry = hash->find(args[2]);
+        const auto entry = hash->find(args[2], false);
         reply.integer(entry ? entry->value().size() : 0);
     }
 }
@@ -161,7 +163,7 @@ void hincrby(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    const auto entry = hash->find(args[2]);
+    const auto entry = hash->find(args[2], false);
     const auto old = entry ? toInteger(entry->value()) : 0;
     qint64 sum = 0;
     if (!old)
@@ -180,7 +182,7 @@ void hincrbyfloat(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto hash = keyContext.collection(kHash, reply);
     if (!hash)
         return;
-    const auto entry = hash->find(args[2]);
+    const auto entry = hash->find(args[2], false);
     const auto old = entry ? toFloat(entry->value()) : 0.0L;
     const auto sum = old ? floatSum(*old, *amount) : std::nullopt;
     if (!sum)

@@ -14,7 +14,7 @@ void pushElements(End end, const Args &args, KeyContext &keyContext, Reply &repl
     const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;
-    CollectionText::Edit edit{.listPlace = end == End::Left ? list->begin() : list->end()};
+    CollectionView::Edit edit{.listPlace = end == End::Left ? list->begin() : list->end()};
     for (const QByteArray &name : std::span(args).subspan(2))
         edit.added.push_back({name});
     if (end == End::Left)
@@ -44,7 +44,7 @@ void popElements(End end, const Args &args, KeyContext &keyContext, Reply &reply
 }
 
 /// Returns the element that \a index names in \a list. A negative one counts from the end.
-std::optional<Item> elementOf(const CollectionText &list, qint64 index)
+std::optional<Item> elementOf(const CollectionView &list, qint64 index)
 {
     if (index >= 0) {
         const auto at = list.moved(list.begin(), index, list.all());
@@ -97,7 +97,7 @@ struct PositionOptions
 
 /// Calls \a visit for the first or last \a count elements in \a span that are \a name. The text can
 /// only be searched forwards, so this searches growing parts of it.
-void visitMatches(const CollectionText &list, const QByteArray &name, Span span, bool isReverse,
+void visitMatches(const CollectionView &list, const QByteArray &name, Span span, bool isReverse,
                   qint64 count, const auto &visit)
 {
     constexpr qint64 kPartElementsMax = 16'384;
@@ -105,12 +105,12 @@ void visitMatches(const CollectionText &list, const QByteArray &name, Span span,
          size = std::min(16 * size, kPartElementsMax)) {
         const Span part = isReverse ? Span{list.moved(span.end, -size, span), span.end} : span;
         const qint64 wanted = isReverse ? size : std::min(size, count);
-        std::vector<Item> found = list.findElements(name, part, wanted);
+        std::vector<Span> found = list.findElements(name, part, wanted);
         if (isReverse) {
             std::ranges::reverse(found);
             span.end = part.begin;
         } else {
-            span.begin = std::ssize(found) < wanted ? span.end : found.back().next;
+            span.begin = std::ssize(found) < wanted ? span.end : found.back().end;
         }
         for (auto item = found.begin(); item != found.end() && count > 0; ++item, --count)
             visit(*item);
@@ -118,7 +118,7 @@ void visitMatches(const CollectionText &list, const QByteArray &name, Span span,
 }
 
 /// Writes the indexes of the elements that LPOS asks for, and returns their number.
-qint64 tellPositions(const CollectionText &list, const QByteArray &name,
+qint64 tellPositions(const CollectionView &list, const QByteArray &name,
                      const PositionOptions &options, Reply &reply)
 {
     // No list has as many elements as its text has bytes, and so the sum cannot overflow.
@@ -131,11 +131,11 @@ qint64 tellPositions(const CollectionText &list, const QByteArray &name,
         options.compared == 0 ? list.all() : spanAtEnd(list, isReverse, options.compared);
     qint64 matches = 0;
     qint64 index = 0;
-    CollectionText::At reached = list.begin();
-    visitMatches(list, name, span, isReverse, wanted, [&](const Item &item) {
+    CollectionView::At reached = list.begin();
+    visitMatches(list, name, span, isReverse, wanted, [&](const Span &match) {
         if (++matches <= skipped)
             return;
-        const CollectionText::At at = item.at;
+        const CollectionView::At at = match.begin;
         index += at < reached ? -list.count({at, reached}) : list.count({reached, at});
         reached = at;
         reply.integer(index);
@@ -224,19 +224,14 @@ void lrem(const Args &args, KeyContext &keyContext, Reply &reply)
     if (!list)
         return;
     // A negative count removes from the end, and 0 removes all.
-    CollectionText::Edit edit;
-    for (Span rest = list->all(); rest.begin < rest.end;) {
-        const Item item = *count < 0 ? list->itemBefore(rest.end) : list->itemAt(rest.begin);
-        rest = *count < 0 ? Span{rest.begin, item.at} : Span{item.next, rest.end};
-        if (item.name() != args[3])
-            continue;
+    CollectionView::Edit edit;
+    const qint64 all = list->end();
+    const qint64 wanted = *count == 0 ? all : std::abs(std::clamp(*count, -all, all));
+    visitMatches(*list, args[3], list->all(), *count < 0, wanted, [&](const Span &match) {
         // A vector that grows has up to twice the space that it needs.
-        if (!keyContext.reserve(2 * qsizetype{sizeof(Span)}))
-            return;
-        edit.removed.push_back(item.span());
-        if (std::ssize(edit.removed) == *count || -std::ssize(edit.removed) == *count)
-            break;
-    }
+        if (!keyContext.fault && keyContext.reserve(2 * qsizetype{sizeof(Span)}))
+            edit.removed.push_back(match);
+    });
     reply.integer(std::ssize(edit.removed));
     keyContext.editCollection(*list, std::move(edit), reply);
 }
@@ -275,11 +270,11 @@ void linsert(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;
-    const std::vector<Item> pivots = list->findElements(args[3], list->all(), 1);
+    const std::vector<Span> pivots = list->findElements(args[3], list->all(), 1);
     if (pivots.empty())
         return reply.integer(keyContext.exists() ? -1 : 0);
     const qint64 size = list->count(list->all()) + 1;
-    const CollectionText::At place = isAfter ? pivots.front().next : pivots.front().at;
+    const CollectionView::At place = isAfter ? pivots.front().end : pivots.front().begin;
     if (keyContext.editCollection(*list, {{}, {{args[4]}}, place}, reply))
         reply.integer(size);
 }

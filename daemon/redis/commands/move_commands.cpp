@@ -19,8 +19,7 @@ void renameKey(const Args &args, KeyContext &keyContext)
 {
     if (args[1] == args[2])
         return;
-    keyContext.copyTo(keyContext.keyOf(args[2]));
-    keyContext.remove();
+    keyContext.moveTo(keyContext.keyOf(args[2]));
 }
 
 void moveElement(const Args &args, bool isFromLeft, bool isToLeft, KeyContext &keyContext,
@@ -39,12 +38,12 @@ void moveElement(const Args &args, bool isFromLeft, bool isToLeft, KeyContext &k
     const auto target = keyContext.collection(kKind, reply);
     if (!target)
         return;
-    CollectionText::Edit edit{.listPlace = isToLeft ? target->begin() : target->end()};
+    CollectionView::Edit edit{.listPlace = isToLeft ? target->begin() : target->end()};
     edit.added.push_back(element);
     if (!keyContext.editCollection(*target, std::move(edit), reply))
         return;
     keyContext.select(args[1]);
-    const CollectionText rest = keyContext.collection(kKind, reply).value();
+    const CollectionView rest = keyContext.collection(kKind, reply).value();
     removeSpan(rest, spanAtEnd(rest, !isFromLeft, 1), keyContext, reply);
     reply.bulk(element.name);
 }
@@ -110,8 +109,8 @@ void smove(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto member = source->find(args[3]);
     if (!member || args[1] == args[2])
         return reply.integer(member ? 1 : 0);
-    CollectionText::Edit edit;
-    if (!target->find(args[3]))
+    CollectionView::Edit edit;
+    if (!target->find(args[3], false))
         edit.added.push_back({args[3]});
     if (!keyContext.editCollection(*target, std::move(edit), reply))
         return;

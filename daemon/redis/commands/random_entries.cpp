@@ -16,11 +16,11 @@ constexpr qint64 kStepsPerChoice = 8;
 constexpr qsizetype kChoiceBytes = 96;
 
 /// Returns the entries with the \a indexes, which must be in ascending order.
-std::vector<Item> entriesAt(const CollectionText &collection, const auto &indexes)
+std::vector<Item> entriesAt(const CollectionView &collection, const auto &indexes)
 {
     std::vector<Item> entries;
     entries.reserve(indexes.size());
-    CollectionText::At at = collection.begin();
+    CollectionView::At at = collection.begin();
     for (qint64 reached = 0; const qint64 index : indexes) {
         const bool isRepeated = index == reached && !entries.empty();
         at = collection.moved(at, index - std::exchange(reached, index), collection.all());
@@ -31,7 +31,7 @@ std::vector<Item> entriesAt(const CollectionText &collection, const auto &indexe
 
 /// Returns \a count entries in a random order. An entry can come several times. Returns nothing if
 /// the reply would be larger than a value.
-std::optional<std::vector<Item>> repeatedEntries(const CollectionText &collection, qint64 count,
+std::optional<std::vector<Item>> repeatedEntries(const CollectionView &collection, qint64 count,
                                                  bool hasValues, KeyContext &keyContext)
 {
     constexpr qsizetype kFrameBytes = 14;
@@ -79,7 +79,7 @@ const char *faultOfCount(Collection::Kind kind, const Args &args, std::optional<
 
 } // namespace
 
-std::vector<Item> randomEntries(const CollectionText &collection, qint64 count,
+std::vector<Item> randomEntries(const CollectionView &collection, qint64 count,
                                 KeyContext &keyContext)
 {
     // The algorithm of Floyd needs one random number for each entry that it chooses.

@@ -16,7 +16,7 @@ void sadd(const Args &args, KeyContext &keyContext, Reply &reply)
     if (!members)
         return;
     const Names names(*members, std::span(args).subspan(2), 1);
-    CollectionText::Edit edit;
+    CollectionView::Edit edit;
     for (const Named &each : names.all()) {
         if (!each.stored)
             edit.added.push_back({each.name});
@@ -37,13 +37,14 @@ void smembers(const Args &, KeyContext &keyContext, Reply &reply)
     if (!members)
         return;
     reply.set(members->count(members->all()));
-    members->forEach(members->all(), [&reply](const Item &item) { reply.bulk(item.name()); });
+    visitByName(*members, true, false, keyContext,
+                [&reply](const Item &item) { reply.bulk(item.name()); });
 }
 
 void sismember(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (const auto members = keyContext.collection(kSet, reply))
-        reply.integer(members->find(args[2]) ? 1 : 0);
+        reply.integer(members->find(args[2], false) ? 1 : 0);
 }
 
 void smismember(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -52,7 +53,7 @@ void smismember(const Args &args, KeyContext &keyContext, Reply &reply)
     if (!members)
         return;
     reply.array(std::ssize(args) - 2);
-    for (const std::optional<Item> &item : members->findAll(std::span(args).subspan(2)))
+    for (const std::optional<Item> &item : members->findAll(std::span(args).subspan(2), false))
         reply.integer(item ? 1 : 0);
 }
 
@@ -75,7 +76,7 @@ void spop(const Args &args, KeyContext &keyContext, Reply &reply)
         reply.set(std::ssize(chosen));
     else if (chosen.empty())
         reply.null();
-    CollectionText::Edit edit;
+    CollectionView::Edit edit;
     for (const Item &item : chosen) {
         reply.bulk(item.name());
         edit.removed.push_back(item.span());

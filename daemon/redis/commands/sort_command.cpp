@@ -66,7 +66,7 @@ struct SortedElement
 
 /// Returns the elements in the order of \a options. Nothing: one of them should be a number.
 std::optional<std::vector<SortedElement>>
-sortedElements(const CollectionText &collection, const SortOptions &options, KeyContext &keyContext)
+sortedElements(const CollectionView &collection, const SortOptions &options, KeyContext &keyContext)
 {
     constexpr qint64 kStepsPerElement = 16;
     const bool isNumeric = !options.isAlpha && !options.keepsOrder;
@@ -76,7 +76,7 @@ sortedElements(const CollectionText &collection, const SortOptions &options, Key
         !keyContext.reserve(count * qsizetype{sizeof(SortedElement)}))
         return elements;
     elements.reserve(static_cast<std::size_t>(count));
-    for (CollectionText::At at = collection.begin(); at < collection.end();) {
+    for (CollectionView::At at = collection.begin(); at < collection.end();) {
         const Item item = collection.itemAt(at);
         if (!keyContext.reserve(
                 copiedBytesOf(elements.emplace_back(SortedElement{item.name()}).name)))

@@ -75,7 +75,7 @@ struct Additions
         }
     }
     /// Returns the edit for the \a pairs of scores and members. \a wanted has those scores.
-    CollectionText::Edit editFor(const AddOptions &options, const CollectionText &members,
+    CollectionView::Edit editFor(const AddOptions &options, const CollectionView &members,
                                  std::span<const QByteArray> pairs,
                                  const std::vector<double> &wanted)
     {
@@ -90,7 +90,7 @@ struct Additions
             apply(options, wanted[i], scores[index]);
             isChanged[index] = isChanged[index] || added + changed > before;
         }
-        CollectionText::Edit edit;
+        CollectionView::Edit edit;
         for (std::size_t i = 0; i < scores.size(); ++i) {
             const Named &each = names.all()[i];
             if (isChanged[i])
@@ -134,7 +134,7 @@ void addMembers(AddOptions options, const Args &args, KeyContext &keyContext, Re
 /// How the members of a reply have their scores.
 enum class Scores : quint8 { None, Flat, Pairs };
 
-void tellMembers(const CollectionText &members, Span span, bool isReverse, Scores scores,
+void tellMembers(const CollectionView &members, Span span, bool isReverse, Scores scores,
                  Reply &reply)
 {
     reply.array(members.count(span) * (scores == Scores::Flat ? 2 : 1));
@@ -188,7 +188,7 @@ struct RangeOptions
                    : nullptr;
     }
     /// Returns the part of \a span that LIMIT chooses.
-    [[nodiscard]] Span limited(const CollectionText &members, Span span) const
+    [[nodiscard]] Span limited(const CollectionView &members, Span span) const
     {
         if (offset < 0)
             return {};
@@ -247,9 +247,9 @@ void tellRank(bool isReverse, const Args &args, KeyContext &keyContext, Reply &r
         reply.null();
 }
 
-void tellScores(std::span<const QByteArray> names, const CollectionText &members, Reply &reply)
+void tellScores(std::span<const QByteArray> names, const CollectionView &members, Reply &reply)
 {
-    for (const std::optional<Item> &item : members.findAll(names)) {
+    for (const std::optional<Item> &item : members.findAll(names, false)) {
         if (item)
             reply.score(item->score());
         else

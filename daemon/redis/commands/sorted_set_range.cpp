@@ -44,25 +44,21 @@ std::optional<SortedSetRange> SortedSetRange::read(RangeKind kind, const QByteAr
     return range;
 }
 
-CollectionText::At SortedSetRange::behind(const CollectionText &members, CollectionText::At from,
+CollectionView::At SortedSetRange::behind(const CollectionView &members, CollectionView::At from,
                                           const End &end, bool passesEqual) const
 {
     if (m_kind == RangeKind::Lex && !end.name)
         return end.score < 0 ? from : members.end();
-    return members.partitionPoint(from, [&](const Item &item) {
-        if (end.name)
-            return passesEqual ? item.name() <= *end.name : item.name() < *end.name;
-        return passesEqual ? item.score() <= end.score : item.score() < end.score;
-    });
+    return members.positionOf({end.score, end.name, passesEqual}, from);
 }
 
-Span SortedSetRange::in(const CollectionText &members, bool isReverse) const
+Span SortedSetRange::in(const CollectionView &members, bool isReverse) const
 {
     // From the end, the index i is -1 - i.
     if (m_kind == RangeKind::Rank)
         return isReverse ? members.spanOf(~m_to.rank, ~m_from.rank)
                          : members.spanOf(m_from.rank, m_to.rank);
-    const CollectionText::At begin = behind(members, members.begin(), m_from, m_from.isExcluded);
+    const CollectionView::At begin = behind(members, members.begin(), m_from, m_from.isExcluded);
     return {begin, behind(members, begin, m_to, !m_to.isExcluded)};
 }
 

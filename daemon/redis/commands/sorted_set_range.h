@@ -19,7 +19,7 @@ public:
 
     /// Returns the members in this range. With \a isReverse, ranks count from the end. As in Redis,
     /// a range by Lex is defined only if all members have the same score.
-    [[nodiscard]] Span in(const CollectionText &members, bool isReverse = false) const;
+    [[nodiscard]] Span in(const CollectionView &members, bool isReverse = false) const;
 
 private:
     struct End
@@ -33,7 +33,7 @@ private:
     static std::optional<End> readEnd(RangeKind kind, const QByteArray &text);
     /// Returns the first member from \a from on that is behind \a end. With \a passesEqual, it
     /// skips the members that equal \a end too.
-    [[nodiscard]] CollectionText::At behind(const CollectionText &members, CollectionText::At from,
+    [[nodiscard]] CollectionView::At behind(const CollectionView &members, CollectionView::At from,
                                             const End &end, bool passesEqual) const;
 
     RangeKind m_kind = RangeKind::Rank;

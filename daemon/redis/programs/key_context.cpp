@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/programs/key_context.h"
 
+#include "daemon/pages/tree_editor.h"
 #include "daemon/redis/protocol/commands.h"
 #include "daemon/redis/protocol/key_space.h"
 #include "shared/text/strict_json.h"
@@ -44,6 +45,7 @@ KeyContext::Held::Held(const core::Record *live)
     expiresAtMs = live->expiresAtMs;
     value = live->value;
     kind = text::collectionKindOf(live->contentType);
+    isRoot = core::isRoot(*live);
     if (live->contentType.isEmpty() && value.startsWith('"'))
         value = text::fromJsonString(value).value_or(value);
 }
@@ -106,6 +108,7 @@ void KeyContext::selectStored(const QByteArray &key)
     if (isNew) {
         held = Held(m_input->live(key, needsValues ? Need::Value : Need::Head));
         held.lacksValue = !needsValues;
+        held.key = &at->first;
     } else if (needsValues && std::exchange(held.lacksValue, false) && held.exists &&
                !held.hasNewValue) {
         held.value = Held(m_input->live(key)).value;
@@ -126,17 +129,6 @@ bool KeyContext::expectString(Reply &reply) const
     return !m_selected->kind;
 }
 
-std::optional<CollectionText> KeyContext::collection(Collection::Kind kind, Reply &reply)
-{
-    if (m_selected->exists && m_selected->kind != kind) {
-        reply.error(kWrongType);
-        return std::nullopt;
-    }
-    constexpr qsizetype kScannedBytesPerWork = 128;
-    m_collectionWork += m_selected->value.size() / kScannedBytesPerWork;
-    return CollectionText(kind, m_selected->value, &m_steps);
-}
-
 void KeyContext::reserveIn(const std::shared_ptr<base::MemoryBudget> &memory)
 {
     // Only one long run is under way at a time. It has a share of its own, because the requests
@@ -144,6 +136,7 @@ void KeyContext::reserveIn(const std::shared_ptr<base::MemoryBudget> &memory)
     constexpr quint64 kLongRunToken = std::numeric_limits<quint64>::max();
     if (!isLongRun || !memory)
         return;
+    m_budget = memory.get();
     m_memory.emplace(memory, kLongRunToken);
     budget.reserve = [this](qsizetype bytes) { return reserve(bytes); };
 }
@@ -158,7 +151,7 @@ bool KeyContext::reserve(qsizetype bytes)
     if (m_reservedBytes <= kFreeBytes)
         return true;
     const qsizetype steps = (m_reservedBytes - kFreeBytes + kStepBytes - 1) / kStepBytes;
-    if (isLongRun && (!m_memory || m_memory->reserve(steps * kStepBytes)))
+    if (isLongRun && (!m_memory || m_memory->reserve(steps * kStepBytes) || mayUseSpareMemory()))
         return true;
     reachLimit(Error::unchanged(Error::Kind::Unavailable,
                                 "TRYAGAIN too little memory is free for this command"));
@@ -171,17 +164,20 @@ void KeyContext::run(const Command &command, const Args &args, Reply &reply)
     constexpr qsizetype kShortStepsMax = 20'000;
     const Held &first = *m_selected;
     const qsizetype before = first.value.size();
-    const bool isLimited = !isLongRun && before > core::kShortBytesMax;
-    m_steps.max = isLimited ? m_steps.taken + kShortStepsMax : CollectionText::Steps().max;
+    const bool isLimited = !isLongRun && (before > core::kShortBytesMax || first.isRoot);
+    m_steps.max = isLimited ? m_steps.taken + kShortStepsMax : text::CollectionText::Steps().max;
     // A word becomes a name that is looked up, and in a write also a new entry.
     const bool addsEntries = command.has(Command::Writes) && !command.has(Command::Script);
-    const qsizetype outerBytes = m_reservedBytes;
+    const qsizetype outerBytes = m_reservedBytes - (m_paging ? m_paging->pages.changedBytes() : 0);
+    m_reply = &reply;
     if (reserve(std::ssize(args) * kWordOverheadBytes * (addsEntries ? 4 : 2)))
         command.onKey(args, *this, reply);
-    m_reservedBytes = outerBytes;
+    m_reservedBytes = outerBytes + (m_paging ? m_paging->pages.changedBytes() : 0);
     m_grownBytes += std::max<qsizetype>(first.value.size() - before, 0);
     if (m_steps.areUsedUp())
         reachLimit("ERR the collection is too large for this thread");
+    if (m_paging)
+        endPaging();
     // The limit of a transaction counts only at its end. This keeps a run from growing far beyond.
     for (Held *const held : m_touched) {
         const qsizetype bytes = held->hasNewValue ? held->value.size() : 0;
@@ -191,58 +187,15 @@ void KeyContext::run(const Command &command, const Args &args, Reply &reply)
     if (m_newBytes > base::limits::kBatchBytesMax)
         fault = Error::unchanged(Error::Kind::TransactionLimit,
                                  "ERR a transaction has at most 15 MiB of changes");
-    else if (m_input != nullptr && m_input->isInVain())
+    else if (m_input != nullptr && !fault && m_input->isInVain())
         fault = "ERR this run does not count";
-}
-
-bool KeyContext::editCollection(const CollectionText &collection, CollectionText::Edit edit,
-                                Reply &reply)
-{
-    const bool adds = !edit.added.empty();
-    if (edit.isEmpty() || (!adds && !m_selected->exists))
-        return true;
-    QByteArray json = collection.edited(std::move(edit));
-    if (adds && json.size() > m_valueBytesMax) {
-        reply.error(kCollectionTooLarge);
-        return false;
-    }
-    m_selected->value = std::move(json);
-    m_selected->stored = nullptr;
-    m_selected->exists = m_selected->hasNewValue = true;
-    m_selected->kind = collection.kind();
-    if (m_selected->value.isEmpty())
-        remove();
-    return true;
-}
-
-bool KeyContext::replace(Collection::Kind kind, std::vector<Collection::Entry> entries,
-                         Reply &reply)
-{
-    if (entries.empty()) {
-        remove();
-        return true;
-    }
-    if (!editCollection(CollectionText(kind, {}), {.added = std::move(entries)}, reply))
-        return false;
-    persist();
-    return true;
-}
-
-void KeyContext::copyTo(const QByteArray &key)
-{
-    Held copy = *m_selected;
-    Held *const source = m_selected;
-    selectStored(key);
-    copy.existed = m_selected->existed;
-    copy.hasNewValue = true;
-    copy.countedBytes = m_selected->countedBytes;
-    *std::exchange(m_selected, source) = std::move(copy);
 }
 
 QByteArray &KeyContext::edit()
 {
     m_selected->stored = nullptr;
     m_selected->kind.reset();
+    m_selected->isRoot = false;
     m_selected->exists = m_selected->hasNewValue = true;
     return m_selected->value;
 }
@@ -265,6 +218,7 @@ void KeyContext::remove()
     m_selected->exists = false;
     m_selected->value.clear();
     m_selected->kind.reset();
+    m_selected->isRoot = false;
     m_selected->expiresAtMs = 0;
 }
 
@@ -277,7 +231,8 @@ core::Change KeyContext::Held::change() const
     if (hasNewValue && stored)
         return {Kind::Value, stored->value, stored->contentType, expiresAtMs};
     if (hasNewValue && kind)
-        return {Kind::Value, value, text::contentTypeOf(*kind), expiresAtMs};
+        return {Kind::Value, value, isRoot ? pages::rootTypeOf(*kind) : text::contentTypeOf(*kind),
+                expiresAtMs};
     if (hasNewValue) {
         return {Kind::Value, value,
                 text::isStoredAsJson(value) ? QByteArray()
@@ -296,6 +251,14 @@ std::map<QByteArray, core::Change> KeyContext::changes() const
         if (core::Change change = held.change(); change.kind != core::Change::Kind::None)
             all.emplace_hint(all.end(), key, std::move(change));
     }
+    if (!m_paging)
+        return all;
+    std::set<core::TreeId> trees;
+    for (const auto &[key, change] : all) {
+        if (core::isRoot(change))
+            trees.insert(core::RootHead::of(change.value).tree);
+    }
+    all.merge(m_paging->pages.changesOf(trees));
     return all;
 }
 

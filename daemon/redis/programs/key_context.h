@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/history.h"
 #include "daemon/core/data/transaction.h"
+#include "daemon/pages/collection_view.h"
 #include "daemon/redis/channels/publication.h"
 #include "daemon/redis/protocol/resp.h"
 #include "daemon/redis/programs/script_budget.h"
 #include "shared/base/limits.h"
 #include "shared/base/memory_budget.h"
-#include "shared/text/collection_text.h"
 
 #include <QRandomGenerator>
 #include <QVarLengthArray>
@@ -16,8 +17,8 @@ namespace dynakv::redis {
 
 class Audience;
 struct Command;
+using pages::CollectionView;
 using text::Collection;
-using text::CollectionText;
 
 /// Returns the error for a client that uses the stored \a key.
 using KeyFault = std::function<Fault(const QByteArray &key, bool isWrite)>;
@@ -25,7 +26,8 @@ using KeyFault = std::function<Fault(const QByteArray &key, bool isWrite)>;
 /// The keys while commands run on them. It has no effect outside itself. Most of its functions are
 /// about the selected key.
 ///
-/// Outside a transaction it has one key. A command that selects another one sets the fault.
+/// Outside a transaction it has one key. A command that selects another one sets the fault, and so
+/// does one that needs a page which it cannot have there.
 ///
 /// A string is stored as JSON if it is valid JSON, no string, and has no outer white space. All
 /// others are stored as raw bytes. So REST can read counters and objects, and no byte changes.
@@ -58,12 +60,12 @@ public:
     void select(const QByteArray &name);
     void selectStored(const QByteArray &key);
     /// Returns the first key that the commands have used and this context lacks. If there is one,
-    /// nothing else counts.
+    /// nothing else counts. For any page, it is core::kPagePrefix.
     [[nodiscard]] const std::optional<QByteArray> &missedKey() const { return m_missedKey; }
     /// Whether the commands of a transaction have used another than the stored \a key.
     [[nodiscard]] bool hasUsedMoreThan(const QByteArray &key) const
     {
-        return m_others.size() > m_others.count(key);
+        return m_others.size() > m_others.count(key) || (m_paging && m_paging->workBytes > 0);
     }
     /// Returns the source of all random numbers. With a `seed`, each run draws the same.
     QRandomGenerator &random();
@@ -76,14 +78,20 @@ public:
     [[nodiscard]] std::optional<Collection::Kind> kind() const { return m_selected->kind; }
     /// Returns false if the key has a collection, and then writes WRONGTYPE to \a reply.
     [[nodiscard]] bool expectString(Reply &reply) const;
-    /// The string, or the text of a collection. Empty if the key does not exist.
+    /// The string, or the stored form of a collection. Empty if the key does not exist.
     [[nodiscard]] const QByteArray &value() const { return m_selected->value; }
+    /// The size of the string, or of the collection as JSON.
+    [[nodiscard]] qint64 shownBytes() const
+    {
+        return m_selected->isRoot ? core::RootHead::of(value()).bytes : value().size();
+    }
     /// Unix ms. 0: never.
     [[nodiscard]] qint64 expiresAtMs() const { return m_selected->expiresAtMs; }
 
     /// Returns the collection, which is empty if the key does not exist. Returns nothing if the key
-    /// has another kind, and then writes WRONGTYPE to \a reply. It is valid until the key changes.
-    [[nodiscard]] std::optional<CollectionText> collection(Collection::Kind kind, Reply &reply);
+    /// has another kind, and then writes WRONGTYPE to \a reply. It is valid until the key changes,
+    /// or the command ends.
+    [[nodiscard]] std::optional<CollectionView> collection(Collection::Kind kind, Reply &reply);
     /// A measure for the work of the commands on a collection, comparable to bytes.
     [[nodiscard]] qsizetype collectionWork() const { return m_collectionWork + m_steps.taken / 4; }
     void addWork(qsizetype bytes) { m_collectionWork += bytes; }
@@ -104,12 +112,14 @@ public:
     QByteArray &edit();
     /// Applies \a edit to \a collection, the result of collection(). Without entries, the key is
     /// deleted. If the result would be too large, nothing is changed: then this function writes an
-    /// error to \a reply, and returns false.
-    bool editCollection(const CollectionText &collection, CollectionText::Edit edit, Reply &reply);
+    /// error to \a reply, and returns false. It does the same if a page is missing.
+    bool editCollection(const CollectionView &collection, CollectionView::Edit edit, Reply &reply);
     /// Replaces the key with a collection without an expiry. Otherwise it is like editCollection().
     bool replace(Collection::Kind kind, std::vector<Collection::Entry> entries, Reply &reply);
     /// Gives the stored \a key the value and the expiry of the selected one, which must exist.
     void copyTo(const QByteArray &key);
+    /// Does the same, and removes the selected key. No page moves.
+    void moveTo(const QByteArray &key);
     /// A time that has passed deletes the key. The key must exist.
     void expireAt(qint64 atMs);
     void persist();
@@ -117,6 +127,10 @@ public:
 
     /// Runs \a command. If it walks far through a large collection, it needs the highest effort.
     void run(const Command &command, const Args &args, Reply &reply);
+
+    /// Sets the fault if the commands have lacked a page. Call it after the last one. Until then
+    /// they go on, so that a transaction learns of many missing pages at a time.
+    void checkPages();
 
     /// Returns by how much the commands have made values larger.
     [[nodiscard]] qsizetype grownBytes() const { return m_grownBytes; }
@@ -133,6 +147,10 @@ public:
     }
 
     const bool isLongRun;
+    qsizetype pageBytes = 0;                       ///< See pages::Shape.
+    bool hasHistory = false;                       ///< The same, for the only key.
+    const core::HistoryRules *history = nullptr;   ///< The same, for the keys of a transaction.
+    const core::RecordSource *pageTable = nullptr; ///< Has pages to read outside a transaction.
     bool needsMoreEffort = false;
     bool needsSlowRun = false; ///< A script has reached a limit, see ScriptBudget::forSlowRun().
     bool needsValues = true;   ///< Otherwise the keys that are selected next may lack their values.
@@ -158,12 +176,30 @@ private:
         QByteArray value = {};
         qint64 expiresAtMs = 0;
         std::optional<Collection::Kind> kind = {};
+        bool isRoot = false;                  ///< The value is the root of a large collection.
+        const QByteArray *key = nullptr;      ///< Null for the only key.
         const core::Record *stored = nullptr; ///< The record of `value`, until that is changed.
         bool hasNewValue = false;
         bool hasNewExpiry = false;
         bool lacksValue = false;    ///< See needsValues.
         qsizetype countedBytes = 0; ///< Its share of m_newBytes.
     };
+
+    /// What commands on large collections need.
+    struct Paging
+    {
+        pages::PageSet pages;
+        std::vector<std::unique_ptr<pages::Tree>> trees = {}; ///< Those of the current command.
+        qsizetype workBytes = 0;               ///< The pages that were read and written.
+        std::optional<qint64> spareBytes = {}; ///< See mayUseSpareMemory().
+    };
+
+    // key_collections.cpp
+    pages::PageSet &pageSet();
+    bool allowsPage(qsizetype bytes, bool isKept);
+    bool mayUseSpareMemory();
+    void endPaging();
+    void assignTo(const QByteArray &key, Held value);
 
     QByteArrayView m_key;
     QByteArray m_prefix = {};
@@ -180,7 +216,10 @@ private:
     std::unique_ptr<QRandomGenerator> m_random = {};
     qsizetype m_collectionWork = 0;
     qsizetype m_grownBytes = 0;
-    CollectionText::Steps m_steps = {};
+    text::CollectionText::Steps m_steps = {};
+    std::unique_ptr<Paging> m_paging = {};
+    const Reply *m_reply = nullptr; ///< That of the current command.
+    const base::MemoryBudget *m_budget = nullptr;
     qsizetype m_reservedBytes = 0;
     std::optional<base::Reservation> m_memory = {};
 };

@@ -80,6 +80,8 @@ QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWat
     Reply reply(replies, program.isResp3, &keyContext.notes);
     keyContext.channelGrant = program.channelGrant;
     keyContext.audience = program.audience;
+    keyContext.pageBytes = program.pageBytes;
+    keyContext.hasHistory = program.hasHistory;
     if (!isWatchedSame) {
         appendSized(replies, [&] { reply.nullArray(); });
     } else if (program.isTransaction) {
@@ -94,6 +96,7 @@ QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWat
                 break;
         }
     }
+    keyContext.checkPages();
     if (!keyContext.published.empty()) {
         appendSized(replies, [&] {
             replies += kPublicationsMark;
@@ -168,7 +171,7 @@ void runCommand(const Args &args, KeyContext &keyContext, Reply &reply)
 }
 
 /// The field for the content type is free in an update, so it has the watched state. A grant comes
-/// before the commands, and a fifth argument is its size.
+/// before the commands, and a fifth argument is its size. Two more are for pages.
 core::WriteRequest toUpdate(const Program &program)
 {
     core::WriteRequest write{
@@ -178,12 +181,13 @@ core::WriteRequest toUpdate(const Program &program)
         .concern = core::kDefaultWriteConcern,
         .function = QByteArray::fromRawData(kUpdateFunction, sizeof(kUpdateFunction) - 1),
         .arguments = {program.isResp3, program.valueBytesMax, program.isTransaction,
-                      program.replyBytesMax},
+                      program.replyBytesMax, program.channelGrant.size(), program.pageBytes,
+                      program.hasHistory},
         .effort = program.effort};
-    if (!program.channelGrant.isEmpty()) {
+    if (!program.channelGrant.isEmpty())
         write.value = program.channelGrant + program.commands;
-        write.arguments.push_back(program.channelGrant.size());
-    }
+    // A node of 0.2.0 takes four or five arguments.
+    write.arguments.resize(program.pageBytes > 0 ? 7 : program.channelGrant.isEmpty() ? 4 : 5);
     return write;
 }
 
@@ -191,13 +195,13 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                          quint64 tagClock, const std::shared_ptr<base::MemoryBudget> &memory,
                          const Audience *audience)
 {
-    if (write.arguments.size() != 4 && write.arguments.size() != 5) {
+    const std::size_t count = write.arguments.size();
+    if (count != 4 && count != 5 && count != 7) {
         ErrorNotes none;
         return {.reply = onlyError("ERR the update has the wrong number of arguments", none)};
     }
-    const qsizetype grantBytes = write.arguments.size() == 5
-                                     ? std::clamp<qint64>(write.arguments[4], 0, write.value.size())
-                                     : 0;
+    const qsizetype grantBytes =
+        count >= 5 ? std::clamp<qint64>(write.arguments[4], 0, write.value.size()) : 0;
     const Program program{write.key,
                           write.value.mid(grantBytes),
                           write.arguments[0] != 0,
@@ -207,7 +211,12 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
                           write.effort,
                           std::clamp<qint64>(write.arguments[3], 0, base::limits::kValueBytesMax),
                           write.value.left(grantBytes),
-                          audience};
+                          audience,
+                          count == 7
+                              ? std::clamp<qint64>(write.arguments[5], pages::Shape::kPageBytesMin,
+                                                   pages::Shape::kPageBytesMax)
+                              : 0,
+                          count == 7 && write.arguments[6] != 0};
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax, program.effort);
     keyContext.reserveIn(memory);
     QByteArray replies = runOnKey(program, keyContext, live, tagClock);
@@ -234,9 +243,10 @@ core::Change runPlainWrite(const Program &program, const Args &args, qint64 wall
 }
 
 std::optional<Replies> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,
-                                 quint64 tagClock)
+                                 quint64 tagClock, const core::RecordSource *table)
 {
     KeyContext keyContext(program.key, live, wallMs, program.valueBytesMax);
+    keyContext.pageTable = table;
     QByteArray replies = runOnKey(program, keyContext, live, tagClock);
     if (const auto &key = keyContext.missedKey())
         return Replies{.otherKeys = {*key}};

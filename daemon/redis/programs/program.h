@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/record_source.h"
 #include "daemon/core/data/update.h"
 #include "daemon/redis/channels/publication.h"
 #include "daemon/redis/protocol/resp.h"
@@ -18,7 +19,8 @@ struct Command;
 /// A program ends early when it has handled core::kGroupBytesMax bytes. Then it has fewer replies
 /// than commands, and the others have not run. A transaction runs completely, and has one reply.
 /// A program that uses another key changes nothing and names it, see TransactionProgram. So does a
-/// slow script with its own key, because only a transaction may take seconds.
+/// slow script with its own key, because only a transaction may take seconds. A page counts as
+/// another key.
 struct Program
 {
     QByteArray key = {};
@@ -36,6 +38,8 @@ struct Program
     QByteArray channelGrant = {};
     /// That of the node on which it runs. Null: its messages have no receivers.
     const Audience *audience = nullptr;
+    qsizetype pageBytes = 0; ///< These two are those of pages::Shape.
+    bool hasHistory = false;
 };
 
 /// The result of a program.
@@ -66,9 +70,10 @@ core::Change runAsUpdate(const core::WriteRequest &write, const core::Record *li
 core::UpdateFunction updateFunction(std::shared_ptr<base::MemoryBudget> memory,
                                     std::shared_ptr<const Audience> audience = {});
 /// Returns the replies of \a program, in the form of WriteOutcome::reply. Discards its changes.
-/// Returns nothing if the program is too long for the thread of a connection.
+/// Returns nothing if the program is too long for the thread of a connection. It takes the
+/// pages of \a live from \a table, if they fit.
 std::optional<Replies> runAsRead(const Program &program, const core::Record *live, qint64 wallMs,
-                                 quint64 tagClock);
+                                 quint64 tagClock, const core::RecordSource *table = nullptr);
 /// Runs \a program in \a keyContext, and returns its replies. \a isWatchedSame: otherwise a
 /// transaction only answers with null.
 QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWatchedSame);

@@ -26,18 +26,25 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
     const auto find = [&](const QByteArray &key, Need need) {
         return draft.find(key, need, stored);
     };
-    const core::TransactionInput seen{std::cref(find), input.isInVain, input.wallMs, input.effort,
-                                      input.purgeLimit};
+    const auto page = [&](const QByteArray &key, quint64 generation, qsizetype bytes) {
+        const QByteArray changed = draft.page(key, generation);
+        return changed.isNull() ? input.page(key, generation, bytes) : changed;
+    };
+    const core::TransactionInput seen{std::cref(find),  input.isInVain,  input.wallMs, input.effort,
+                                      input.purgeLimit, std::cref(page), input.nonce};
     const auto isSame = [&seen](const auto &each) {
         const core::Record *const record = seen.find(each.first, Need::Head);
         return KeyContext::isIn(each.second, seen.live(each.first, Need::Head),
                                 std::max(record ? tagOf(*record).clock : 0, seen.purgeLimit));
     };
+    constexpr qsizetype kSharedPageBytesMax = qsizetype{2} << 20;
     qsizetype replyBytes = 0;
+    qsizetype pageBytes = 0;
     run.steps.reserve(steps.size());
     for (const auto &[program, prefix, watched] : steps) {
         KeyContext keyContext(seen, prefix, faultOf, program.valueBytesMax);
         keyContext.reserveIn(memory);
+        keyContext.history = &history;
         keyContext.seed = seed + static_cast<quint32>(run.steps.size());
         QByteArray replies = runProgram(program, keyContext, std::ranges::all_of(watched, isSame));
         const bool isTooLarge = replies.size() > base::limits::kValueBytesMax;
@@ -55,13 +62,16 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
         if (!keyContext.fault && !isTooLarge && steps.size() == 1) {
             result.changes = keyContext.changes();
         } else if (!keyContext.fault && !isTooLarge) {
-            for (const auto &[key, change] : keyContext.changes())
+            for (const auto &[key, change] : keyContext.changes()) {
+                const bool isNewPage = core::isPageKey(key) && !draft.entries().contains(key);
+                pageBytes += isNewPage ? change.value.size() : 0;
                 draft.add(key, change, run.steps.size());
+            }
         }
         run.steps.push_back({std::move(replies), std::move(keyContext.notes),
                              keyContext.hasUsedMoreThan(program.key)});
         // Each script has a budget of its own, so a long one must not be followed by more.
-        if (input.isInVain() ||
+        if (input.isInVain() || pageBytes > kSharedPageBytesMax ||
             (input.effort > core::Effort::Short && program.effort > core::Effort::Light))
             break;
     }

@@ -42,6 +42,7 @@ struct TransactionProgram
     bool notesReads = false;
     quint32 seed = 0; ///< Each run draws the same random numbers.
     KeyFault faultOf = {};
+    core::HistoryRules history = {};
     std::shared_ptr<base::MemoryBudget> memory = {}; ///< See KeyContext::reserveIn().
 
     core::TransactionResult operator()(const core::TransactionInput &input) const;

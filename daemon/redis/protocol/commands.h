@@ -112,7 +112,10 @@ inline const Error kValueTooLarge(Error::Kind::ValueSize,
                                   "ERR string exceeds maximum allowed size (--max-value-bytes)");
 inline const Error kCollectionTooLarge = Error::unchanged(
     Error::Kind::ValueSize,
-    "ERR the collection would exceed the maximum allowed size (--max-value-bytes)");
+    "ERR the collection would exceed the maximum allowed size (--max-value-bytes), which holds "
+    "until all members are upgraded");
+inline const Error kEntryTooLarge = Error::unchanged(
+    Error::Kind::ValueSize, "ERR an entry exceeds the maximum allowed size (--max-value-bytes)");
 inline constexpr char kWrongType[] =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 inline constexpr char kNoSuchKey[] = "ERR no such key";

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
+#include "daemon/pages/collection_view.h"
 #include "daemon/redis/channels/channels.h"
 #include "daemon/redis/protocol/commands.h"
 #include "daemon/redis/sessions/new_scripts.h"
@@ -34,6 +35,7 @@ struct Context
     core::Coordinator &coordinator;
     std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
+    qsizetype pageBytes = pages::Shape::kPageBytesDefault;
     bool runsScripts = true; ///< False without the port: the operator has not asked for Lua.
     QByteArray programVersion = {};
     qint64 memoryBytesMax = 0; ///< The memory limit of the table. 0: it has none.

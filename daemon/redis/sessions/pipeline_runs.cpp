@@ -182,10 +182,12 @@ void Pipeline::beginOnKey()
         program.commands += programOf(m_tasks[i]).commands;
     if (m_tasks.front().isWrite) {
         program.replyBytesMax = m_run.freeBytes;
+        program.hasHistory = core::keepOf(m_store.view().history, program.key) > 0;
         return m_store.update(program, [this](auto &got, auto &error) { finishOnKey(got, error); });
     }
     m_store.read(program.key, [this, program](const Store::Found &found, auto &error) {
-        finishOnKey(!error ? runAsRead(program, found.live(), found.wallMs, found.tagClock)
+        finishOnKey(!error ? runAsRead(program, found.live(), found.wallMs, found.tagClock,
+                                       &m_store.pageTable())
                            : std::nullopt,
                     error);
     });
@@ -223,6 +225,8 @@ void Pipeline::repeatAsTransaction(const std::vector<QByteArray> &otherKeys)
         task.wide = std::make_shared<Task::Wide>(Task::Wide{{task.program.key}});
     task.wide->isTransaction = true;
     QByteArray key = otherKeys.front();
+    if (key == core::kPagePrefix)
+        return;
     if (key == task.program.key) {
         task.program.effort = core::Effort::Slow;
         return;

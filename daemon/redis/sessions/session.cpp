@@ -281,6 +281,7 @@ Task Session::taskFor(const QByteArray &key, bool isWrite) const
 {
     Task task{{key, {}, state.isResp3, context.valueBytesMax}, isWrite, state.prefix};
     task.program.audience = context.channels.audience.get();
+    task.program.pageBytes = store.view().featureLevel >= core::kPageLevel ? context.pageBytes : 0;
     return task;
 }
 
@@ -328,16 +329,27 @@ Task Session::wideTaskFor(const Command &command, const Args &args) const
 bool Session::readAlone(const Command &command, const Args &args, const QByteArray &key)
 {
     bool isDone = false;
-    const auto read = [&](const core::Record *live) {
+    const auto answer = [&](const core::Record *live, const core::RecordSource *pageTable) {
         KeyContext keyContext(key, live, store.wallMs(), context.valueBytesMax);
+        keyContext.pageTable = pageTable;
         Reply writer = reply();
         keyContext.run(command, args, writer);
-        isDone = !keyContext.needsMoreEffort;
+        isDone = !keyContext.needsMoreEffort && !keyContext.missedKey();
+    };
+    // The table lends a value while its partition is locked, so it cannot give pages meanwhile.
+    std::unique_ptr<core::Record> root;
+    const auto read = [&](const core::Record *live) {
+        if (live != nullptr && core::isRoot(*live))
+            root = std::make_unique<core::Record>(viewOf(*live).toRecord());
+        else
+            answer(live, nullptr);
     };
     if (command.firstKey == 0)
         read(nullptr);
     else if (mayReadNow())
         store.readAlone(key, std::cref(read));
+    if (root)
+        answer(root.get(), &store.pageTable());
     return isDone;
 }
 
@@ -354,7 +366,10 @@ void Session::runOnKey(const Command &command, const Args &args)
         m_reply.clear(); // The command waits in the pipeline.
         m_notes = {};
     }
-    run(taskFor(key, command, args));
+    Task task = taskFor(key, command, args);
+    if (task.isWrite && task.plainWrite.empty() && store.changesPagesOf(key))
+        task.wide = std::make_shared<Task::Wide>(Task::Wide{.keys = {key}, .isTransaction = true});
+    run(std::move(task));
 }
 
 void Session::queue(const Command &command, const Args &args)

@@ -162,6 +162,19 @@ qsizetype Store::valueBytesHere(const std::vector<QByteArray> &keys) const
     return bytes;
 }
 
+bool Store::changesPagesOf(const QByteArray &key) const
+{
+    const table::Table &table = m_line->context.table;
+    const auto kind =
+        table.hasPages() ? text::collectionKindOf(table.rootTypeOf(key)) : std::nullopt;
+    return kind && kind != Collection::Kind::List;
+}
+
+const core::RecordSource &Store::pageTable() const
+{
+    return m_line->context.table;
+}
+
 void Store::read(const QByteArray &key, Then<Found> then)
 {
     if (!m_view->readsAlone(key, m_monoMs))
@@ -242,6 +255,7 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
                      Then<Transacted> then)
 {
     program.memory = m_line->context.memory;
+    program.history = m_view->history;
     program.notesReads = notesReads();
     program.seed = QRandomGenerator::global()->generate();
     program.faultOf = [granted = rights(), history = m_view->history](const QByteArray &key,
@@ -310,11 +324,16 @@ Store::transactAlone(const core::TransactionRequest &request) const
         }
         return record ? &*record : nullptr;
     };
+    const auto page = [&](const QByteArray &key, quint64 generation, qsizetype) {
+        auto own = isInVain ? std::nullopt : table.find(key);
+        isInVain |= !own || !core::fits(own->value, generation);
+        return own && !isInVain ? std::move(own->value) : QByteArray();
+    };
     if (isInVain)
         return std::nullopt;
     core::TransactionResult result =
         request.function({std::cref(find), [&] { return isInVain; }, m_wallMs, core::Effort::Short,
-                          m_view->purgeLimit});
+                          m_view->purgeLimit, std::cref(page)});
     // Rule 10 of transactions, as in readAloneTogether().
     const bool isUnchanged = steps % 2 == 0 && table.applySteps() == steps;
     for (const auto &[key, record] : records) {

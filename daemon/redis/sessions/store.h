@@ -74,6 +74,10 @@ public:
     /// Returns the size of the value of \a key in this node's table.
     [[nodiscard]] qsizetype valueBytesHere(const QByteArray &key) const;
     [[nodiscard]] qsizetype valueBytesHere(const std::vector<QByteArray> &keys) const;
+    /// Whether this node has \a key as a large collection, each of whose changes needs its pages.
+    [[nodiscard]] bool changesPagesOf(const QByteArray &key) const;
+    /// Returns this node's table, as a source of pages.
+    [[nodiscard]] const core::RecordSource &pageTable() const;
     void read(const QByteArray &key, Then<Found> then);
     /// Reads what a majority has agreed on, also if this node has a lease.
     void readQuorum(const QByteArray &key, Then<Found> then);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/atomic_batch.h"
 
+#include "daemon/pages/parts.h"
 #include "daemon/updates/functions.h"
 
 namespace dynakv::rest {
@@ -24,11 +25,19 @@ core::TransactionResult AtomicBatch::operator()(const core::TransactionInput &in
     for (std::size_t i = 0; i <= writes.size(); ++i) {
         for (auto [get, end] = gets.equal_range(i); get != end; ++get) {
             const core::Record *const live = liveOf(get->second, Need::Value);
-            if (const core::Record *const stored = input.live(get->second))
-                run.found.try_emplace(get->second, *stored);
-            readBytes += live ? live->value.size() * (live->contentType.isEmpty() ? 1 : 6) : 0;
+            const qint64 bytes = live ? core::shownBytesOf(*live) : 0;
+            if (bytes <= valueBytesMax || !core::isRoot(*live))
+                readBytes += bytes * (live && live->contentType.isEmpty() ? 1 : 6);
             if (readBytes > kReadBytesMax)
                 return {.reply = Run{.isTooLarge = true}};
+            const core::Record *const stored = input.live(get->second);
+            if (stored == nullptr || !run.found.try_emplace(get->second, *stored).second ||
+                !core::isRoot(*stored) || core::shownBytesOf(*stored) > valueBytesMax)
+                continue;
+            if (input.effort < core::Effort::Long)
+                return {.needsMoreEffort = true};
+            pages::PageSet pages(input);
+            run.found[get->second] = pages::wholeOf(*stored, pages).value_or(*stored);
         }
         if (i == writes.size())
             break;

@@ -25,6 +25,7 @@ struct AtomicBatch
     std::vector<core::WriteRequest> writes = {};
     std::vector<bool> isCheck = {}; ///< For each write: whether only its condition counts.
     std::multimap<std::size_t, QByteArray> gets = {}; ///< By the number of writes before them.
+    qsizetype valueBytesMax = 0; ///< A get returns a collection with pages up to this size.
 
     core::TransactionResult operator()(const core::TransactionInput &input) const;
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/batch.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/handlers.h"
 #include "daemon/rest/http_names.h"
@@ -185,7 +186,8 @@ core::TransactionRequest Batch::takeTransaction(const core::WriteRequest &option
                                      .author = options.author,
                                      .client = options.client,
                                      .memory = m_memory};
-    AtomicBatch lines{takeWrites(options, valueBytesMax, true)};
+    AtomicBatch lines{.writes = takeWrites(options, valueBytesMax, true),
+                      .valueBytesMax = valueBytesMax};
     for (const Row &row : m_rows) {
         if (row.write != kNone)
             lines.isCheck.push_back(row.line.op == BatchLine::Op::Check);
@@ -318,6 +320,10 @@ void Batch::writeRead(JsonWriter &json, const Row &row,
     }
     if (!isThere)
         return writeFault(json, row.line.key, absent);
+    if (core::isRoot(seen)) {
+        writeFault(json, row.line.key, largeCollection(seen));
+        return writeLargeCollection(json, *row.found);
+    }
     writeHead(json, row.line.key, 200);
     json.text("version", seen.version.toString());
     if (m_hasMeta) {

@@ -5,6 +5,7 @@
 #include "daemon/rest/keys/atomic_batch.h"
 #include "daemon/rest/keys/batch.h"
 #include "daemon/rest/keys/key_response.h"
+#include "daemon/rest/keys/whole_values.h"
 #include "daemon/rest/request_options.h"
 #include "daemon/table/table.h"
 #include "shared/base/limits.h"
@@ -140,6 +141,35 @@ HandlerResult writesOf(const std::shared_ptr<Batch> &batch, const core::WriteReq
         }};
 }
 
+/// Goes on with the \a outcomes of the gets, whose large collections are put together first.
+HandlerResult afterReads(const std::shared_ptr<Batch> &batch, core::ReadGroup::Outcome outcomes,
+                         const core::WriteRequest &options, const ApiContext &context)
+{
+    std::vector<core::Record> roots;
+    std::vector<std::size_t> places;
+    for (std::size_t i = 0; i < outcomes.size(); ++i) {
+        const auto &record = outcomes[i].record;
+        if (!record || !becomesWhole(*record, context))
+            continue;
+        if (batch->memory()->take(core::shownBytesOf(*record))) {
+            roots.push_back(*record);
+            places.push_back(i);
+        } else {
+            outcomes[i] = core::refusalOf(core::ReadRequest(), base::Reservation::kRefusal);
+        }
+    }
+    auto then = [batch, options, places, all = std::move(outcomes),
+                 &context](std::vector<core::Record> whole) mutable {
+        for (std::size_t i = 0; i < places.size(); ++i)
+            all[places[i]].record = std::move(whole[i]);
+        auto next = all.begin();
+        batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
+        return writesOf(batch, options, std::ranges::any_of(all, &core::ReadOutcome::isStale),
+                        context);
+    };
+    return withWholeValues(std::move(roots), {}, context, std::move(then));
+}
+
 HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConcern &concern,
                        const core::WriteRequest &options, const ApiContext &context)
 {
@@ -156,7 +186,11 @@ HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
     const auto isLockedHere = [&](const QByteArray &key) {
         return !context.table.readLive(key, 0, [](auto) {});
     };
+    const auto isRootHere = [&](const QByteArray &key) {
+        return !context.table.rootTypeOf(key).isEmpty();
+    };
     const bool readsElsewhere =
+        (context.table.hasPages() && std::ranges::any_of(reads.keys, isRootHere)) ||
         std::ranges::any_of(reads.keys, asksOthers) ||
         (context.table.hasLocks() && std::ranges::any_of(reads.keys, isLockedHere)) ||
         std::ranges::any_of(reads.atLeast, isTooOldHere);
@@ -164,10 +198,7 @@ HandlerResult runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
         return unavailableResponse("overload", kBatchesUnderWay);
     if (readsElsewhere) {
         const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
-            auto next = outcomes.begin();
-            batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
-            return writesOf(batch, options,
-                            std::ranges::any_of(outcomes, &core::ReadOutcome::isStale), context);
+            return afterReads(batch, outcomes, options, context);
         };
         reads.concern = concern;
         reads.timeoutMs = options.timeoutMs;

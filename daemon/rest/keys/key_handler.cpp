@@ -5,6 +5,7 @@
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/keys/key_response.h"
+#include "daemon/rest/keys/whole_values.h"
 #include "daemon/rest/request_options.h"
 #include "daemon/table/table.h"
 #include "shared/base/api/key_text.h"
@@ -16,6 +17,7 @@ namespace {
 
 constexpr QByteArrayView kKeyPath = "/key/";
 constexpr QByteArrayView kReplicasPath = "/v1/key-replicas/";
+constexpr QByteArrayView kPartsPath = "/v1/parts/";
 
 /// The checked options of a GET of one key.
 struct KeyRead
@@ -84,6 +86,23 @@ HttpResponse readResponse(const HttpRequest &request, KeyViewOptions view,
         break;
     }
     return notReadyResponse(cluster);
+}
+
+/// The same. A large collection is put together first, unless a condition decides the response.
+HandlerResult wholeResponse(const HttpRequest &request, KeyViewOptions view,
+                            const core::ReadOutcome &outcome, const core::ClusterView &cluster,
+                            const ApiContext &context)
+{
+    HttpResponse response = readResponse(request, view, outcome, cluster, context.wallMs());
+    if (response.status != 413 || !becomesWhole(*outcome.record, context))
+        return response;
+    const auto then = [request, view, whole = outcome,
+                       &context](std::vector<core::Record> records) mutable {
+        whole.record = std::move(records.front());
+        return readResponse(request, view, whole, *context.coordinator.clusterView(),
+                            context.wallMs());
+    };
+    return withWholeValues({*outcome.record}, {}, context, then);
 }
 
 /// Reads what all writes have in common, or returns the response that refuses the request.
@@ -202,6 +221,7 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query)
     const auto encoded = query.value("k64");
     const qsizetype pathBytes = request.path.startsWith(kKeyPath)        ? kKeyPath.size()
                                 : request.path.startsWith(kReplicasPath) ? kReplicasPath.size()
+                                : request.path.startsWith(kPartsPath)    ? kPartsPath.size()
                                                                          : 0;
     QByteArray key;
     if (pathBytes > 0) {
@@ -245,17 +265,17 @@ HandlerResult getKey(const HttpRequest &request, const Query &query, const ApiCo
         const auto &atLeast = read->request.atLeast;
         if (record ? !core::isLocked(*record) && (!atLeast || record->version >= *atLeast)
                    : !atLeast)
-            return readResponse(request, read->view, {.record = std::move(record)}, *cluster,
-                                context.wallMs());
+            return wholeResponse(request, read->view, {.record = std::move(record)}, *cluster,
+                                 context);
     }
     read->request.key = *std::move(key);
     const auto memory = std::make_shared<base::Reservation>(context.memory, request.rights->id);
     read->request.memory = memory; // The reply keeps it too, as long as the value exists.
     return Pending<core::ReadRequest>{
         std::move(read->request),
-        [request, memory, view = read->view, wallMs = context.wallMs,
-         &coordinator = context.coordinator](const core::ReadOutcome &outcome) {
-            return readResponse(request, view, outcome, *coordinator.clusterView(), wallMs());
+        [request, memory, view = read->view, &context](const core::ReadOutcome &outcome) {
+            return wholeResponse(request, view, outcome, *context.coordinator.clusterView(),
+                                 context);
         }};
 }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/key_response.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/request_options.h"
+#include "shared/base/api/amount_text.h"
 #include "shared/base/api/key_page.h"
 #include "shared/text/collection.h"
 #include "shared/text/field_text.h"
@@ -48,6 +50,13 @@ HttpResponse jsonViewResponse(const core::Record &record, bool withMeta)
                                                               : std::optional(record.expiresAtMs)});
     }
     return {200, QByteArrayLiteral("application/json"), json.endObject().take(), {}};
+}
+
+HttpResponse largeCollectionResponse(const core::Record &root)
+{
+    const Failure failure = largeCollection(root);
+    return problemResponse(failure.status, failure.code, failure.detail,
+                           [&root](JsonWriter &json) { writeLargeCollection(json, root); });
 }
 
 std::optional<HttpResponse> conditionResponse(const HttpRequest &request,
@@ -105,7 +114,9 @@ HttpResponse keyResponse(const HttpRequest &request, const core::Record *record,
     // With Accept, bytes have the URL and the ETag of the JSON form. A cache would mix the two up,
     // so it must not store the bytes, and gets no 304 for them.
     const bool isByAccept = !options.isRaw && prefersBytes(request.accept);
-    if (isByAccept)
+    if (core::isRoot(*record) && (isByAccept || !response))
+        response = largeCollectionResponse(*record);
+    else if (isByAccept)
         response = bytesResponse(*record);
     else if (!response)
         response =
@@ -135,12 +146,38 @@ void writeValue(JsonWriter &json, const core::Record &record)
         return;
     }
     if (const auto kind = text::collectionKindOf(record.contentType)) {
-        json.raw("value", record.value).text("kind", text::redisTypeOf(*kind));
-        json.text("content_type", record.contentType);
+        if (core::isRoot(record))
+            json.integer("count", core::RootHead::of(record.value).count);
+        else
+            json.raw("value", record.value);
+        json.text("kind", text::redisTypeOf(*kind))
+            .text("content_type", text::contentTypeOf(*kind));
         return;
     }
     json.base64("value", record.value).text("encoding", "base64");
     json.text("content_type", safeType(record));
+}
+
+Failure largeCollection(const core::Record &root)
+{
+    const auto kind =
+        text::collectionKindOf(root.contentType).value_or(text::Collection::Kind::List);
+    const core::RootHead head = core::RootHead::of(root.value);
+    return {413, "large_collection",
+            "This " + text::toText(kind).toByteArray() + " has " + QByteArray::number(head.count) +
+                (head.count == 1 ? " entry and " : " entries and ") +
+                base::api::sizeText(head.bytes) +
+                ", which is more than a value may have. Read it in parts, with Redis commands or "
+                "with GET /v1/parts/KEY."};
+}
+
+void writeLargeCollection(JsonWriter &json, const core::Record &root)
+{
+    writeValue(json, root);
+    json.integer("size", core::shownBytesOf(root)).text("version", tagOf(root).toString());
+    json.timestamp("updated_at", core::updatedAtMsOf(root));
+    if (root.expiresAtMs != 0)
+        json.timestamp("expires_at", root.expiresAtMs);
 }
 
 bool prefersBytes(QByteArrayView accept)

@@ -40,7 +40,10 @@ std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> 
 /// Adds the header `DynaKV-Durability`.
 void addDurability(HttpResponse &response, const core::WriteOutcome &outcome);
 /// Adds the member `value` with the exact text. Raw bytes are in base64, and have the members
-/// `encoding` and `content_type` too.
+/// `encoding` and `content_type` too. The root of a large collection has `count` instead.
 void writeValue(JsonWriter &json, const core::Record &record);
+/// The error for a GET of a collection that is larger than a value may be, and its further members.
+Failure largeCollection(const core::Record &root);
+void writeLargeCollection(JsonWriter &json, const core::Record &root);
 
 } // namespace dynakv::rest

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/key_search.h"
 
+#include "daemon/core/data/pages.h"
 #include "shared/text/collection.h"
 #include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
@@ -87,6 +88,8 @@ bool KeySearch::matches(const QByteArray &key, const ReadLive &readLive)
         return false;
     if (!m_searchesValues)
         return true;
+    if (core::isRoot(*record)) // It is too large to be searched.
+        return false;
     const bool hasEscapes = record->contentType.isEmpty() && record->value.contains('\\');
     return m_inValue.isIn(record->value) ||
            (hasEscapes && m_inValue.isIn(withoutEscapes(record->value)));

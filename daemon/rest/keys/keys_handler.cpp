@@ -7,6 +7,7 @@
 #include "daemon/rest/keys/key_search.h"
 #include "daemon/rest/keys/list_page.h"
 #include "daemon/rest/keys/snapshot_handle.h"
+#include "daemon/rest/keys/whole_values.h"
 #include "daemon/rest/watch/watch_event.h"
 #include "daemon/table/table.h"
 #include "shared/base/api/key_text.h"
@@ -231,7 +232,7 @@ HandlerResult listFromMajority(const ListRequest &request, const table::ListQuer
         listed.unread = outcome.unread;
         return listedResponse(listed, *outcome.page, eventId);
     };
-    return Pending<core::ListingRequest>{{list, true, base::limits::kMajorityPageMs}, toResponse};
+    return listWholeValues({list, true, base::limits::kMajorityPageMs}, context, toResponse);
 }
 
 /// Lists \a list as it is now, from this node's table if that is enough.
@@ -241,7 +242,11 @@ HandlerResult listPlainly(const ListRequest &request, const table::ListQuery &li
     if (list.hasDead)
         return listFromMajority(request, list, eventId, context);
     const auto view = context.coordinator.clusterView();
-    if (view->listsAlone(context.coordinator.monoMs()))
+    // Putting collections together is no work for this thread.
+    const bool readsValues = request.hasValues || !request.valueSearch.isEmpty();
+    const bool needsPages =
+        readsValues && context.table.hasPages() && core::mayHavePages(list.prefix);
+    if (!needsPages && view->listsAlone(context.coordinator.monoMs()))
         return listAlone(request, list, eventId, context);
     const auto then = [request, view, eventId, &context](const core::ListingOutcome &outcome) {
         if (!outcome.page)
@@ -255,10 +260,11 @@ HandlerResult listPlainly(const ListRequest &request, const table::ListQuery &li
         return listedResponse(listed, *outcome.page,
                               view->placement.hasAllKeys() ? theirs : eventId);
     };
-    return Pending<core::ListingRequest>{{list, request.hasValues || request.looksAtValues(),
-                                          base::limits::kRequestTimeoutMsDefault,
-                                          request.mayBePartial},
-                                         then};
+    core::ListingRequest asked{list, request.hasValues || request.looksAtValues(),
+                               base::limits::kRequestTimeoutMsDefault, request.mayBePartial};
+    if (!readsValues)
+        return Pending<core::ListingRequest>{std::move(asked), then};
+    return listWholeValues(std::move(asked), context, then);
 }
 
 /// Returns the answer to `changed_since`, or nothing if \a page is not all of it.
@@ -326,7 +332,7 @@ HandlerResult listFromSnapshot(const ListRequest &request, const table::ListQuer
             context.coordinator.submit(core::EndSnapshot{snapshot.id, request.token}, [](auto) {});
         return *std::move(response);
     };
-    return Pending<core::ListingRequest>{std::move(asked), then};
+    return listWholeValues(std::move(asked), context, then);
 }
 
 /// Lists the first page from a new snapshot. If the cluster can have none, it lists plainly.

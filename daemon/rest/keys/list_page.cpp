@@ -80,9 +80,7 @@ private:
             return true;
         if (isFullFor(jsonBytesAtMost(*record)))
             return false;
-        writeMembers(m_keys.beginObject(),
-                     entryOf({record->key, tagOf(*record), record->value.size(),
-                              record->expiresAtMs, record->aheadS}));
+        writeMembers(m_keys.beginObject(), entryOf(core::rowOf(*record)));
         writeValue(m_keys, *record);
         m_keys.endObject();
         return true;

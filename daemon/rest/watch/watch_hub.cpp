@@ -30,8 +30,10 @@ constexpr int kHubReads = 512;
 const core::Record *stillCurrent(const table::KeyChange &change,
                                  const std::optional<core::Record> &record, qint64 wallMs)
 {
-    return record && tagOf(*record) == change.version && record->isLive(wallMs) ? &*record
-                                                                                : nullptr;
+    return record && tagOf(*record) == change.version && record->isLive(wallMs) &&
+                   !core::isRoot(*record)
+               ? &*record
+               : nullptr;
 }
 
 } // namespace

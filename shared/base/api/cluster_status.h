@@ -133,6 +133,8 @@ struct ClusterStatus
     QList<Cache> caches = {};
     qint64 valueBytesMax = limits::kValueBytesMax; ///< The limit of the answering node.
 
+    /// Whether a collection of a Redis database can be larger than a value.
+    [[nodiscard]] bool hasLargeCollections() const { return featureLevel >= 3; }
     /// Returns the entry of the answering node. It is empty if the response has none.
     [[nodiscard]] MemberStatus self() const;
     /// Whether a member that has joined lacks some partitions, or is about to.

@@ -196,12 +196,12 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
     request.query.delimiter = "/";
     request.query.after = "p/a";
     request.query.order = core::Order::Descending;
-    QCOMPARE(encodeMessage(request).toHex(), "000000551e00b30107"
+    QCOMPARE(encodeMessage(request).toHex(), "0000005d1e00b70107"
                                              "0242702f03412f0440"
                                              "0543702f61061864070108f4095820" +
                                                  QByteArray(64, 'f') +
                                                  "0a200b1a000800000cf40df40ef4"
-                                                 "0ff41000110012001300");
+                                                 "0ff4100011001200130014401540160017f4");
     core::ListReply reply{7, true};
     reply.page.listing.keys = {{"p/b", {0x11, 0xa1}, 5, 0, 6}};
     reply.page.listing.prefixes = {{"p/c/", 3, true}};

@@ -40,9 +40,20 @@ private Q_SLOTS:
         QCOMPARE(client.send("srem s a b\nexists s\n"), ":2\r\n:0\r\n");
     }
 
-    void collectionAboveTheLimitStaysUnchanged()
+    void entryAboveTheLimitChangesNothing()
     {
         SteppedNode node;
+        node.context.valueBytesMax = 20;
+        SteppedClient client(node);
+        QCOMPARE(client.send("rpush l 12345678901234567890 b\n"), ":2\r\n");
+        QVERIFY(client.send("rpush l c 123456789012345678901\n").startsWith("-ERR"));
+        QCOMPARE(client.send("llen l\nlindex l -1\n"), ":2\r\n$1\r\nb\r\n");
+    }
+
+    void withoutPagesACollectionStaysBelowTheLimit()
+    {
+        SteppedNode node;
+        node.context.pageBytes = 0;
         node.context.valueBytesMax = 20;
         SteppedClient client(node);
         QVERIFY(client.send("rpush l 12345678901234567\n").startsWith("-ERR the collection would"));
@@ -140,6 +151,7 @@ private Q_SLOTS:
     void walkThroughLargeCollectionLeavesTheConnectionsThread()
     {
         SteppedNode node;
+        node.context.pageBytes = 0;
         SteppedClient client(node);
         redis::Args push(50'000, "e");
         push[0] = "rpush";
@@ -167,13 +179,14 @@ private Q_SLOTS:
     void transactionPaysForEachWalkThroughACollection()
     {
         SteppedNode node;
+        node.context.pageBytes = 0;
         SteppedClient client(node);
         redis::Args push(50'000, "e");
         push[0] = "rpush";
         client.send(command(push));
         client.send("multi\n" + QByteArray("lindex e 7\n").repeated(1000));
         QVERIFY(client.send("exec\n").startsWith("*1000\r\n"));
-        client.send("multi\n" + QByteArray("lrem e 0 missing\n").repeated(1000));
+        client.send("multi\n" + QByteArray("lrem e 0 ,\n").repeated(1000));
         QVERIFY(client.send("exec\n").startsWith("-ERR the transaction handles more than"));
     }
 

@@ -41,7 +41,7 @@ HttpResponse ApiTest::response(const HttpRequest &request)
         made = *response;
     if (const auto *read = std::get_if<rest::Pending<core::ReadRequest>>(&answer)) {
         m_api->coordinator.submit(read->request, [&made, read](const core::ReadOutcome &outcome) {
-            made = read->toResponse(outcome);
+            made = std::get<HttpResponse>(read->toResponse(outcome));
         });
     }
     return made;

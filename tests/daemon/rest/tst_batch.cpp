@@ -76,8 +76,9 @@ private:
         if (const auto *all = std::get_if<Pending<core::TransactionRequest>>(&answer)) {
             m_asked = all->request.reads;
             HttpResponse response;
-            m_api->coordinator.submit(
-                all->request, [&](const auto &outcome) { response = all->toResponse(outcome); });
+            m_api->coordinator.submit(all->request, [&](const auto &outcome) {
+                response = std::get<HttpResponse>(all->toResponse(outcome));
+            });
             return response;
         }
         const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer);

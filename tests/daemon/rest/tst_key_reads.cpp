@@ -72,7 +72,7 @@ HttpResponse TestKeyReads::response(const core::ReadOutcome &outcome, const QByt
 {
     const HandlerResult answer = ask(query);
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
-    return read ? read->toResponse(outcome) : HttpResponse{-1};
+    return read ? std::get<HttpResponse>(read->toResponse(outcome)) : HttpResponse{-1};
 }
 
 void TestKeyReads::readsOneReplicaFromTable()
@@ -212,10 +212,14 @@ void TestKeyReads::nodeThatIsNotReadyAsksOthers()
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
     QVERIFY(read);
     QCOMPARE(read->request.concern, core::ReadConcern{});
-    QCOMPARE(read->toResponse({.record = recordOf(2, "2"), .acked = 1}).body, R"({"value":2})");
-    const HttpResponse alone = read->toResponse({.status = Status::TooFewReplicas});
+    QCOMPARE(
+        std::get<HttpResponse>(read->toResponse({.record = recordOf(2, "2"), .acked = 1})).body,
+        R"({"value":2})");
+    const HttpResponse alone =
+        std::get<HttpResponse>(read->toResponse({.status = Status::TooFewReplicas}));
     QCOMPARE(objectOf(alone).value(QLatin1String("code")).toString(), QLatin1String("catching_up"));
-    const HttpResponse some = read->toResponse({.status = Status::TooFewReplicas, .acked = 1});
+    const HttpResponse some =
+        std::get<HttpResponse>(read->toResponse({.status = Status::TooFewReplicas, .acked = 1}));
     QCOMPARE(objectOf(some).value(QLatin1String("code")).toString(),
              QLatin1String("too_few_replicas"));
 }

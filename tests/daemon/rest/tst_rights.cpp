@@ -34,6 +34,8 @@ const std::map<QByteArray, Row> kTable{
     {"PATCH /key", {"w", "/key?k64=YS8x", {"/key?k64=Yg"}}},
     {"POST /key", {"w", "/key?k64=YS8x", {"/key?k64=Yg"}}},
     {"DELETE /key", {"w", "/key?k64=YS8x", {"/key?k64=Yg"}}},
+    {"GET /v1/parts/{key}", {"rw", "/v1/parts/a/1", {"/v1/parts/b", "/v1/parts/a"}}},
+    {"POST /v1/parts/{key}", {"w", "/v1/parts/a/1", {"/v1/parts/b", "/v1/parts/a"}}},
     {"GET /v1/keys",
      {"rw", "/v1/keys?prefix=a/", {"/v1/keys", "/v1/keys?prefix=a", "/v1/keys?from=a/"}}},
     {"DELETE /v1/keys", {"w", "/v1/keys?prefix=a/", {"/v1/keys?all=true", "/v1/keys?prefix=a"}}},

@@ -102,7 +102,6 @@ private Q_SLOTS:
     void sortedSetIsFilteredSortedAndEdited();
     void binaryMembersSurvive();
     void jsonFieldOpensInEditor();
-    void failedRenamingLosesNothing();
     void largeTableKeepsItsPlace();
     void readOnlyConnectionChangesNothing();
     void newKeyOffersCollections();
@@ -448,20 +447,6 @@ void CollectionTableTest::jsonFieldOpensInEditor()
     m_driver->press("rowSave");
     waitForJob();
     QCOMPARE(stored(), R"({"cart":"{\"items\":4}"})");
-}
-
-/// The hash has no space for the row under its new name.
-void CollectionTableTest::failedRenamingLosesNothing()
-{
-    const QByteArray json = R"({"a":"1","z":")" + QByteArray((1 << 20) - 30, 'z') + "\"}";
-    store(Collection::Kind::Hash, json);
-    open();
-    pressInRow(0, Qt::Key_Home);
-    m_driver->press("openRowButton");
-    waitForDialog();
-    enter("rowLine", QString(100, QLatin1Char('b')));
-    VERIFY_SOON(m_driver->find<Banner>("rowNotice").isVisible());
-    QCOMPARE(redis("HKEYS k"), R"(["a","z"])");
 }
 
 void CollectionTableTest::largeTableKeepsItsPlace()

@@ -41,7 +41,7 @@ class FailingWrites(unittest.TestCase):
         harmless = [["INCR", "a"], ["SADD", "b", 1], ["SETRANGE", "a", 2**29, "x"], ["GET", "k" * 2000],
                     ["MULTI"], ["GET", "a"], ["LLEN", "b"], ["EXEC"]]
         self.assertEqual(self.counted_for(redis.pipeline, harmless), 0)
-        failing = [["APPEND", "a", HALF], ["RPUSH", "b", HALF], ["SET", "k" * 2000, 1]]
+        failing = [["APPEND", "a", HALF], ["RPUSH", "b", HALF * 2], ["SET", "k" * 2000, 1]]
         self.assertEqual(self.counted_for(redis.pipeline, failing), 3)
         transaction = [["MULTI"], *(["COPY", "a", n] for n in range(27)), ["EXEC"]]
         self.assertEqual(self.counted_for(redis.pipeline, transaction * 2), 2)

@@ -4,6 +4,8 @@
 #include "daemon/core/data/view_page.h"
 #include "daemon/core/data/key_hash.h"
 #include "daemon/core/placement/planner.h"
+#include "daemon/pages/parts.h"
+#include "daemon/redis/programs/program.h"
 
 #include <algorithm>
 
@@ -11,6 +13,18 @@ namespace dynakv::sim {
 namespace {
 
 constexpr qint64 kEpochMs = 1'800'000'000'000; ///< Any date: only differences matter.
+
+core::ListReply answerTo(const core::AnswerListing &asked, const testing::MapRecords &records)
+{
+    const core::ListRequest &request = asked.request;
+    if (!request.query.part.root.isEmpty())
+        return asked.view ? pages::partReply(request, *asked.view)
+                          : pages::partReply(request,
+                                             std::bind_front(&testing::MapRecords::find, &records));
+    return asked.view
+               ? core::pageOf(request, *asked.view)
+               : core::ListReply{request.id, true, records.list(request.query, request.hasValues)};
+}
 
 } // namespace
 
@@ -94,6 +108,7 @@ void SimCluster::start(int node)
         machine.store->save(state);
     machine.config.seed = m_random.next();
     machine.config.functions = updates::functions();
+    machine.config.functions[redis::kUpdateFunction] = redis::updateFunction({});
     machine.records->setTreeKey(machine.disk.clusterId);
     const core::RecordSource &source = machine.store ? machine.store->source() : *machine.records;
     machine.node = std::make_unique<core::Node>(machine.config, machine.disk, source);
@@ -533,12 +548,7 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
         } else if (auto *clock = std::get_if<core::Answered<core::CutRequest>>(&effect)) {
             *m_clockCuts[clock->request] = clock->outcome;
         } else if (auto *asked = std::get_if<core::AnswerListing>(&effect)) {
-            const core::ListRequest &request = asked->request;
-            const core::ListReply page =
-                asked->view
-                    ? core::pageOf(request, *asked->view)
-                    : core::ListReply{request.id, true,
-                                      machine.records->list(request.query, request.hasValues)};
+            const core::ListReply page = answerTo(*asked, *machine.records);
             if (asked->link != core::kOwnLink)
                 transmit(machine, asked->link, page);
             else

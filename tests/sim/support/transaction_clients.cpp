@@ -6,8 +6,6 @@ namespace {
 
 using serial::kNothing;
 
-constexpr std::size_t kRequestsMax = 70;
-constexpr int kTransactionMs = 3000;
 std::vector<std::size_t> allKeys()
 {
     return {0, 1, 2, 3};
@@ -27,29 +25,6 @@ QByteArray describe(const serial::Values &values)
 }
 
 } // namespace
-
-bool TransactionClients::proceed(int thinkMs)
-{
-    const bool hasMore = m_operations.size() < kRequestsMax;
-    bool hasBegun = false;
-    for (Client &client : m_clients) {
-        if (client.poll) {
-            const bool isLost = m_cluster.nowMs() - client.beganMs > kTransactionMs + 500;
-            m_counts["no answer"] += isLost ? 1 : 0;
-            if (isLost || client.poll())
-                client = {};
-        } else if (hasMore && (random(thinkMs) == 0 || (hasBegun && random(3) == 0))) {
-            // Only the transactions of one node can share an attempt.
-            m_node = random(2) == 0 ? m_node : random(m_cluster.count());
-            const int node = m_node;
-            if (isReady(m_cluster, node) || (m_cluster.isRunning(node) && random(10) == 0))
-                client = {begin(node), m_cluster.nowMs()};
-            hasBegun = true;
-        }
-    }
-    return hasMore ||
-           std::ranges::any_of(m_clients, [](const Client &each) { return bool(each.poll); });
-}
 
 TransactionClients::Poll TransactionClients::begin(int node)
 {
@@ -328,10 +303,7 @@ QByteArray TransactionClients::check()
         if (!m_cluster.isRunning(node))
             continue;
         m_cluster.run(1);
-        m_cluster.runUntil(kTransactionMs + 500,
-                           [poll = readTogether(node, allKeys()), isOver = false]() mutable {
-                               return isOver = isOver || poll();
-                           });
+        finish(readTogether(node, allKeys()));
         if (m_operations.back().endedMs == serial::kNever)
             return "a read failed in a healthy cluster";
     }

@@ -28,11 +28,11 @@ std::set<Attempt> CompactionInquiry::commitsInSlots() const
 
 void CompactionInquiry::asked(LinkId link, const CompactionRequest &request, const Turn &turn)
 {
-    if (std::set<Attempt> commits = commitsInSlots(); commits.empty())
+    if (std::set<Attempt> commits = commitsInSlots(); commits.empty() && !m_node.records.hasPages())
         turn.out.emplace_back(AnswerCompaction{link, request});
     else
         m_delayed.try_emplace({link, request.erasure},
-                              Delayed{{link, request}, std::move(commits)});
+                              Delayed{{link, request}, std::move(commits), turn.now.monoMs});
 }
 
 void CompactionInquiry::answered(NodeId member, const CompactionReply &reply, const Turn &turn)
@@ -56,7 +56,8 @@ void CompactionInquiry::tick(const Turn &turn)
         const auto isAwaited = [&each](const Attempt &held) {
             return each.second.commits.contains(held);
         };
-        if (std::ranges::any_of(commitsInSlots(), isAwaited))
+        if (std::ranges::any_of(commitsInSlots(), isAwaited) ||
+            !m_hasSwept(each.second.answer.request.keys, each.second.sinceMs, turn))
             return false;
         turn.out.emplace_back(each.second.answer);
         return true;

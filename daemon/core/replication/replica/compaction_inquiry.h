@@ -16,11 +16,19 @@ namespace dynakv::core {
 class CompactionInquiry : Part
 {
 public:
-    using Part::Part;
+    /// See PageSweeper::hasSwept().
+    using HasSwept = std::function<bool(const ErasedKeys &, qint64 sinceMs, const Turn &)>;
+
+    CompactionInquiry(const NodeContext &node, HasSwept hasSwept)
+        : Part(node)
+        , m_hasSwept(std::move(hasSwept))
+    {
+    }
 
     /// Begins an OperatorRequest::Kind::Compact.
     void ask(const Requested<OperatorRequest> &client, const Turn &turn);
-    /// Lets this node compact, once the commits that its slots hold now are gone. They have values.
+    /// Lets this node compact, once the commits that its slots hold now are gone, and the pages
+    /// that the erased keys have lost. They have values.
     void asked(LinkId link, const CompactionRequest &request, const Turn &turn);
     void answered(NodeId member, const CompactionReply &reply, const Turn &turn);
     /// Asks again, and ends the requests whose time is up or that have lost a member.
@@ -40,6 +48,7 @@ private:
     {
         AnswerCompaction answer = {};
         std::set<Attempt> commits = {}; ///< The answer waits until these are gone.
+        qint64 sinceMs = 0;
     };
 
     /// These return whether they have answered the request.
@@ -48,6 +57,7 @@ private:
 
     [[nodiscard]] std::set<Attempt> commitsInSlots() const;
 
+    HasSwept m_hasSwept;
     std::vector<Open> m_open = {};
     std::map<std::pair<LinkId, quint64>, Delayed> m_delayed = {}; ///< By link and erasure.
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/snapshots/snapshot_opener.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/core/replication/snapshots/view_holder.h"
 
 #include <algorithm>
@@ -143,7 +144,8 @@ void SnapshotOpener::answered(NodeId member, const ViewReply &reply, const Turn 
     }
     for (const Record &slot : reply.records) {
         for (const auto &[holder, share] : open.split) {
-            if (share.slotKeys.contains(slot.key))
+            // A page has no lock, so its holder cannot know that it needs the commit.
+            if (share.slotKeys.contains(slot.key) || slot.value.contains(kPagePrefix))
                 ask(at, holder, {.step = ViewRequest::Step::AddCommit, .records = {slot}}, turn);
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/snapshots/view_holder.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/core/replication/updates/step.h"
 
 #include <algorithm>
@@ -8,7 +9,7 @@
 namespace dynakv::core {
 namespace {
 
-/// Rule 4: finishes the keys of \a view that have the lock of the commit in \a slot.
+/// Rule 4: finishes the keys of \a view that have the lock of the commit in \a slot, and its pages.
 void finishInView(const Record &slot, TableView &view)
 {
     const auto attempt = lockOf(slot.context);
@@ -17,13 +18,13 @@ void finishInView(const Record &slot, TableView &view)
         return view.lose();
     for (std::size_t i = 0; i < commit->entries.size(); ++i) {
         const QByteArray &key = commit->entries[i].key;
-        if (!key.startsWith(view.scope().prefix) || !view.scope().partitions[slotOf(key).partition])
+        const ViewScope &scope = view.scope();
+        if (!(isPageKey(key) ? mayHavePages(scope.prefix) : key.startsWith(scope.prefix)) ||
+            !scope.partitions[slotOf(key).partition])
             continue;
         const auto locked = view.find(key);
-        if (!locked)
-            continue;
         const WriteRequest step = finishStep(*attempt, *commit, i);
-        const Version version = std::max(tagOfStep(step), locked->version);
+        const Version version = std::max(tagOfStep(step), locked ? locked->version : Version{});
         if (auto next = runStep(step, locked, version, view.wallMs()).next)
             view.replace(*std::move(next));
     }

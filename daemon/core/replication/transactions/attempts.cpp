@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/history.h"
+#include "daemon/core/data/pages.h"
 #include "daemon/core/replication/transactions/transactions.h"
 
 #include <algorithm>
@@ -56,6 +57,7 @@ bool Transactions::run(const Shared &joint, const Turn &turn)
     if (space.wallMs == 0) {
         space.wallMs = turn.wallMs();
         space.purgeLimit = m_node.purgeLimit();
+        space.nonce = m_node.config.bootId + ++m_nonces;
     }
     std::vector<Workspace::Run *> runs;
     runs.reserve(joint->members.size());
@@ -66,8 +68,10 @@ bool Transactions::run(const Shared &joint, const Turn &turn)
     }
     // This node's table may lack the values that the locks have returned.
     qsizetype bytes = 0;
-    for (const auto &[name, key] : space.keys)
-        bytes = std::max(bytes, key.valueBytes);
+    for (const auto &[name, key] : space.keys) {
+        const bool hasPages = key.record && isRoot(*key.record);
+        bytes = std::max({bytes, key.valueBytes, hasPages ? kShortBytesMax : 0});
+    }
     space.effort = effortOf({.effort = joint->effort}, bytes);
     if (space.effort == Effort::Light) {
         space.run(runs, [] { return true; });
@@ -93,11 +97,13 @@ bool Transactions::computed(const Computed &computed, const Turn &turn)
 bool Transactions::review(Joint &joint, const Turn &turn)
 {
     constexpr std::size_t kUsedKeysMax = 4096;
+    constexpr qsizetype kSharedCommitBytesMax = qsizetype{4} << 20;
     const HistoryRules &history = m_node.placement.layout().history;
     std::set<QByteArray> withHistory;
     std::size_t keys = 0;
     qsizetype commitBytes = 0;
     qsizetype earlierBytes = 0;
+    bool isFull = false;
     const auto goes = [&](const Transaction &open) {
         const Workspace::Run &run = open->run;
         if (lacksKey(joint, open, run.used, turn) || isBeyondLimits(joint, open, turn))
@@ -107,7 +113,8 @@ bool Transactions::review(Joint &joint, const Turn &turn)
             return keepOf(history, each.first) > 0 && !withHistory.insert(each.first).second;
         };
         const bool isTooMuch = keys > 0 && (keys + run.used.size() > kUsedKeysMax ||
-                                            commitBytes + run.commitBytes > kGroupBytesMax);
+                                            commitBytes + run.addedBytes > kSharedCommitBytesMax);
+        isFull |= isTooMuch;
         if (isTooMuch ||
             (!history.empty() && std::ranges::any_of(run.result.changes, addsEntryTwice))) {
             leave(open, Obstacle::Load, turn);
@@ -120,9 +127,9 @@ bool Transactions::review(Joint &joint, const Turn &turn)
             return true;
         }
         keys += run.used.size();
-        commitBytes += run.commitBytes;
-        earlierBytes += run.commitBytes + std::max<qsizetype>(run.growthBytes, 0);
-        allowTimeFor(*open, run.used.size(), run.readBytes + run.commitBytes);
+        commitBytes += run.addedBytes;
+        earlierBytes += run.addedBytes + std::max<qsizetype>(run.growthBytes, 0);
+        allowTimeFor(*open, run.used.size(), run.readBytes + run.commitBytes + run.newPageBytes);
         return false;
     };
     // A run that has seen the changes of one that goes is judged when it has been repeated.
@@ -131,11 +138,17 @@ bool Transactions::review(Joint &joint, const Turn &turn)
         const Workspace::Run &run = open->run;
         const bool isStale =
             std::ranges::any_of(run.used, [stale](Place key) { return key->second.mark == stale; });
-        if (!isStale && !goes(open))
+        // Otherwise those on a hot key would leave one by one, and each time all would run again.
+        const bool isLeftOver = isStale && isFull;
+        if (isLeftOver)
+            leave(open, Obstacle::Load, turn);
+        else if (!isStale && !goes(open))
             return false;
-        for (const auto &[key, change] : run.result.changes)
-            joint.space.placeOf(key)->second.mark = stale;
-        return !isStale;
+        for (const auto &[key, change] : run.result.changes) {
+            if (!isPageKey(key))
+                joint.space.placeOf(key)->second.mark = stale;
+        }
+        return !isStale || isLeftOver;
     });
 }
 
@@ -260,8 +273,48 @@ void Transactions::fetch(const Shared &joint, const Turn &turn)
     for (const Transaction &open : joint->members)
         allowTime(*open, open->extraMs + kFetchMs);
     joint->space.discardRuns();
-    m_sender.read({keys->size(), requestAt, take}, optionsOf(*joint, turn).timeoutMs,
-                  thenProceed(joint), turn);
+    const int timeoutMs = optionsOf(*joint, turn).timeoutMs;
+    m_sender.read(
+        {keys->size(), requestAt, take}, timeoutMs,
+        [=, this](const Turn &later) { fetchPages(joint, timeoutMs, later); }, turn);
+}
+
+void Transactions::fetchPages(const Shared &joint, int timeoutMs, const Turn &turn)
+{
+    auto &pages = joint->space.pages;
+    const auto wanted = std::make_shared<std::vector<decltype(pages.begin())>>();
+    for (auto page = pages.begin(); page != pages.end(); ++page) {
+        if (!page->second.isRead)
+            wanted->push_back(page);
+    }
+    if (wanted->empty())
+        return proceed(joint, turn);
+    const auto requestAt = [wanted](std::size_t i) {
+        return ReadRequest{(*wanted)[i]->first, {ReadConcern::Kind::Quorum}};
+    };
+    const auto hasFailed = std::make_shared<bool>(false);
+    const auto take = [joint, wanted, hasFailed](std::size_t i, ReadOutcome outcome) {
+        Workspace::Page &page = (*wanted)[i]->second;
+        page.isRead = outcome.status == ReadOutcome::Status::Done;
+        page.value = outcome.record ? std::move(outcome.record->value) : QByteArray();
+        *hasFailed |= !page.isRead;
+    };
+    const auto then = [this, joint, hasFailed](const Turn &later) {
+        if (*hasFailed && joint->phase == Joint::Phase::Unlocked) {
+            joint->failures[kPagePrefix.toByteArray()] = {.status = Status::TooFewReplicas};
+        } else if (*hasFailed) {
+            removeIf(*joint, [&](const Transaction &open) {
+                if (open->run.isIncomplete)
+                    leave(open, Obstacle::Members, later);
+                return open->run.isIncomplete;
+            });
+        }
+        proceed(joint, later);
+    };
+    for (const Transaction &open : joint->members)
+        allowTimeFor(*open, wanted->size(), open->run.readBytes);
+    m_sender.read({wanted->size(), requestAt, take}, timeoutMs + static_cast<int>(wanted->size()),
+                  then, turn);
 }
 
 /// Rules 4 and 14. A plain write replaces a lock without asking, and can create a missing key.

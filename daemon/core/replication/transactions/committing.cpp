@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/transactions/transactions.h"
 
+#include "daemon/core/data/pages.h"
+
 #include <algorithm>
 #include <numeric>
 
@@ -16,7 +18,7 @@ std::optional<WriteOutcome> Transactions::refusalForSpace(const Open &open, qsiz
     const Workspace::Run &run = open.run;
     const bool drains = run.takesOut && run.growthBytes <= kLittleBytes && !open.what.isBundle;
     for (const auto &[key, change] : run.result.changes) {
-        if (drains || change.kind != Change::Kind::Value)
+        if (drains || change.kind != Change::Kind::Value || isPageKey(key))
             continue;
         const WriteRequest write{.key = key,
                                  .value = change.value,
@@ -50,11 +52,32 @@ void Transactions::commit(const Shared &joint, const Turn &turn)
         open->success.written.version = open->run.result.changes.empty() ? Version{} : tags->back();
     }
     decided->entries.reserve(entries.size());
+    Commit newPages;
     for (const auto &[key, entry] : entries)
-        decided->entries.push_back({key, entry.change, entry.step});
+        (entry.change.isNewPage ? newPages : *decided)
+            .entries.push_back({key, entry.change, entry.step});
     std::ranges::stable_sort(decided->entries, {}, &Commit::Entry::signature);
     joint->commit = decided;
-    sendCommit(joint, turn);
+    if (newPages.entries.empty())
+        return sendCommit(joint, turn);
+    newPages.signatures = decided->signatures;
+    storeNewPages(joint, std::move(newPages), turn);
+}
+
+/// No root names these pages yet, and the lock of their anchor keeps the sweep away. So they need
+/// no place in the commit, and can be larger than one.
+void Transactions::storeNewPages(const Shared &joint, Commit pages, const Turn &turn)
+{
+    const auto then = [this, joint](const WriteOutcome &outcome, const Turn &later) {
+        if (outcome.status == Status::Done)
+            return sendCommit(joint, later);
+        removeIf(*joint, [&](const Transaction &open) {
+            leave(open, Obstacle::Members, later);
+            return true;
+        });
+        endJoint(joint, later);
+    };
+    m_sender.finish(*joint->attempt, std::move(pages), then, turn);
 }
 
 /// Rule 5. Only the slot can say that a commit has failed which may have reached it.
@@ -115,7 +138,11 @@ void Transactions::committed(const Shared &joint, const WriteOutcome &stored, co
         open->success.written = stored;
         open->success.written.version = tag;
     }
+    bool hasPages = false;
     for (const Commit::Entry &entry : joint->commit->entries) {
+        hasPages |= isPageKey(entry.key);
+        if (isPageKey(entry.key))
+            continue;
         Workspace::Key &key = joint->space.placeOf(entry.key)->second;
         key.mayHaveLock = false;
         key.isUnfinished = true;
@@ -125,9 +152,10 @@ void Transactions::committed(const Shared &joint, const WriteOutcome &stored, co
     joint->phase = Joint::Phase::Decided;
     releaseHeld(*joint, turn);
     finish(joint, turn);
-    // The next locks follow the finishes, often in the same round.
+    // The next locks follow the finishes, often in the same round. Roots are finished later.
     m_joints.remove(joint);
-    dropClaims(*joint);
+    if (!hasPages || !joint->attempt)
+        dropClaims(*joint);
 }
 
 /// Rule 6. Each transaction waits only for the keys that it has used.
@@ -145,6 +173,7 @@ void Transactions::finish(const Shared &joint, const Turn &turn)
     }
     const auto due =
         std::make_shared<std::vector<std::size_t>>(std::exchange(joint->unfinished, {}));
+    const std::vector<std::size_t> roots = joint->commit->takeRoots(*due);
     const auto weakest = std::make_shared<std::optional<WriteOutcome>>();
     const auto stepAt = [joint, due](std::size_t i) {
         return finishStep(*joint->attempt, *joint->commit, (*due)[i]);
@@ -152,12 +181,15 @@ void Transactions::finish(const Shared &joint, const Turn &turn)
     const auto take = [joint, due, weakest](std::size_t i, WriteOutcome outcome) {
         if (outcome.status != Status::Done)
             return joint->unfinished.push_back((*due)[i]);
-        joint->space.placeOf(joint->commit->entries[(*due)[i]].key)->second.isUnfinished = false;
+        const QByteArray &key = joint->commit->entries[(*due)[i]].key;
+        if (isPageKey(key))
+            return;
+        joint->space.placeOf(key)->second.isUnfinished = false;
         if (!*weakest || std::pair(outcome.durability, outcome.acked) <
                              std::pair((*weakest)->durability, (*weakest)->acked))
             *weakest = std::move(outcome);
     };
-    const auto then = [this, joint, weakest](const Turn &later) {
+    const auto then = [this, joint, weakest, roots](const Turn &later) {
         removeIf(*joint, [&](const Transaction &open) {
             if (std::ranges::any_of(open->run.used,
                                     [](Place key) { return key->second.isUnfinished; }))
@@ -169,12 +201,22 @@ void Transactions::finish(const Shared &joint, const Turn &turn)
             end(open, std::move(open->success), later);
             return true;
         });
-        if (joint->unfinished.empty())
-            finish(joint, later);
-        else
+        const bool hasFailed = !joint->unfinished.empty();
+        joint->unfinished.insert(joint->unfinished.end(), roots.begin(), roots.end());
+        if (hasFailed)
             m_sender.afterPause([this, joint](const Turn &next) { finish(joint, next); });
+        else
+            finish(joint, later);
+        if (!joint->claimed.empty())
+            dropClaims(*joint);
     };
-    m_sender.write({due->size(), stepAt, take}, optionsOf(*joint, turn), then, turn);
+    WriteRequest options = optionsOf(*joint, turn);
+    // As with locks: the sync of the roots covers the pages, and the commit is on the disk.
+    if (!roots.empty() && m_node.members.memberCount() == 1 &&
+        std::ranges::all_of(
+            *due, [&](std::size_t i) { return isPageKey(joint->commit->entries[i].key); }))
+        options.durability = std::min(m_node.config.durability, Durability::Os);
+    m_sender.write({due->size(), stepAt, take}, options, then, turn);
 }
 
 } // namespace dynakv::core

@@ -40,7 +40,7 @@ void Transactions::proceedWithoutLocks(const Shared &joint, const Turn &turn)
     allowTimeFor(*open, run.used.size(), run.readBytes);
     if (isBeyondLimits(*joint, open, turn))
         return;
-    if (!run.result.changes.empty())
+    if (!run.result.changes.empty() || run.hasUnfitPage)
         return takeLocksInstead(joint, turn);
     if (!std::ranges::all_of(run.used, [](Place key) { return key->second.isRead; })) {
         // Each pass reads all keys, so they must not follow a long chain.

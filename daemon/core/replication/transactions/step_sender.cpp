@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <numeric>
 
 namespace dynakv::core {
 
@@ -122,20 +123,32 @@ void StepSender::readNext(const std::shared_ptr<Sending<ReadRequest>> &sending, 
 
 void StepSender::finish(const Attempt &attempt, Commit commit, Ended then, const Turn &turn)
 {
-    const auto all = std::make_shared<const Commit>(std::move(commit));
+    std::vector<std::size_t> due(commit.entries.size());
+    std::iota(due.begin(), due.end(), 0U);
+    finishPart(attempt, std::make_shared<const Commit>(std::move(commit)), std::move(due),
+               std::move(then), turn);
+}
+
+void StepSender::finishPart(const Attempt &attempt, const std::shared_ptr<const Commit> &commit,
+                            std::vector<std::size_t> due, Ended then, const Turn &turn)
+{
     const auto result = std::make_shared<WriteOutcome>();
     const auto take = [result](std::size_t, WriteOutcome outcome) {
         if (outcome.status != WriteOutcome::Status::Done)
             *result = std::move(outcome);
     };
+    const auto ended = [=, this, roots = commit->takeRoots(due),
+                        then = std::move(then)](const Turn &later) {
+        if (roots.empty() || result->status != WriteOutcome::Status::Done)
+            then(*result, later);
+        else
+            finishPart(attempt, commit, roots, then, later);
+    };
     qsizetype bytes = 0;
-    for (const Commit::Entry &entry : all->entries)
-        bytes += entry.change.value.size();
-    write(
-        {all->entries.size(),
-         [attempt, all](std::size_t i) { return finishStep(attempt, *all, i); }, take},
-        defaultOptions(all->entries.size(), bytes),
-        [result, then = std::move(then)](const Turn &later) { then(*result, later); }, turn);
+    for (const std::size_t i : due)
+        bytes += commit->entries[i].change.value.size();
+    write({due.size(), [=](std::size_t i) { return finishStep(attempt, *commit, due[i]); }, take},
+          defaultOptions(due.size(), bytes), ended, turn);
 }
 
 void StepSender::release(const Attempt &attempt, std::vector<QByteArray> keys,

@@ -68,6 +68,8 @@ public:
 private:
     template <typename Request>
     struct Sending;
+    void finishPart(const Attempt &attempt, const std::shared_ptr<const Commit> &commit,
+                    std::vector<std::size_t> due, Ended then, const Turn &turn);
     void writeNext(const std::shared_ptr<Sending<WriteRequest>> &sending, const Turn &turn);
     void readNext(const std::shared_ptr<Sending<ReadRequest>> &sending, const Turn &turn);
 

@@ -165,6 +165,7 @@ private:
     bool isBeyondLimits(const Joint &joint, const Transaction &open, const Turn &turn);
     [[nodiscard]] static std::vector<Place> usedKeys(Joint &joint);
     void fetch(const Shared &joint, const Turn &turn);
+    void fetchPages(const Shared &joint, int timeoutMs, const Turn &turn);
     void check(const Shared &joint, std::vector<Place> keys, const Turn &turn);
     void endJoint(const Shared &joint, const Turn &turn);
 
@@ -184,6 +185,7 @@ private:
     [[nodiscard]] std::optional<WriteOutcome>
     refusalForSpace(const Open &open, qsizetype earlierBytes, const Turn &turn) const;
     void commit(const Shared &joint, const Turn &turn);
+    void storeNewPages(const Shared &joint, Commit pages, const Turn &turn);
     void sendCommit(const Shared &joint, const Turn &turn);
     void committed(const Shared &joint, const WriteOutcome &stored, const Turn &turn);
     void finish(const Shared &joint, const Turn &turn);
@@ -211,6 +213,7 @@ private:
     std::vector<quint64> m_longAttempts;
     bool m_hasReport = false;
     RequestId m_lastId = 0;
+    quint64 m_nonces = 0;
     qint64 m_commitCount = 0;
     qint64 m_attemptCount = 0;
     qint64 m_conflictCount = 0;

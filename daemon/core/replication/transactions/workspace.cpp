@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/transactions/workspace.h"
 
+#include "daemon/core/data/pages.h"
 #include "daemon/core/replication/updates/step.h"
 
 #include <tuple>
@@ -56,7 +57,7 @@ void Workspace::runNext(Run &run)
     using Need = TransactionInput::Need;
     run = {run.request, run.ownBytes};
     newMark();
-    m_blindCount = 0;
+    m_blindCount = m_missedPages = 0;
     // A wrong guess can make a script go on forever. Each run may guess twice as much as the last.
     constexpr std::size_t kBlindMin = 256;
     const std::size_t blindMax = kBlindMin + keys.size();
@@ -73,12 +74,17 @@ void Workspace::runNext(Run &run)
         last = use(key, run);
         return m_draft.find(key, need, stored);
     };
-    const auto isInVain = [&] { return run.lacksMemory || m_blindCount > blindMax; };
-    run.result =
-        run.request->function({std::cref(find), std::cref(isInVain), wallMs, effort, purgeLimit});
+    const auto page = [&](const QByteArray &key, quint64 generation, qsizetype bytes) {
+        return readPage(key, generation, bytes, run);
+    };
+    const auto isInVain = [&, missedMax = kBlindMin + pages.size()] {
+        return run.lacksMemory || m_blindCount > blindMax || m_missedPages > missedMax;
+    };
+    run.result = run.request->function(
+        {std::cref(find), std::cref(isInVain), wallMs, effort, purgeLimit, std::cref(page), nonce});
     run.isIncomplete |=
         m_blindCount > (run.result.needsMoreEffort || m_hasGuessedBadly ? 0 : blindMax);
-    if (run.isIncomplete || run.lacksMemory || run.result.needsMoreEffort)
+    if (run.isIncomplete || run.hasUnfitPage || run.lacksMemory || run.result.needsMoreEffort)
         run.result.changes.clear();
     takeChanges(run);
 }
@@ -119,19 +125,53 @@ bool Workspace::readValue(Place place, Run &run)
     return true;
 }
 
+/// A generation stands for one content, so any copy that has it will do.
+QByteArray Workspace::readPage(const QByteArray &key, quint64 generation, qsizetype bytes, Run &run)
+{
+    if (QByteArray changed = m_draft.page(key, generation); !changed.isNull())
+        return changed;
+    if (auto own = m_table.find(key); own && fits(own->value, generation))
+        return std::move(own->value);
+    if (!countRead(run, bytes))
+        return {};
+    Page &page = pages[key];
+    if (fits(page.value, generation))
+        return page.value;
+    ++m_missedPages;
+    page.isRead &= std::exchange(page.generation, generation) == generation;
+    (page.isRead ? run.hasUnfitPage : run.isIncomplete) = true;
+    return {};
+}
+
+qsizetype Workspace::storedBytesOf(const QByteArray &page) const
+{
+    const auto read = pages.find(page);
+    return read != pages.end() ? read->second.value.size() : m_table.valueBytesOf(page);
+}
+
 void Workspace::takeChanges(Run &run)
 {
+    const auto committedBytesOf = [](const QByteArray &name, const Change &change) {
+        return change.isNewPage ? 0 : Commit::bytesOf(name, change);
+    };
     for (const auto &[name, change] : run.result.changes) {
-        const Key &key = use(name, run)->second;
-        run.commitBytes += Commit::bytesOf(name, change);
+        const Key *const key = isPageKey(name) ? nullptr : &use(name, run)->second;
+        const auto earlier = m_draft.entries().find(name);
+        const Change *const drafted =
+            earlier == m_draft.entries().end() ? nullptr : &earlier->second.change;
+        run.commitBytes += committedBytesOf(name, change);
+        run.addedBytes += committedBytesOf(name, change);
+        run.newPageBytes += change.isNewPage ? change.value.size() : 0;
         if (change.kind != Change::Kind::Expiry) {
-            const auto earlier = m_draft.entries().find(name);
-            const bool isDrafted = earlier != m_draft.entries().end() &&
-                                   earlier->second.change.kind != Change::Kind::Expiry;
-            const qsizetype oldBytes =
-                isDrafted ? earlier->second.change.value.size() : key.valueBytes;
-            run.growthBytes += change.value.size() - oldBytes + (oldBytes == 0 ? name.size() : 0);
-            run.takesOut |= change.value.size() < oldBytes;
+            const qsizetype oldBytes = drafted && drafted->kind != Change::Kind::Expiry
+                                           ? drafted->value.size()
+                                       : key ? key->valueBytes
+                                             : storedBytesOf(name);
+            const qsizetype newBytes = change.kind == Change::Kind::Value ? change.value.size() : 0;
+            const bool addsKey = oldBytes == 0 && (key != nullptr || newBytes > 0);
+            run.addedBytes -= drafted ? committedBytesOf(name, *drafted) : 0;
+            run.growthBytes += newBytes - oldBytes + (addsKey ? name.size() : 0);
+            run.takesOut |= newBytes < oldBytes;
         }
         m_draft.add(name, change, m_runCount);
     }

@@ -38,6 +38,13 @@ public:
     };
     using Keys = std::map<QByteArray, Key>;
     using Place = Keys::iterator;
+    /// A page that this node's table has lacked.
+    struct Page
+    {
+        quint64 generation = 0; ///< The one that a run has wanted.
+        bool isRead = false;    ///< A majority was asked since then.
+        QByteArray value = {};
+    };
 
     /// A transaction, and its last run.
     struct Run
@@ -48,10 +55,13 @@ public:
         TransactionResult result = {};
         std::vector<Place> used = {}; ///< The keys that it has read or changed.
         qsizetype commitBytes = 0;    ///< The size of its changes in a Commit.
+        qsizetype addedBytes = 0;     ///< The same, less the earlier changes that they replace.
+        qsizetype newPageBytes = 0;   ///< The size of the pages that are no part of the Commit.
         qsizetype readBytes = 0;
         qsizetype growthBytes = 0; ///< By how much it makes keys and values larger.
         bool takesOut = false;     ///< It deletes a value, or makes one smaller.
         bool isIncomplete = false; ///< It needs records that only other members have.
+        bool hasUnfitPage = false; ///< Its root has changed since, or the page is lost.
         bool lacksMemory = false;
     };
 
@@ -77,14 +87,18 @@ public:
     [[nodiscard]] const Draft &draft() const { return m_draft; }
 
     Keys keys = {};
-    qint64 wallMs = 0; ///< These three are for TransactionInput.
+    std::map<QByteArray, Page> pages = {};
+    qint64 wallMs = 0; ///< These four are for TransactionInput.
     Effort effort = Effort::Light;
     quint64 purgeLimit = 0;
+    quint64 nonce = 0;
 
 private:
     void runNext(Run &run);
     Place use(const QByteArray &name, Run &run);
     bool readValue(Place place, Run &run);
+    QByteArray readPage(const QByteArray &key, quint64 generation, qsizetype bytes, Run &run);
+    [[nodiscard]] qsizetype storedBytesOf(const QByteArray &page) const;
     void takeChanges(Run &run);
 
     const RecordSource &m_table;
@@ -94,6 +108,7 @@ private:
     std::size_t m_runCount = 0;
     quint64 m_lastMark = 0;
     std::size_t m_blindCount = 0; ///< The records and values that the current run could not get.
+    std::size_t m_missedPages = 0; ///< The same for pages.
 };
 
 } // namespace dynakv::core

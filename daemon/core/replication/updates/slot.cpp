@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/updates/step.h"
 
+#include "daemon/core/data/pages.h"
 #include "shared/base/limits.h"
 
 #include <QDataStream>
 #include <QIODevice>
+
+#include <algorithm>
 
 /// The bytes of a slot. docs/formats/storage_db.md describes them.
 namespace dynakv::core {
@@ -19,6 +22,18 @@ QByteArray notNull(const QByteArray &bytes)
 }
 
 } // namespace
+
+std::vector<std::size_t> Commit::takeRoots(std::vector<std::size_t> &due) const
+{
+    if (std::ranges::none_of(due, [this](std::size_t i) { return isPageKey(entries[i].key); }))
+        return {};
+    const auto last = std::ranges::stable_partition(due, [this](std::size_t i) {
+        return !isRoot(entries[i].change) && !isAnchorKey(entries[i].key);
+    });
+    std::vector<std::size_t> roots(last.begin(), last.end());
+    due.resize(due.size() - roots.size());
+    return roots;
+}
 
 qsizetype Commit::bytesOf(const QByteArray &key, const Change &change)
 {

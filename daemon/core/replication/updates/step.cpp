@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/updates/step.h"
 
+#include "daemon/core/data/pages.h"
 #include "shared/base/limits.h"
 
 #include <array>
@@ -97,6 +98,25 @@ StepResult runFinish(const WriteRequest &write, const std::optional<Record> &rec
     next.setUpdatedAt(wallMs);
     result.keepsValue = false;
     return result;
+}
+
+/// A page has no lock, so its generation keeps a late finish from undoing a later one. The tag has
+/// that, because a tombstone has no value. The tombstones of a sweep have a far greater tag.
+StepResult runOnPage(const WriteRequest &write, const std::optional<Record> &record,
+                     const Version &ballot)
+{
+    const Version tag{generationOf(write.value), 0};
+    if (tag.clock == 0 || tag > ballot)
+        return endedWith(WriteOutcome::Status::Rejected);
+    if (record && tagOf(*record) >= tag)
+        return {};
+    const auto kind = static_cast<Change::Kind>(argumentOf(write, kOwnArguments + 2));
+    Record next =
+        kind == Change::Kind::Delete
+            ? Record{write.key, RecordKind::Tombstone, ballot}
+            : Record{write.key, RecordKind::Value, ballot, 0, write.contentType, {}, write.value};
+    next.setTagAndOrigin(tag, tag);
+    return {{}, std::move(next), false};
 }
 
 /// Rules 5, 8 and 9.
@@ -228,6 +248,9 @@ StepResult runStep(const WriteRequest &write, const std::optional<Record> &recor
             if (isStep(write, name) && write.value.size() <= base::limits::kValueBytesMax - 1024)
                 return runOnSlot(write, record, ballot);
         }
+    } else if (isPageKey(write.key)) {
+        if (isFinishStep(write))
+            return runOnPage(write, record, ballot);
     } else if (isLockStep(write)) {
         return runLock(write, record, ballot);
     } else if (endsLock(write)) {

@@ -28,6 +28,9 @@ struct Commit
     std::vector<Signature> signatures = {};
     std::vector<Entry> entries = {}; ///< At least one. Sorted by their signatures.
 
+    /// Removes the roots from the indexes \a due and returns them, if there are pages among those.
+    /// The roots are finished after the others, so an unlocked root has all its pages.
+    [[nodiscard]] std::vector<std::size_t> takeRoots(std::vector<std::size_t> &due) const;
     /// Returns what an entry adds to toBytes().
     static qsizetype bytesOf(const QByteArray &key, const Change &change);
     [[nodiscard]] QByteArray toBytes() const;
@@ -56,6 +59,7 @@ struct Slot
 WriteRequest lockStep(const QByteArray &key, const Attempt &attempt, bool waits, qsizetype bytesMax,
                       bool mayOmit = false);
 /// Applies the \a entry of \a commit and removes the lock, if its key still has that of \a attempt.
+/// A page is stored unless it has this generation already, or a later one.
 WriteRequest finishStep(const Attempt &attempt, const Commit &commit, std::size_t entry);
 /// Removes the lock of an attempt that has not committed and never will.
 WriteRequest releaseStep(const QByteArray &key, const Attempt &attempt);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/writes/history_writer.h"
 
+#include "daemon/core/data/pages.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -40,7 +42,8 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
     if (last.key.size() > base::limits::kHistoryKeyBytesMax ||
         (last.kind == RecordKind::Tombstone && isAnyVoterFull(slotOf(last.key).partition)))
         return;
-    const int keep = keepOf(m_node.placement.layout().history, last.key);
+    // The root of a large collection means nothing without its pages, so it leaves a gap.
+    const int keep = isRoot(last) ? 0 : keepOf(m_node.placement.layout().history, last.key);
     Entries entries = storedEntries(last.key, keep);
     const auto gap =
         gapKeyFor(entries, revisions.front().record, replaced, keep > 0, turn.wallMs());
@@ -52,12 +55,14 @@ void HistoryWriter::add(std::span<const Revision> revisions, const Record *repla
     }
     const bool hadValue = replaced != nullptr && replaced->isLive(turn.wallMs());
     for (const auto &[record, author] : revisions) {
+        if (isRoot(record))
+            continue;
         const Kind kind = record.kind != RecordKind::Value ? Kind::Delete
                           : hadValue || !entries.empty()   ? Kind::Put
                                                            : Kind::First;
         entries.emplace(entryKeyOf(record, kind, author), &record);
     }
-    if (hadValue) {
+    if (hadValue && !isRoot(*replaced)) {
         if (QByteArray found = entryKeyOf(*replaced, Kind::Found); !hasEntry(found))
             entries.emplace(std::move(found), replaced);
     }
