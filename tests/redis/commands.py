@@ -331,15 +331,34 @@ def new_collection():
     return [["DEL", kind], *(on_key(kind, [ADDS[kind]]) for _ in range(2)), *(on_key(kind) for _ in range(6))]
 
 
+def adding(kind, key, count):
+    """Returns the command that adds `count` random entries to a large collection."""
+    def entry():
+        if kind == "zset":
+            return [choice([randint(-large_size, large_size) / 4] * 9 + [choice(SCORES)]), member()]
+        return [member(), member()] if kind == "hash" else [member()]
+
+    return [choice(["LPUSH", "RPUSH"]) if kind == "list" else ADDS[kind], key,
+            *(word for _ in range(count) for word in entry())]
+
+
+def removing(kind, key, count):
+    """Returns a command that removes some `count` entries from a large collection."""
+    if kind == "list":
+        return choice([["LPOP", key, count], ["RPOP", key, count], ["LTRIM", key, count // 2, -1 - count // 2]])
+    if kind == "zset" and random() < 0.7:
+        first = randrange(count)
+        return choice([["ZPOPMIN", key, count], ["ZPOPMAX", key, count], ["ZREMRANGEBYRANK", key, first, first + count]])
+    return [{"hash": "HDEL", "set": "SREM", "zset": "ZREM"}[kind], key, *(member() for _ in range(2 * count))]
+
+
 def large_collection(kind, size):
     """Yields pipelines that fill a collection, and work on it. It is filled again before it becomes small."""
     global large_size
     large_size = size
-    entry = {"hash": lambda: [member(), member()], "set": lambda: [member()], "list": lambda: [member()],
-             "zset": lambda: [choice([randint(-size, size) / 4] * 9 + [choice(SCORES)]), member()]}[kind]
     yield [["DEL", kind]]
     for _ in range(8):
-        filling = [[ADDS[kind], kind, *(word for _ in range(size // 4) for word in entry())] for _ in range(4)]
+        filling = [adding(kind, kind, size // 4) for _ in range(4)]
         trimming = [["LTRIM", kind, 0, size]] if kind == "list" else []
         yield [*filling, *trimming, *(on_key(kind, list(ARGUMENTS_BY_KIND[kind])) for _ in range(25))]
         if kind == "zset":

@@ -25,9 +25,9 @@ STATED = {
     "WATCH does not notice an expiry that is the same again": [
         ("SET", "a", 1, "+OK"), ("WATCH", "a", "+OK"), ("EXPIRE", "a", 1000, ":1"), ("PERSIST", "a", ":1"),
         ("MULTI", "+OK"), ("DEL", "a", "+QUEUED"), ("EXEC", "*[:1]")],
-    "hashes and sets have the order of their bytes, and a scan of a collection has one page": [
+    "hashes and sets have the order of their bytes": [
         ("HSET", "h", "b", 1, "a", 2, ":2"), ("HKEYS", "h", "*[$b'a', $b'b']"),
-        ("SADD", "s", *range(1000), ":1000"), ("SSCAN", "s", 0, "COUNT", 1, "*[$b'0', *[$b'0', $b'1', $b'10',"),
+        ("SADD", "s", *range(1000), ":1000"), ("SMEMBERS", "s", "*[$b'0', $b'1', $b'10',"),
         ("DEL", "h", "s", ":2")],
     "SORT uses one key": [("SORT", "a", "STORE", "b", "-CROSSSLOT"), ("SORT", "a", "BY", "b*", "-CROSSSLOT")],
     "there are no queues or streams, and no ZRANGESTORE": [
@@ -35,8 +35,8 @@ STATED = {
     "a transaction has only commands on keys, scripts, PING, ECHO, TIME and UNWATCH": [
         ("MULTI", "+OK"), ("FLUSHDB", "-ERR"), ("EXEC", "-EXECABORT")],
     "a value has at most 1 MiB": [("SETRANGE", "a", MIB, "x", TOO_LARGE), ("SET", "a", "x" * (MIB + 1), TOO_LARGE)],
-    "so has a collection": [
-        ("HSET", "large", "a", "x" * (MIB // 2), ":1"), ("HSET", "large", "b", 1, "c", "x" * (MIB // 2), "-ERR"),
+    "so has an entry of a collection": [
+        ("HSET", "large", "a", "x" * MIB, ":1"), ("HSET", "large", "b", 1, "c", "x" * (MIB + 1), "-ERR"),
         ("HLEN", "large", ":1"), ("DEL", "large", ":1")],
     "a key has at most about 1000 bytes": [("SET", "k" * 1100, 1, "-ERR")],
     "a float has the range of a double": [("INCRBYFLOAT", "a float", "1e400", "-ERR increment would produce")],
@@ -107,6 +107,6 @@ def agree(command, redis, dynakv):
     if name == "HELLO":  # The contents describe another server.
         theirs, ours = ({k.value: v for k, v in zip(each.value[::2], each.value[1::2])} for each in (redis, dynakv))
         return theirs.keys() <= ours.keys() and theirs[b"proto"] == ours[b"proto"]
-    if name.startswith("Z"):
+    if name.startswith("Z") or (name.startswith("EVAL") and "call('z" in command[1]):
         return without_negative_zero(redis) == without_negative_zero(dynakv)
     return redis == dynakv

@@ -25,6 +25,7 @@ from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost
 
 MAX_DIFFERENCES = 20
 MAX_UNAVAILABLE = 5  # On a busy machine, a command can time out.
+RESIZINGS = (commands.adding, commands.removing)
 
 
 def show(command):
@@ -49,6 +50,35 @@ def scan(connection, options):
         if cursor == b"0":
             return Reply("*", sorted(keys))
     return Reply("-", b"the iteration does not end")
+
+
+def scan_while_it_changes(pair, kind, size):
+    """Returns what is wrong with a scan of the key `kind`, which grows or shrinks between its steps."""
+    def names():
+        whole = {"hash": ["HKEYS", kind], "set": ["SMEMBERS", kind], "zset": ["ZRANGE", kind, 0, -1]}[kind]
+        return set(members_in(pair[0].call(*whole)))
+
+    commands.large_size = size
+    for connection in pair:
+        connection.call("DEL", kind)
+    change, resizing = commands.adding(kind, kind, random.randint(1, size)), random.choice(RESIZINGS)
+    cursor, found, always, ever, count = b"0", [], None, set(), size // 10
+    while True:
+        if change:
+            for connection in pair:
+                connection.call(*change)
+            now = names()
+            always, ever = now if always is None else always & now, ever | now
+        reply = pair[1].call(f"{kind[0]}SCAN", kind, cursor, "COUNT", count)
+        cursor, page = reply.value[0].value, members_in(reply.value[1])[::1 if kind == "set" else 2]
+        found += page
+        if cursor == b"0" or len(page) > max(count, 128):
+            break
+        change = resizing(kind, kind, size // 4) if random.random() < 0.5 else None
+    commands.large_size = 0
+    faults = {"a step ignores COUNT": len(page) > max(count, 128), "it misses entries": always - set(found),
+              "it invents entries": set(found) - ever}
+    return [fault for fault, is_present in faults.items() if is_present]
 
 
 def members_in(reply):
@@ -144,14 +174,28 @@ class Comparison:
             print(f"    after  {show(before)} -> {reply!r:.80}")
         self.reset()
 
-    def run(self, count):
+    def cross_the_split(self, kind, size):
+        self.reset()
+        for pipeline in several_keys.across_the_split(kind, size):
+            pair = random.choice(self.pairs)
+            self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
+        self.reset()
+        for fault in scan_while_it_changes(pair, kind, size) if kind != "list" else []:
+            print(f"command {self.ran.total()}: a scan of a {kind}: {fault}")
+            self.differences += 1
+
+    def run(self, count, page_bytes):
+        split_size = page_bytes * 16  # About twice the entries at which a collection gets pages.
         self.check_stated_differences()
         for kind in commands.ADDS:
+            self.cross_the_split(kind, split_size)
             for pipeline in commands.large_collection(kind, 12000):
                 self.compare(pipeline, *(connection.pipeline(pipeline) for connection in self.pairs[0]))
         for pipeline in several_keys.large_pipelines():
             self.compare(pipeline, *(connection.pipeline(pipeline) for connection in self.pairs[0]))
         while self.ran.total() < count and self.differences < MAX_DIFFERENCES and self.unavailable <= MAX_UNAVAILABLE:
+            if random.random() < 64 / split_size:
+                self.cross_the_split(random.choice(list(commands.ADDS)), split_size)
             pair = random.choice(self.pairs)
             for pipeline in commands.pipeline(), *several_keys.pipelines():
                 self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
@@ -181,6 +225,7 @@ def main():
     parser.add_argument("--commands", type=int, default=100000, help="number of commands (100000)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="decides all commands (random)")
     parser.add_argument("--nodes", type=int, default=1, help="number of nodes; each pipeline goes to a random one (1)")
+    parser.add_argument("--page-bytes", type=int, default=2048, help="the option of the nodes, at least 64 (2048)")
     options = parser.parse_args()
     enter_namespaces()
     random.seed(options.seed)
@@ -188,11 +233,12 @@ def main():
     print(f"seed {options.seed}, logs: {directory}", flush=True)
     redis = RedisHost(directory)
     redis.start()
-    nodes = [DynaKVHost(options.dynakvd, directory, "--durability", "os") for _ in range(options.nodes)]
+    node_options = ["--durability", "os", "--page-bytes", str(options.page_bytes)]
+    nodes = [DynaKVHost(options.dynakvd, directory, *node_options) for _ in range(options.nodes)]
     start_cluster(nodes)
     redis.wait_until_ready()
     comparison = Comparison(redis, nodes)
-    comparison.run(options.commands)
+    comparison.run(options.commands, options.page_bytes)
     for host in redis, *nodes:
         host.check_and_kill()
     if not comparison.judge():

@@ -20,6 +20,8 @@ check() { # COMMAND...
 }
 check tests/redis/differential.py "$dynakvd"
 check tests/redis/differential.py "$dynakvd" --nodes 4 --commands 60000
+check tests/redis/differential.py "$dynakvd" --page-bytes 64
+check tests/redis/differential.py "$dynakvd" --page-bytes 64 --nodes 5 --commands 60000
 check python3 tests/redis/clients/tst_redis_clients.py
 check python3 tests/redis/tst_channels.py
 check python3 tests/redis/tst_import.py

@@ -217,6 +217,19 @@ def pipelines():
     return [mixed_pipeline(), with_undeclared_keys(), [*mixed_pipeline(), *with_undeclared_keys(), *mixed_pipeline()]]
 
 
+def across_the_split(kind, size):
+    """Yields pipelines in which the collections of a kind grow to some `size` entries, and shrink to a few."""
+    commands.large_size = size
+    keys = FAMILIES[kind]
+    yield [["DEL", *keys]]
+    for resizing in [commands.adding] * 5 + [commands.removing] * 7:
+        steps = [[resizing(kind, key, randint(1, size // 2))] for key in keys]
+        steps += [[on_key(choice(keys), list(commands.ARGUMENTS_BY_KIND[kind]))] for _ in range(12)]
+        steps += [[step(kind)], [step(kind, undeclaring_script)], transaction(kind), watched_transaction(kind)]
+        yield [*(command for each in sample(steps, len(steps)) for command in each), *contents(choice(keys))]
+    commands.large_size = 0
+
+
 def large_pipelines():
     """Yields pipelines with many keys, and with large values."""
     keys = [f"many:{number}" for number in range(MANY_KEYS + 50)]
