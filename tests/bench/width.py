@@ -5,6 +5,7 @@
 The name of each row begins with its part:
 
 redis:    each family of commands on one node, against Redis and Valkey with `appendfsync always`
+collections: a million entries in one key against Redis, and a queue with that backlog against an empty one
 rest:     the routes on three nodes, against etcd's gRPC
 transactions: MSET and a script on three and five nodes against etcd, and on one node against Redis
 node:     REST on one node against nginx and Redis, and the memory of a key
@@ -27,6 +28,7 @@ from pathlib import Path
 
 sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "redis")]
 import width_channels
+import width_collections
 import width_libraries
 import width_node
 import width_redis
@@ -36,7 +38,8 @@ import width_transactions
 from width_report import full_table, publish
 from width_results import Bench
 
-PARTS = [width_redis, width_channels, width_rest, width_transactions, width_node, width_tasks, width_libraries]
+PARTS = [width_redis, width_collections, width_channels, width_rest, width_transactions, width_node, width_tasks,
+         width_libraries]
 
 
 def main():

@@ -70,6 +70,7 @@ def publish(results, pairs):
     blocks = {
         "rest": beside_peer([result for result in of("rest", "node") if result.unit == RATE], rates),
         "redis": redis_table(of("redis")),
+        "collections": beside_peer(of("collections"), ["what", "against", "ratio", "DynaKV"], with_unit=True),
         "channels": beside_peer(of("channels"), ["one publisher to", *rates[1:]]),
         "transactions": beside_peer(of("transactions"), ["load", "against", "ratio", "DynaKV"], with_unit=True),
         "costs": beside_peer([result for result in of("rest", "node", "task") if result.unit != RATE],
