@@ -13,15 +13,17 @@ namespace {
 /// Leaves space in a commit for the roots, and for a separator beside the largest entry.
 constexpr qsizetype kChangedBytesMax = base::limits::kCommitBytesMax - (qsizetype{1} << 20);
 
-/// Returns the text of the members that stay in \a old, if they are fewer than the \a removed ones.
-/// To remove a member costs more than to store it again.
-std::optional<QByteArray> fewerKept(Tree &old, std::vector<Span> removed)
+/// Returns the text of the members that stay in \a old, if they will probably be one value. Then
+/// the
+/// \a removed ones need not be read.
+std::optional<QByteArray> fewKept(Tree &old, std::vector<Span> removed, const Shape &shape)
 {
     normalize(removed);
-    qint64 count = 0;
+    qint64 count = old.count();
     for (const Span &span : removed)
-        count += span.end - span.begin;
-    if (old.kind() != Kind::SortedSet || 2 * count <= old.count())
+        count -= span.end - span.begin;
+    if (old.kind() != Kind::SortedSet || old.count() == 0 ||
+        count * (old.root().bytes() / old.count()) > shape.splitBytes() / 4)
         return std::nullopt;
     TextBuilder kept(old.kind());
     removed.push_back({old.count(), old.count()});
@@ -134,7 +136,7 @@ std::expected<Stored, Refusal> CollectionView::edited(Edit edit, const Shape &sh
         !std::ranges::all_of(edit.added, std::bind_front(&Shape::allows, shape)))
         return std::unexpected(Refusal::EntryTooLarge);
     const qsizetype pageBytes = shape.pageBytes > 0 ? shape.pageBytes : Shape::kPageBytesDefault;
-    const auto kept = m_tree && !adds ? fewerKept(*m_tree, edit.removed) : std::nullopt;
+    const auto kept = m_tree && !adds ? fewKept(*m_tree, edit.removed, shape) : std::nullopt;
     Stored stored;
     if (m_tree == nullptr || kept) {
         stored.value = kept ? *kept : m_text.edited(std::move(edit));
@@ -150,7 +152,7 @@ std::expected<Stored, Refusal> CollectionView::edited(Edit edit, const Shape &sh
     } else {
         stored = {editedRoot(*m_tree, std::move(edit), pageBytes), true};
         const core::RootHead head = core::RootHead::of(stored.value);
-        const bool joins = head.bytes < shape.splitBytes() / 4;
+        const bool joins = head.bytes <= shape.splitBytes() / (shape.hasHistory ? 1 : 4);
         // The pages of a new tree are no part of the commit, so that has no limit.
         if (!pages().isIncomplete() && (joins || pages().commitBytes() > kChangedBytesMax)) {
             Tree changed(kind(), stored.value, pages());

@@ -23,7 +23,7 @@ struct Shape
     bool hasHistory = false;     ///< Then it stays one value for as long as it can.
 
     /// Returns the size above which one value becomes a tree. A tree becomes one value again below
-    /// a quarter of that.
+    /// a quarter of that, and with a history as soon as it can.
     [[nodiscard]] qsizetype splitBytes() const;
     /// Whether a collection with pages can have \a entry.
     [[nodiscard]] bool allows(const Entry &entry) const;

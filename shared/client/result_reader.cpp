@@ -194,6 +194,16 @@ base::Result<Value> readStoredValue(const Response &response)
     return members ? storedValueFrom(*members) : members.error();
 }
 
+Result<Value> currentValueOf(const Response &response)
+{
+    Result<Value> read = resultOf(response, readValue);
+    if (read.failure.problem.code != "large_collection")
+        return read;
+    if (auto large = readStoredValue(response))
+        return {*std::move(large), {}, read.node};
+    return read;
+}
+
 base::Result<ValuePage> readValuePage(const Response &response)
 {
     const auto members = text::parseJsonObject(response.body, 3);

@@ -35,4 +35,7 @@ base::Result<std::vector<LineResult>> readLines(const Response &response);
 /// Returns whether \a durability, such as `sync; replicas=1/3`, names at most half of the copies.
 bool isMinority(QByteArrayView durability);
 
+/// Reads the response to a GET. A large collection is a value too, see Value::largeCount.
+Result<Value> currentValueOf(const Response &response);
+
 } // namespace dynakv::client

@@ -171,7 +171,7 @@ ExitCode printLog(Session &session, const std::vector<HistoryEntry> &entries, st
 {
     client::Request request = client::getRequest(entries.front().key);
     request.isShown = true;
-    const auto read = client::resultOf(session.ask(request), client::readValue);
+    const auto read = client::currentValueOf(session.ask(request));
     if (!read.ok() && !read.hasStatus(404) && read.failure.kind != client::FailureKind::NoMajority)
         return fail(read);
     const std::optional<client::Value> &current = read.value;

@@ -94,7 +94,7 @@ OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, co
     if (moment.version.isEmpty()) {
         client::Request request = client::getRequest(key);
         request.isShown = true;
-        const auto read = client::resultOf(session.ask(request), client::readValue);
+        const auto read = client::currentValueOf(session.ask(request));
         if (!read.ok() && !read.hasStatus(404) &&
             read.failure.kind != client::FailureKind::NoMajority)
             return fail(read);
@@ -142,10 +142,12 @@ ExitCode failWithoutVersion(Session &session, const QByteArray &key, const QByte
                                      ", and " + client::whyHistoryBeginsWith(oldest));
     }
     if (history.keep > 0) {
-        const bool exists = isDone(session.ask(client::getRequest(key)));
+        const auto current = client::currentValueOf(session.ask(client::getRequest(key))).value;
         return session.failAsMissing(
-            start + (exists ? ": history was off when the key was last written"
-                            : ": no such key has existed since history was turned on"));
+            start + (!current ? ": no such key has existed since history was turned on"
+                     : current->largeCount > 0
+                         ? ": the collection is too large for a history"
+                         : ": history was off when the key was last written"));
     }
     const QByteArray folder = key.left(key.lastIndexOf('/') + 1);
     const std::vector<QByteArray> command{"dynakv", "history", "--keep", "10",

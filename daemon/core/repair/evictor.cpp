@@ -145,7 +145,7 @@ void Evictor::evict(std::vector<Candidate> candidates, const Shortage &needed, c
                                      .concern = kDefaultWriteConcern,
                                      .isEviction = true});
     }
-    m_isResting = needed.isOfPeer || group.what.writes.empty();
+    m_isResting = needed.isOfPeer || (group.what.writes.empty() && lacking > 0);
     if (group.what.writes.empty())
         return;
     ++m_groups;
@@ -153,6 +153,7 @@ void Evictor::evict(std::vector<Candidate> candidates, const Shortage &needed, c
     m_earnedVisits = std::ssize(group.what.writes) * kVisitsPerEviction;
     group.answer = [this, bytes, isOfPeer = needed.isOfPeer](const WriteGroup::Outcome &outcomes,
                                                              const Turn &) {
+        m_requests.sweeper().hurry();
         const auto done =
             std::ranges::count(outcomes, WriteOutcome::Status::Done, &WriteOutcome::status);
         --m_groups;

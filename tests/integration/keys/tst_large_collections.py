@@ -192,6 +192,25 @@ class LargeCollections(real_nodes.NodeTest):
         self.assertEqual(set(counts), {0, 8000})
         self.assertGreater(counts.count(8000), 3)
 
+    def test_full_node_lets_a_collection_be_trimmed_and_moved(self):
+        self.start_open(0, "--max-memory", "16M")
+        client, score = self.connect(), 0
+        wait_for(lambda: client.call("RPUSH", "queue", *["x" * 1000] * 400).kind, ":")
+        while not client.call("ZADD", "window", score, f"{score:1000}").is_error(b"OOM"):
+            score += 1
+        self.assertEqual({client.call("RPOPLPUSH", "queue", "working").kind for _ in range(400)}, {"$"})
+        self.assertEqual(client.call("ZREMRANGEBYSCORE", "window", 0, score * 3 // 5).value, score * 3 // 5 + 1)
+
+    def test_history_goes_on_when_a_collection_fits_a_value(self):
+        self.start_open(0)
+        client = self.connect()
+        self.fill(client)
+        self.succeed("history", "--keep", "5", "redis/0/")
+        self.assertIn("too large for a history", run("history", "redis/0/list").stderr)
+        client.call("LTRIM", "list", 0, 6000)
+        client.call("RPUSH", "list", *NAMES)
+        self.assertIn("the current value is not in the history", run("history", "redis/0/list").stderr)
+
     def test_erasing_leaves_no_entry_in_the_file(self):
         self.start_open(0)
         client = self.connect()

@@ -16,7 +16,8 @@ std::optional<WriteOutcome> Transactions::refusalForSpace(const Open &open, qsiz
 {
     constexpr qsizetype kLittleBytes = 4096;
     const Workspace::Run &run = open.run;
-    const bool drains = run.takesOut && run.growthBytes <= kLittleBytes && !open.what.isBundle;
+    const bool drains = run.takesOut && run.shownGrowthBytes <= kLittleBytes &&
+                        run.newPageBytes <= base::limits::kValueBytesDefault && !open.what.isBundle;
     for (const auto &[key, change] : run.result.changes) {
         if (drains || change.kind != Change::Kind::Value || isPageKey(key))
             continue;
@@ -28,7 +29,7 @@ std::optional<WriteOutcome> Transactions::refusalForSpace(const Open &open, qsiz
         if (auto refused = m_gate.refusalForSpace(write, true, false, turn))
             return refused;
     }
-    return run.growthBytes > 0
+    return (drains ? run.shownGrowthBytes : run.growthBytes) > 0
                ? m_gate.refusalForBytes(earlierBytes + run.growthBytes + run.commitBytes)
                : std::nullopt;
 }

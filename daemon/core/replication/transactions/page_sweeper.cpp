@@ -60,6 +60,12 @@ void PageSweeper::tick(const Turn &turn)
     lookForStrayPages(turn);
 }
 
+void PageSweeper::hurry()
+{
+    if (m_node.records.hasPages())
+        m_sender.soon([this](const Turn &later) { tick(later); });
+}
+
 /// Leaves out those that are locked. Their transaction decides about them.
 std::vector<PageSweeper::Anchored> PageSweeper::anchorsFrom(TreeId first,
                                                             std::size_t countMax) const

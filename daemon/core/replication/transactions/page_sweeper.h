@@ -28,6 +28,8 @@ public:
     }
 
     void tick(const Turn &turn);
+    /// Looks for trees without a root before the next tick, because memory is short.
+    void hurry();
     /// Returns about how much memory sweeps will soon free here. It stops counting at \a enough.
     [[nodiscard]] qint64 garbageBytes(qint64 enough, qint64 wallMs) const;
     /// Whether this node has no pages that \a keys had lost at the monotonic time \a sinceMs.

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/transactions/step_sender.h"
 
+#include "daemon/core/data/pages.h"
+
 #include <algorithm>
 #include <iterator>
-#include <numeric>
+#include <map>
+#include <set>
 
 namespace dynakv::core {
 
@@ -121,12 +124,48 @@ void StepSender::readNext(const std::shared_ptr<Sending<ReadRequest>> &sending, 
         soon(std::move(sending->then));
 }
 
+/// The pages of a tree are left out if its root has lost the lock. They were finished before it,
+/// and a later commit may have deleted them, whose tombstones may be purged.
 void StepSender::finish(const Attempt &attempt, Commit commit, Ended then, const Turn &turn)
 {
-    std::vector<std::size_t> due(commit.entries.size());
-    std::iota(due.begin(), due.end(), 0U);
-    finishPart(attempt, std::make_shared<const Commit>(std::move(commit)), std::move(due),
-               std::move(then), turn);
+    const auto all = std::make_shared<const Commit>(std::move(commit));
+    std::map<TreeId, QByteArray> rootKeys; // An upload has its root in the anchor.
+    for (const Commit::Entry &entry : all->entries) {
+        if (isRoot(entry.change))
+            rootKeys[RootHead::of(entry.change.value).tree] = entry.key;
+        else if (isAnchorKey(entry.key))
+            rootKeys.try_emplace(treeOf(entry.key), entry.key);
+    }
+    struct RootLocks
+    {
+        std::set<TreeId> finished = {};
+        bool hasFailed = false;
+    };
+    const auto found = std::make_shared<RootLocks>();
+    const std::vector<std::pair<TreeId, QByteArray>> roots(rootKeys.begin(), rootKeys.end());
+    const auto requestAt = [roots](std::size_t i) {
+        return ReadRequest{roots[i].second, {ReadConcern::Kind::Quorum}};
+    };
+    const auto take = [=](std::size_t i, const ReadOutcome &outcome) {
+        found->hasFailed |= outcome.status != ReadOutcome::Status::Done;
+        if (!outcome.record || lockOf(outcome.record->context) != attempt)
+            found->finished.insert(roots[i].first);
+    };
+    const auto finishOthers = [=, this, then = std::move(then)](const Turn &later) {
+        if (found->hasFailed)
+            return then({.status = WriteOutcome::Status::TooFewReplicas}, later);
+        std::vector<std::size_t> due;
+        for (std::size_t i = 0; i < all->entries.size(); ++i) {
+            const QByteArray &key = all->entries[i].key;
+            if (!isPageKey(key) || !found->finished.contains(treeOf(key)))
+                due.push_back(i);
+        }
+        finishPart(attempt, all, std::move(due), then, later);
+    };
+    if (roots.empty())
+        return finishOthers(turn);
+    read({roots.size(), requestAt, take}, defaultOptions(roots.size()).timeoutMs, finishOthers,
+         turn);
 }
 
 void StepSender::finishPart(const Attempt &attempt, const std::shared_ptr<const Commit> &commit,

@@ -154,6 +154,11 @@ void Workspace::takeChanges(Run &run)
     const auto committedBytesOf = [](const QByteArray &name, const Change &change) {
         return change.isNewPage ? 0 : Commit::bytesOf(name, change);
     };
+    const auto pagedBytesOf = [](const auto &value) -> qsizetype {
+        return shownBytesOf(value) - value.value.size();
+    };
+    const bool hasRoots = std::ranges::any_of(run.result.changes,
+                                              [](const auto &each) { return isRoot(each.second); });
     for (const auto &[name, change] : run.result.changes) {
         const Key *const key = isPageKey(name) ? nullptr : &use(name, run)->second;
         const auto earlier = m_draft.entries().find(name);
@@ -170,8 +175,15 @@ void Workspace::takeChanges(Run &run)
             const qsizetype newBytes = change.kind == Change::Kind::Value ? change.value.size() : 0;
             const bool addsKey = oldBytes == 0 && (key != nullptr || newBytes > 0);
             run.addedBytes -= drafted ? committedBytesOf(name, *drafted) : 0;
-            run.growthBytes += newBytes - oldBytes + (addsKey ? name.size() : 0);
-            run.takesOut |= newBytes < oldBytes;
+            const qsizetype growth = newBytes - oldBytes + (addsKey ? name.size() : 0);
+            const qsizetype oldPaged = drafted && drafted->kind != Change::Kind::Expiry
+                                           ? pagedBytesOf(*drafted)
+                                       : key && key->record ? pagedBytesOf(*key->record)
+                                                            : 0;
+            const qsizetype paged = pagedBytesOf(change) - oldPaged;
+            run.growthBytes += growth;
+            run.shownGrowthBytes += hasRoots && isOfTree(name) ? 0 : growth + paged;
+            run.takesOut |= newBytes < oldBytes || paged < 0;
         }
         m_draft.add(name, change, m_runCount);
     }

@@ -59,6 +59,8 @@ public:
         qsizetype newPageBytes = 0;   ///< The size of the pages that are no part of the Commit.
         qsizetype readBytes = 0;
         qsizetype growthBytes = 0; ///< By how much it makes keys and values larger.
+        /// The same as clients see it: a root has the size of its entries, and its pages have none.
+        qsizetype shownGrowthBytes = 0;
         bool takesOut = false;     ///< It deletes a value, or makes one smaller.
         bool isIncomplete = false; ///< It needs records that only other members have.
         bool hasUnfitPage = false; ///< Its root has changed since, or the page is lost.
