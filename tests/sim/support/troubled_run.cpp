@@ -50,7 +50,8 @@ public:
             }
             return m_cluster.isConverged();
         };
-        if (!m_cluster.runUntil(180'000, isClean)) {
+        if (!m_cluster.runUntil(180'000, isClean) &&
+            !(raiseExceededLimits() && m_cluster.runUntil(180'000, isClean))) {
             printEnd(m_cluster.log());
             return "locks have stayed, or the members did not become equal: " +
                    m_cluster.difference();
@@ -154,6 +155,23 @@ private:
                                     QByteArray(fills ? 1000 : 0, '1')});
         }
         m_cluster.writeGroup(node, group);
+    }
+
+    /// The deletes that a member has missed may not fit into its memory. Then docs/operations.md
+    /// tells the operator to raise its limit. Returns whether that was the case.
+    bool raiseExceededLimits()
+    {
+        bool hasRaised = false;
+        for (int node = 0; m_away && node < m_cluster.count(); ++node) {
+            if (memberSeenBy(m_cluster, node, m_cluster.idOf(node)).memoryUsedPermille <= 1000U)
+                continue;
+            ++m_counts["raised limits"];
+            hasRaised = true;
+            m_cluster.crash(node);
+            m_cluster.setMemoryMax(node, 0);
+            m_cluster.start(node);
+        }
+        return hasRaised;
     }
 
     /// One member stays away from a moment at which it has a lock, until it is retired.
