@@ -19,6 +19,7 @@ std::vector<RowPart> rowPartsOf(Collection::Kind kind)
     case Collection::Kind::SortedSet:
         return {RowPart::Rank, RowPart::Name, RowPart::Score};
     case Collection::Kind::List:
+    case Collection::Kind::Stream:
         return {RowPart::Rank, RowPart::Name};
     case Collection::Kind::Set:
         break;

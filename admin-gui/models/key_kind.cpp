@@ -34,7 +34,7 @@ const KeyKindNames &namesOf(KeyKind kind)
 
 KeyKind keyKindOf(const Place &place, const QByteArray &contentType)
 {
-    if (const auto collection = text::collectionKindOf(contentType))
+    if (const auto collection = text::tableKindOf(contentType))
         for (const KeyKind kind : keyKindsIn(place))
             if (text::redisTypeOf(*collection) == QByteArrayView(namesOf(kind).parameter))
                 return kind;

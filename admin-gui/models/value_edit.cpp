@@ -45,7 +45,7 @@ std::optional<MergeSides> mergeSidesOf(const ValueEdit &edit, const client::Valu
     if (edit.isWhole || !all(isAlike))
         return std::nullopt;
     const MergeSides asText{Text, edit.base.bytes, stored.bytes, edit.mine.bytes};
-    if (stored.isRaw && !text::collectionKindOf(stored.contentType))
+    if (stored.isRaw && !text::tableKindOf(stored.contentType))
         return all(isText) ? std::optional(asText) : std::nullopt;
     if (!all(isJson))
         return std::nullopt;
@@ -116,7 +116,7 @@ std::optional<QByteArray> ValueEdit::appliedTo(const client::Value &stored) cons
     const auto sides = mergeSidesOf(*this, stored);
     if (!sides)
         return prefersMine ? std::optional(mine.bytes) : std::nullopt;
-    const auto kind = text::collectionKindOf(stored.contentType);
+    const auto kind = text::tableKindOf(stored.contentType);
     if (kind == text::Collection::Kind::Set)
         return mergedSet(*sides);
     const ComparisonModel merge(sides->base, sides->theirs, sides->mine, sides->form != Form::Json);

@@ -22,7 +22,7 @@ static QString firstWordsOf(const QByteArray &utf8)
 
 ValuePreview previewOf(const client::Value &value)
 {
-    if (value.isRaw && !text::collectionKindOf(value.contentType)) {
+    if (value.isRaw && !text::tableKindOf(value.contentType)) {
         const bool isImage = value.contentType.startsWith("image/");
         if (!isImage && value.bytes.isValidUtf8() && !value.bytes.contains('\0'))
             return {"text", firstWordsOf(value.bytes)};

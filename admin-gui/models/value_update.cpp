@@ -153,7 +153,7 @@ QByteArrayList ValueEdit::checkedCommandFor(const QByteArray &name, const client
     const auto isLong = [](const QByteArrayList &words) { return words.size() > wordsMax; };
     if (commands.empty() || std::ranges::any_of(commands, isLong))
         return {};
-    const Collection::Kind kind = *text::collectionKindOf(stored.contentType);
+    const Collection::Kind kind = *text::tableKindOf(stored.contentType);
     const Collection from = *Collection::fromJson(kind, stored.bytes);
     QSet<QByteArray> rows;
     if (kind == Collection::Kind::List) {
@@ -172,7 +172,7 @@ QByteArrayList ValueEdit::checkedCommandFor(const QByteArray &name, const client
 std::vector<QByteArrayList> commandsFor(const QByteArray &name, const client::Value &stored,
                                         const QByteArray &merged)
 {
-    const auto kind = text::collectionKindOf(stored.contentType);
+    const auto kind = text::tableKindOf(stored.contentType);
     if (!kind)
         return {};
     const auto from = text::Collection::fromJson(*kind, stored.bytes);

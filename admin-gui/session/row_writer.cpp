@@ -41,7 +41,7 @@ void RowWriter::read(const Job &job)
             return job.done(refusedRow(displaySentence(answer.failure.message)));
         const text::Collection::Kind kind = job.change.seen->kind;
         auto stored = text::Collection::fromJson(kind, answer.value->bytes);
-        if (!stored || text::collectionKindOf(answer.value->contentType) != kind)
+        if (!stored || text::tableKindOf(answer.value->contentType) != kind)
             return job.done(refusedRow(
                 tr("The key is no longer a %1.").arg(QString::fromLatin1(toText(kind)))));
         const RowPlan plan =

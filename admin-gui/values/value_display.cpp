@@ -20,7 +20,7 @@ namespace {
 /// Returns null unless \a value is a collection.
 SharedCollection collectionIn(const client::Value &value)
 {
-    const auto kind = text::collectionKindOf(value.contentType);
+    const auto kind = text::tableKindOf(value.contentType);
     if (!kind)
         return {};
     auto collection = text::Collection::fromJson(*kind, value.bytes);
@@ -68,7 +68,7 @@ ValueDisplay::Prepared ValueDisplay::prepare(const QByteArray &key, const client
         return {{.isCollection = true, .isTable = true}, {}, {}, std::move(collection)};
     Prepared result{viewOf(value, isForEditing, choice), {}, {}, {}};
     ValueView &view = result.view;
-    view.isCollection = text::collectionKindOf(value.contentType).has_value();
+    view.isCollection = text::tableKindOf(value.contentType).has_value();
     if (view.kind == ValueKind::Image) {
         result.image = decodeImage(view.text);
         if (!result.image.fault.isEmpty())

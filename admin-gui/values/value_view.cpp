@@ -103,7 +103,7 @@ QByteArray ValueView::toStored(const QByteArray &edited) const
 
 bool isStoredJson(const client::Value &value, const ValueChoice &choice)
 {
-    return (!value.isRaw || text::collectionKindOf(value.contentType)) &&
+    return (!value.isRaw || text::tableKindOf(value.contentType)) &&
            choice.kind.value_or(ValueKind::Json) == ValueKind::Json;
 }
 

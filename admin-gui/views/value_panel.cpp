@@ -325,7 +325,7 @@ void ValuePanel::showFacts()
     QStringList facts{displaySize(value.bytes.size())};
     if (!m_display->detail().isEmpty())
         facts += m_display->detail();
-    if (const auto kind = text::collectionKindOf(value.contentType))
+    if (const auto kind = text::tableKindOf(value.contentType))
         facts += tr("Redis %1").arg(QString::fromLatin1(toText(*kind)));
     else if (value.isRaw && value.contentType != "application/octet-stream")
         facts += displayKey(value.contentType);

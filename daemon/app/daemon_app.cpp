@@ -27,6 +27,7 @@
 #include <QFile>
 #include <QHostAddress>
 #include <QLoggingCategory>
+#include <QRandomGenerator>
 #include <QThread>
 
 #include <algorithm>
@@ -417,6 +418,8 @@ void DaemonApp::addRedisCommands(rest::RestServerConfig &config)
 void DaemonApp::addRedisPort(rest::RestServerConfig &config)
 {
     const base::Endpoint &named = m_options.redisAdvertise;
+    // CLIENT KILL ID works on the whole cluster, and JavaScript has 53 bits for a number.
+    m_redis->lastClientId = qint64{QRandomGenerator::global()->bounded(1 << 20)} << 32;
     m_redis->sentinel = {m_options.redisService,
                          {named.isEmpty() ? m_options.advertise.host : named.host,
                           named.port == 0 ? m_options.redisPort : named.port},

@@ -176,7 +176,7 @@ QByteArray Tree::textFrom(At from, qint64 countMax, qsizetype bytes)
 
 QByteArray Tree::wholeText()
 {
-    if (m_kind == Kind::List || m_kind == Kind::SortedSet)
+    if (isSequence(m_kind) || m_kind == Kind::SortedSet)
         return textFrom(0, m_count, std::numeric_limits<qsizetype>::max());
     std::vector<Item> items;
     for (At at = 0; at < m_count; at = items.back().next)

@@ -14,7 +14,7 @@ constexpr qsizetype kEndPages = 4;
 
 Order orderOf(Kind kind)
 {
-    return kind == Kind::List        ? Order::Position
+    return isSequence(kind)          ? Order::Position
            : kind == Kind::SortedSet ? Order::Score
                                      : Order::Hash;
 }
@@ -170,7 +170,7 @@ QByteArray editedRoot(Tree &old, Edit edit, qsizetype pageBytes)
     const Kind kind = old.kind();
     Root root = old.root();
     normalize(edit.removed);
-    if (kind == Kind::List) {
+    if (isSequence(kind)) {
         ListEditor(old, root, pageBytes).apply(std::move(edit));
         return root.toBytes();
     }

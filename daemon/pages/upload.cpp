@@ -27,7 +27,7 @@ QByteArray Upload::rootAfter(const core::Anchor &anchor, core::TreeId id, PageSe
         return builtRoot(kind, json, id, shape.pageBytes, pages);
     Tree old(kind, anchor.root, pages);
     Edit edit{{}, entriesOf(kind, json), old.count()};
-    for (const Entry &entry : kind == Kind::List ? std::span<Entry>() : edit.added) {
+    for (const Entry &entry : isSequence(kind) ? std::span<Entry>() : edit.added) {
         if (const auto stored = old.find(entry.name, true))
             edit.removed.push_back(stored->span());
     }

@@ -17,12 +17,14 @@ dynakv_library(dynakv_redis
         channels/audience.h channels/audience.cpp
         channels/channel_names.h channels/channel_names.cpp
         channels/channels.h channels/channels.cpp
+        channels/client_list.h channels/client_list.cpp
         channels/notifications.h channels/notifications.cpp
         channels/notify_setting.h channels/notify_setting.cpp
         channels/publication.h
         channels/subscriber_reports.h channels/subscriber_reports.cpp
         channels/subscriptions.h channels/subscriptions.cpp
         channels/task_gate.h
+        channels/waiters.h channels/waiters.cpp
         sentinel/sentinel.h sentinel/sentinel.cpp
         programs/key_collections.cpp
         programs/key_context.h programs/key_context.cpp
@@ -35,6 +37,8 @@ dynakv_library(dynakv_redis
         scripting/lua_json_encoder.cpp
         scripting/lua_libraries.h scripting/lua_libraries.cpp
         scripting/lua_memory.h scripting/lua_memory.cpp
+        scripting/lua_message_pack.cpp
+        scripting/lua_struct.cpp
         scripting/lua_pattern.h scripting/lua_pattern.cpp
         scripting/lua_sandbox.h scripting/lua_sandbox.cpp
         scripting/lua_strings.cpp
@@ -43,6 +47,7 @@ dynakv_library(dynakv_redis
         scripting/script_functions.cpp
         scripting/script_replies.cpp
         scripting/script_run.h
+        sessions/blocked_command.h sessions/blocked_command.cpp
         sessions/command_log.h sessions/command_log.cpp
         sessions/connection.h sessions/connection.cpp
         sessions/context.h
@@ -55,6 +60,8 @@ dynakv_library(dynakv_redis
         sessions/store.h sessions/store.cpp
         sessions/task.h
         sessions/wide_scripts.h
+        commands/bit_commands.cpp
+        commands/client_command.cpp
         commands/collection_commands.h commands/collection_commands.cpp
         commands/combining_commands.cpp
         commands/command_table.cpp
@@ -67,9 +74,11 @@ dynakv_library(dynakv_redis
         commands/expiry_commands.cpp
         commands/handlers.h
         commands/hash_commands.cpp
+        commands/hyper_log_log_commands.cpp
         commands/info_command.cpp
         commands/list_commands.cpp
         commands/move_commands.cpp
+        commands/pop_commands.cpp
         commands/random_entries.h commands/random_entries.cpp
         commands/script_commands.cpp
         commands/sentinel_commands.cpp
@@ -78,6 +87,10 @@ dynakv_library(dynakv_redis
         commands/sort_command.cpp
         commands/sorted_set_commands.cpp
         commands/sorted_set_range.h commands/sorted_set_range.cpp
+        commands/stream.h commands/stream.cpp
+        commands/stream_commands.cpp
+        commands/stream_group_commands.cpp
+        commands/stream_read_commands.cpp
         commands/subscribe_commands.cpp
         commands/transaction_commands.cpp
         commands/value_commands.cpp

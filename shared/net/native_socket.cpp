@@ -139,18 +139,38 @@ Ends endsOf(qintptr descriptor)
     return ends;
 }
 
-QByteArray localHostOf(qintptr descriptor)
+namespace {
+
+std::pair<QByteArray, quint16> hostAndPortOf(qintptr descriptor, bool isOfPeer)
 {
     sockaddr_storage storage = {};
     socklen_t length = sizeof(storage);
     auto *const general = reinterpret_cast<sockaddr *>(&storage);
-    if (::getsockname(handleOf(descriptor), general, &length) != 0)
+    if ((isOfPeer ? ::getpeername(handleOf(descriptor), general, &length)
+                  : ::getsockname(handleOf(descriptor), general, &length)) != 0)
         return {};
     QHostAddress address(general);
     address.setScopeId({}); // It means nothing on another machine.
     // A port for both versions of IP sees an IPv4 address as ::ffff:10.0.0.9.
     const QByteArray host = address.toString().toLatin1();
-    return host.startsWith("::ffff:") && host.contains('.') ? host.sliced(7) : host;
+    // Both versions have the port at the same place.
+    return {host.startsWith("::ffff:") && host.contains('.') ? host.sliced(7) : host,
+            ntohs(reinterpret_cast<sockaddr_in *>(&storage)->sin_port)};
+}
+
+} // namespace
+
+QByteArray localHostOf(qintptr descriptor)
+{
+    return hostAndPortOf(descriptor, false).first;
+}
+
+QByteArray endpointOf(qintptr descriptor, bool isOfPeer)
+{
+    const auto [host, port] = hostAndPortOf(descriptor, isOfPeer);
+    if (host.isEmpty())
+        return {};
+    return (host.contains(':') ? '[' + host + ']' : host) + ':' + QByteArray::number(port);
 }
 
 Transfer receive(qintptr descriptor, char *data, qsizetype bytesMax)

@@ -32,6 +32,8 @@ struct Ends
 [[nodiscard]] Ends endsOf(qintptr descriptor);
 /// Returns the IP address of this machine that the peer has connected to. Empty after an error.
 [[nodiscard]] QByteArray localHostOf(qintptr descriptor);
+/// Returns `HOST:PORT` of one end of a connection. Empty if that is not known.
+[[nodiscard]] QByteArray endpointOf(qintptr descriptor, bool isOfPeer);
 [[nodiscard]] Transfer receive(qintptr descriptor, char *data, qsizetype bytesMax);
 /// Whether receive() would not return WouldBlock.
 [[nodiscard]] bool hasInput(qintptr descriptor);

@@ -29,11 +29,12 @@ struct KindNames
 };
 
 /// In the order of Collection::Kind.
-constexpr std::array<KindNames, 4> kKindNames{{
+constexpr std::array<KindNames, 5> kKindNames{{
     {"application/vnd.dynakv.hash+json", "hash", "hash", "an object of strings"},
     {"application/vnd.dynakv.set+json", "set", "set", "an array of strings"},
     {"application/vnd.dynakv.zset+json", "zset", "sorted set", "an object of numbers"},
     {"application/vnd.dynakv.list+json", "list", "list", "an array of strings"},
+    {"application/vnd.dynakv.stream+json", "stream", "stream", "an array of strings"},
 }};
 
 const KindNames &namesOf(Kind kind)
@@ -164,7 +165,7 @@ bool Collection::isBefore(const Entry &one, const Entry &other)
 
 void Collection::sort()
 {
-    if (kind != Kind::List && !std::ranges::is_sorted(entries, isBefore))
+    if (!isSequence(kind) && !std::ranges::is_sorted(entries, isBefore))
         std::ranges::sort(entries, isBefore);
 }
 
@@ -195,7 +196,7 @@ base::Result<Collection> Collection::fromJson(Kind kind, QByteArrayView json)
     if (const auto read = readEntries(json, collection, [] {}); !read)
         return read.error();
     collection.sort();
-    if (kind == Kind::List)
+    if (isSequence(kind))
         return collection;
     std::vector<QByteArrayView> names;
     names.reserve(collection.entries.size());
@@ -222,7 +223,7 @@ base::Result<QByteArray> Collection::normalizedJson(Kind kind, QByteArrayView js
     if (!read)
         return read.error();
     addPart();
-    if (kind == Kind::List)
+    if (isSequence(kind))
         return normal;
     const CollectionText all(kind, normal);
     std::vector<QByteArrayView> names;

@@ -14,7 +14,7 @@ namespace dynakv::text {
 /// type names its kind. See docs/formats/collections.md.
 struct Collection
 {
-    enum class Kind : quint8 { Hash, Set, SortedSet, List };
+    enum class Kind : quint8 { Hash, Set, SortedSet, List, Stream };
     struct Entry
     {
         QByteArray name = {};  ///< The field, the member or the element. Any bytes.
@@ -40,6 +40,12 @@ struct Collection
     bool operator==(const Collection &) const = default;
 };
 
+/// Whether the entries of \a kind stay where they were put. A stream is stored like a list.
+constexpr bool isSequence(Collection::Kind kind)
+{
+    return kind == Collection::Kind::List || kind == Collection::Kind::Stream;
+}
+
 /// Begins the string for bytes that are not UTF-8, and for those that begin like this themselves.
 inline constexpr QByteArrayView kBase64Mark = "base64:";
 /// Returns the bytes that a string of a collection stands for. Nothing: its Base64 is invalid.
@@ -50,6 +56,12 @@ QByteArray contentTypeOf(Collection::Kind kind);
 /// Returns the kind that \a contentType names. Nothing: the value is no collection. Inside
 /// a node, the root of a large collection has a type such as `@hash`.
 std::optional<Collection::Kind> collectionKindOf(QByteArrayView contentType);
+/// The same for the kinds whose entries are all that they store, which a stream is not.
+inline std::optional<Collection::Kind> tableKindOf(QByteArrayView contentType)
+{
+    const auto kind = collectionKindOf(contentType);
+    return kind == Collection::Kind::Stream ? std::nullopt : kind;
+}
 /// Returns the name that Redis has for \a kind: `hash`, `set`, `zset` or `list`.
 QByteArrayView redisTypeOf(Collection::Kind kind);
 /// Returns the name for people, such as `sorted set`.

@@ -384,9 +384,9 @@ QByteArray CollectionText::edited(Edit edit) const
         copied = std::max(copied, to);
     };
     At next = addedText.begin();
-    Place place{m_kind == Kind::List ? edit.listPlace : begin()};
+    Place place{isSequence(m_kind) ? edit.listPlace : begin()};
     for (const Collection::Entry &entry : added.entries) {
-        if (m_kind != Kind::List)
+        if (!isSequence(m_kind))
             advance(place, entry);
         copyUpTo(place.at);
         const Item item = addedText.itemAt(next);

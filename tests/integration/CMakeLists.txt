@@ -51,7 +51,7 @@ if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
     foreach(script IN ITEMS commands/tst_config_from_git commands/tst_load_and_tokens commands/tst_safety_policy
             commands/tst_real_configuration keys/tst_failing_writes commands/tst_operator_tasks
             commands/tst_stored_data commands/tst_cache_commands http/tst_web_pages keys/tst_redis_over_rest
-            keys/tst_large_collections ${memory_script})
+            keys/tst_large_collections keys/tst_queues ${memory_script})
         get_filename_component(name ${script} NAME)
         add_test(NAME ${name} COMMAND "${DYNAKV_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${script}.py")
         set_tests_properties(${name} PROPERTIES

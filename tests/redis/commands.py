@@ -316,6 +316,8 @@ def on_key(key, names=None):
     command = [name if random() < 0.9 else name.lower(), key, *([key] if name == "RENAME" else ARGUMENTS[name]())]
     if random() < 0.03 and name != "SPOP":
         return command[:-1]
+    if name in ("ZRANK", "ZREVRANK"):  # They have an option that Redis 7.0 lacks.
+        return command
     return command + ["extra"] if random() < 0.03 and name not in (*TAKE_MANY_KEYS, "MSETNX") else command
 
 

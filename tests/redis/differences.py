@@ -2,7 +2,7 @@
 """All intended differences from Redis 7, and the comparison of two replies.
 
 The random commands avoid these differences:
-- Scripts have no cmsgpack, struct or string.dump. They may change library tables, for their own run.
+- Scripts have no string.dump. They may change library tables, for their own run.
 - `pairs` has another order if a key has 32 bytes or more.
 - An EVAL between MULTI and DISCARD loads its script.
 - The contents of INFO, CONFIG and COMMAND differ.
@@ -30,9 +30,13 @@ STATED = {
         ("SADD", "s", *range(1000), ":1000"), ("SMEMBERS", "s", "*[$b'0', $b'1', $b'10',"),
         ("DEL", "h", "s", ":2")],
     "SORT uses one key": [("SORT", "a", "STORE", "b", "-CROSSSLOT"), ("SORT", "a", "BY", "b*", "-CROSSSLOT")],
-    "there are no queues or streams, and no ZRANGESTORE": [
-        (*command.split(), "-ERR unknown command") for command in ("BLPOP a 1", "XADD a * b c", "ZRANGESTORE")],
-    "a transaction has only commands on keys, scripts, PING, ECHO, TIME and UNWATCH": [
+    "a stream is trimmed exactly, also with ~": [
+        ("XADD", "s", 1, "a", 1, "$1-0"), ("XADD", "s", "MAXLEN", "~", 1, 2, "a", 1, "$2-0"), ("XLEN", "s", ":1"),
+        ("DEL", "s", ":1")],
+    "these options of later releases work": [
+        ("ZADD", "z", 1.5, "a", ":1"), ("ZRANK", "z", "a", "WITHSCORE", "*[:0, $b'1.5']"), ("DEL", "z", ":1"),
+        ("HSET", "h", "a", 1, ":1"), ("HSCAN", "h", 0, "NOVALUES", "*[$b'0', *[$b'a']]"), ("DEL", "h", ":1")],
+    "a transaction has only commands on keys, scripts, SELECT, PING, ECHO, TIME and UNWATCH": [
         ("MULTI", "+OK"), ("FLUSHDB", "-ERR"), ("EXEC", "-EXECABORT")],
     "a value has at most 1 MiB": [("SETRANGE", "a", MIB, "x", TOO_LARGE), ("SET", "a", "x" * (MIB + 1), TOO_LARGE)],
     "so has an entry of a collection": [

@@ -16,6 +16,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import commands
+import queue_commands
 import random_scripts
 import several_keys
 from differences import STATED, agree, have_same_shape
@@ -191,13 +192,13 @@ class Comparison:
             self.cross_the_split(kind, split_size)
             for pipeline in commands.large_collection(kind, 12000):
                 self.compare(pipeline, *(connection.pipeline(pipeline) for connection in self.pairs[0]))
-        for pipeline in several_keys.large_pipelines():
+        for pipeline in *several_keys.large_pipelines(), *queue_commands.long_stream(split_size // 6):
             self.compare(pipeline, *(connection.pipeline(pipeline) for connection in self.pairs[0]))
         while self.ran.total() < count and self.differences < MAX_DIFFERENCES and self.unavailable <= MAX_UNAVAILABLE:
             if random.random() < 64 / split_size:
                 self.cross_the_split(random.choice(list(commands.ADDS)), split_size)
             pair = random.choice(self.pairs)
-            for pipeline in commands.pipeline(), *several_keys.pipelines():
+            for pipeline in commands.pipeline(), *several_keys.pipelines(), queue_commands.pipeline():
                 self.compare(pipeline, *(connection.pipeline(pipeline) for connection in pair))
             if random.random() < 0.3:
                 self.compare_random_members(pair)
@@ -210,7 +211,7 @@ class Comparison:
 
     def judge(self):
         """Prints the result and returns whether the run has passed."""
-        names = dict.fromkeys(commands.NAMES + several_keys.NAMES)
+        names = dict.fromkeys(commands.NAMES + several_keys.NAMES + queue_commands.NAMES)
         print("succeeded/ran:", ", ".join(f"{name} {self.succeeded[name]}/{self.ran[name]}" for name in names))
         missing = [name for name in names if not self.succeeded[name]]
         if missing:

@@ -156,8 +156,8 @@ class Import(real_nodes.NodeTest):
         run_all(self.redis, [["RPUSH", "a", 1], ["LPOS", "a", 1], ["CLIENT", "ID"]])
         for _ in range(2):  # The second run sees the commands of the first.
             self.assertIn("DynaKV has all commands", self.run_import(10, URL, "--dry-run"))
-        run_all(self.redis, [["PFCOUNT", "b"], ["PFCOUNT", "b"], ["CLIENT", "LIST"]])
-        self.assertIn("has run: CLIENT LIST (1 call), PFCOUNT (2 calls).", self.run_import(10, URL, "--dry-run"))
+        run_all(self.redis, [["DUMP", "b"], ["DUMP", "b"], ["CLIENT", "GETREDIR"]])
+        self.assertIn("has run: CLIENT GETREDIR (1 call), DUMP (2 calls).", self.run_import(10, URL, "--dry-run"))
 
     def test_settings_that_are_not_copied_are_named(self):
         self.start_servers("--maxmemory-policy", "allkeys-lru")

@@ -54,7 +54,9 @@ Channels::Channels(const table::Table &table, core::Coordinator &node,
                    std::function<qint64()> wallMs, std::shared_ptr<Audience> all)
     : audience(std::move(all))
     , m_node(node)
+    , m_wallMs(wallMs)
     , m_notifications(table, node, std::move(wallMs), subscriptions, m_gate)
+    , m_waiters(table, m_gate)
 {
     subscriptions.onNotifications = [this](bool areWanted) { m_notifications.want(areWanted); };
     subscriptions.onChange = std::bind_front(&SubscriberReports::changed, &m_reports);
@@ -63,6 +65,7 @@ Channels::Channels(const table::Table &table, core::Coordinator &node,
 void Channels::tick()
 {
     m_notifications.tick();
+    m_waiters.tick();
     m_reports.tick();
     audience->forgetSilentNodes();
 }
@@ -91,6 +94,8 @@ QByteArray Channels::answer(const QByteArray &body)
         std::erase_if(words, [&](const auto &each) { return !matchesGlob(request[1], each); });
     } else if (kind == "patterns") {
         words = subscriptions.names(true);
+    } else if (kind == "clients" || kind == "kill") {
+        words = clients.select(std::span(request).subspan(1), m_wallMs(), kind == "kill");
     } else if (kind == SubscriberReports::kNote) {
         if (!audience->takeReport(std::span(request).subspan(1)))
             words = {SubscriberReports::kMissed};
@@ -201,6 +206,13 @@ void Channels::countSubscribers(std::span<const QByteArray> channels, Counts the
 void Channels::listChannels(const QByteArray &pattern, Names then)
 {
     list({"channels", pattern}, std::move(then));
+}
+
+void Channels::selectClients(const Args &filters, bool kills, Names then)
+{
+    Args request{kills ? "kill" : "clients"};
+    request.insert(request.end(), filters.begin(), filters.end());
+    list(request, std::move(then));
 }
 
 void Channels::listPatterns(Names then)

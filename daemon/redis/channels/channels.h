@@ -3,8 +3,10 @@
 
 #include "daemon/core/broadcaster.h"
 #include "daemon/redis/channels/audience.h"
+#include "daemon/redis/channels/client_list.h"
 #include "daemon/redis/channels/notifications.h"
 #include "daemon/redis/channels/publication.h"
+#include "daemon/redis/channels/waiters.h"
 #include "daemon/redis/protocol/resp.h"
 #include "daemon/redis/channels/subscriber_reports.h"
 #include "shared/base/task_thread.h"
@@ -39,6 +41,7 @@ public:
     void stop() { m_gate.close(); }
     /// Call it every kTickMs.
     void tick();
+    [[nodiscard]] Waiters &waiters() { return m_waiters; }
 
     /// Gives the number of receivers of each message.
     void publish(std::span<const Publication> messages, Counts then);
@@ -46,12 +49,15 @@ public:
     /// Gives the channels with a subscriber that match \a pattern.
     void listChannels(const QByteArray &pattern, Names then);
     void listPatterns(Names then);
+    /// Gives the lines of ClientList::select().
+    void selectClients(const Args &filters, bool kills, Names then);
     /// See core::Broadcaster::Listener.
     void hear(core::HeardNotes notes, const core::Broadcaster::TakeAnswers &reply);
 
     core::Broadcaster *members = nullptr; ///< Null: there are no other nodes.
     const std::shared_ptr<Audience> audience;
     Subscriptions &subscriptions = audience->here;
+    ClientList clients = {};
 
 private:
     void askAll(const Args &request, std::vector<QByteArray> topics,
@@ -63,8 +69,10 @@ private:
     void run(const std::function<void()> &task);
 
     core::Coordinator &m_node;
+    std::function<qint64()> m_wallMs;
     TaskGate m_gate{[this](const TaskGate::Task &task) { run(task); }};
     Notifications m_notifications;
+    Waiters m_waiters;
     SubscriberReports m_reports{subscriptions, members, m_gate};
     std::deque<std::pair<Args, Names>> m_questions; ///< See list(). Only m_thread uses it.
     base::TaskThread m_thread = {}; ///< The last member, because its tasks use the others.

@@ -103,7 +103,13 @@ void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext
         return;
     QByteArray pattern = "*";
     qint64 wanted = kCountDefault;
+    bool hasValues = kind != Collection::Kind::Set;
     for (std::size_t i = 3; i < args.size() && keyContext.exists(); i += 2) {
+        if (kind == Collection::Kind::Hash && isWord(args[i], "novalues")) {
+            hasValues = false;
+            --i;
+            continue;
+        }
         const auto count = i + 1 < args.size() ? toInteger(args[i + 1]) : 0;
         if (i + 1 < args.size() && isWord(args[i], "match"))
             pattern = args[i + 1];
@@ -133,7 +139,7 @@ void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext
             return;
         ++count;
         entries.bulk(name);
-        if (kind != Collection::Kind::Set)
+        if (hasValues)
             entries.bulk(kind == Collection::Kind::Hash ? item.value() : scoreText(item.score()));
     });
     keyContext.addWork(std::min(steps, kMatchStepsMax) / 16);
@@ -142,7 +148,7 @@ void scanEntries(Collection::Kind kind, const Args &args, KeyContext &keyContext
             Error(Error::Kind::RequestSize, "ERR the pattern is too long for so many entries"));
     reply.array(2);
     reply.bulk(QByteArray::number(next));
-    reply.array(count * (kind == Collection::Kind::Set ? 1 : 2));
+    reply.array(count * (hasValues ? 2 : 1));
     reply.encoded(found);
 }
 

@@ -13,13 +13,18 @@ std::span<const Command> commands()
 {
     static const std::vector<Command> all = [] {
         std::vector<Command> joined;
-        for (const auto family :
-             {handlers::combiningCommands, handlers::configCommands, handlers::connectionCommands,
-              handlers::counterCommands, handlers::databaseCommands, handlers::expiryCommands,
-              handlers::hashCommands, handlers::infoCommands, handlers::listCommands,
-              handlers::moveCommands, handlers::scriptCommands, handlers::sentinelCommands,
-              handlers::setCommands, handlers::sortCommands, handlers::sortedSetCommands,
-              handlers::subscribeCommands, handlers::transactionCommands, handlers::valueCommands})
+        for (const auto family : {handlers::combiningCommands,   handlers::configCommands,
+                                  handlers::connectionCommands,  handlers::counterCommands,
+                                  handlers::databaseCommands,    handlers::expiryCommands,
+                                  handlers::hashCommands,        handlers::infoCommands,
+                                  handlers::listCommands,        handlers::moveCommands,
+                                  handlers::scriptCommands,      handlers::sentinelCommands,
+                                  handlers::setCommands,         handlers::sortCommands,
+                                  handlers::sortedSetCommands,   handlers::subscribeCommands,
+                                  handlers::transactionCommands, handlers::valueCommands,
+                                  handlers::bitCommands,         handlers::hyperLogLogCommands,
+                                  handlers::popCommands,         handlers::streamCommands,
+                                  handlers::streamGroupCommands, handlers::streamReadCommands})
             std::ranges::copy(family(), std::back_inserter(joined));
         std::ranges::sort(joined, {},
                           [](const Command &each) { return std::string_view(each.name.data()); });

@@ -8,8 +8,6 @@
 namespace dynakv::redis {
 namespace {
 
-constexpr qsizetype kClientNameBytesMax = 1024;
-
 /// Answers if it returns false. DynaKV has no users, so the token alone decides.
 bool logIn(const QByteArray &user, const QByteArray &password, Session &session)
 {
@@ -23,25 +21,15 @@ bool logIn(const QByteArray &user, const QByteArray &password, Session &session)
     return !error;
 }
 
-/// Answers if it returns false.
-bool setName(const QByteArray &name, Session &session)
-{
-    if (name.size() > kClientNameBytesMax ||
-        !std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; })) {
-        session.reject("ERR Client names cannot contain spaces, newlines or special characters.");
-        return false;
-    }
-    session.state.name = name;
-    return true;
-}
-
 void describe(const Command &command, Reply &reply)
 {
-    const bool hasFixedKeys = command.firstKey == 1;
-    const bool isMovable = command.has(Command::Script) || command.has(Command::Counted);
-    const int lastKey = command.has(Command::TwoKeys)       ? 2
-                        : command.keyStep > 0 && !isMovable ? -1
-                                                            : 1;
+    const bool isMovable = command.has(Command::Script) || command.has(Command::Counted) ||
+                           command.has(Command::Streams);
+    const bool hasFixedKeys = command.firstKey > 0 && (!isMovable || command.has(Command::Stores));
+    const int lastKey = command.has(Command::TwoKeys)           ? 2
+                        : command.has(Command::EndsWithTimeout) ? -2
+                        : command.keyStep > 0 && !isMovable     ? -1
+                                                                : command.firstKey;
     reply.array(10);
     reply.bulk(command.name);
     reply.integer(command.arity);
@@ -52,7 +40,7 @@ void describe(const Command &command, Reply &reply)
         reply.status(command.has(Command::Writes) ? "write" : "readonly");
     if (isMovable)
         reply.status("movablekeys");
-    reply.integer(hasFixedKeys ? 1 : 0);
+    reply.integer(hasFixedKeys ? command.firstKey : 0);
     reply.integer(hasFixedKeys ? lastKey : 0);
     reply.integer(hasFixedKeys ? std::max(command.keyStep, 1) : 0);
     for (int i = 0; i < 4; ++i) // Categories, tips, key specifications and subcommands.
@@ -107,7 +95,7 @@ void hello(Args &args, Session &session)
     if (session.host.rights() == nullptr)
         return session.reject("NOAUTH HELLO must be called with the client already authenticated, "
                               "or with AUTH default TOKEN");
-    if (nameAt != 0 && !setName(args[nameAt], session))
+    if (nameAt != 0 && !setClientName(args[nameAt], session))
         return;
     session.state.isResp3 = version == 3;
     Reply reply = session.reply();
@@ -142,27 +130,13 @@ void select(Args &args, Session &session)
     session.reply().ok();
 }
 
-void client(Args &args, Session &session)
+void selectInRun(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const QByteArray what = args[1].left(16).toLower();
-    const std::size_t words = what == "id" || what == "getname" ? 2
-                              : what == "setname"               ? 3
-                              : what == "setinfo"               ? 4
-                                                                : 0;
-    Reply reply = session.reply();
-    if (words == 0)
-        reply.error(unknownSubcommand(args));
-    else if (args.size() != words)
-        reply.error(wrongArity("client|" + what));
-    else if (what == "id")
-        reply.integer(session.id);
-    else if (what == "getname") {
-        if (session.state.name.isEmpty())
-            reply.null();
-        else
-            reply.bulk(session.state.name);
-    } else if (what == "setinfo" || setName(args[2], session))
-        reply.ok();
+    const auto prefix = databasePrefix(args[1]);
+    if (!prefix)
+        return reply.error(prefix.error());
+    keyContext.selectDatabase(*prefix);
+    reply.ok();
 }
 
 void command(Args &args, Session &session)
@@ -220,7 +194,7 @@ std::span<const Command> connectionCommands()
         {"ping", -1, 0, 0, 0, ping},
         {"quit", -1, NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, quit},
         {"reset", 1, Alone | NeedsNoToken | NotQueued | Connected, 0, 0, nullptr, reset},
-        {"select", 2, Connected, 0, 0, nullptr, select},
+        {"select", 2, Connected, 0, 0, selectInRun, select},
         {"time", 1, 0, 0, 0, time},
     };
     return kTable;

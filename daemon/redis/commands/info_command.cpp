@@ -35,7 +35,8 @@ QByteArray serverSection(const Session &session)
 
 QByteArray clientsSection(const Session &session)
 {
-    return infoField("connected_clients", session.context.clients.load());
+    return infoField("connected_clients", session.context.clients.load()) +
+           infoField("blocked_clients", session.context.channels.waiters().count());
 }
 
 QByteArray memorySection(const Session &session)

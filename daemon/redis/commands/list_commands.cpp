@@ -304,7 +304,7 @@ std::span<const Command> listCommands()
         {"lindex", 3, 0, 1, 0, lindex},
         {"linsert", 5, Writes | CreatesNothing, 1, 0, linsert},
         {"llen", 2, 0, 1, 0, llen},
-        {"lpop", -2, Writes | CreatesNothing | Returns, 1, 0, lpop},
+        {"lpop", -2, Writes | CreatesNothing | Returns | Pops, 1, 0, lpop},
         {"lpos", -3, 0, 1, 0, lpos},
         {"lpush", -3, Writes, 1, 0, lpush},
         {"lpushx", -3, Writes | CreatesNothing, 1, 0, lpushx},
@@ -312,7 +312,7 @@ std::span<const Command> listCommands()
         {"lrem", 4, Writes | CreatesNothing, 1, 0, lrem},
         {"lset", 4, Writes | CreatesNothing, 1, 0, lset},
         {"ltrim", 4, Writes | CreatesNothing, 1, 0, ltrim},
-        {"rpop", -2, Writes | CreatesNothing | Returns, 1, 0, rpop},
+        {"rpop", -2, Writes | CreatesNothing | Returns | Pops, 1, 0, rpop},
         {"rpush", -3, Writes, 1, 0, rpush},
         {"rpushx", -3, Writes | CreatesNothing, 1, 0, rpushx},
     };

@@ -139,10 +139,10 @@ std::span<const Command> moveCommands()
     using enum Command::Flag;
     static constexpr Command kTable[] = {
         {"copy", -3, Writes | TwoKeys, 1, 1, copy},
-        {"lmove", 5, Writes | Returns | TwoKeys, 1, 1, lmove},
+        {"lmove", 5, Writes | Returns | Pops | TwoKeys, 1, 1, lmove},
         {"rename", 3, Writes | TwoKeys, 1, 1, rename},
         {"renamenx", 3, Writes | TwoKeys, 1, 1, renamenx},
-        {"rpoplpush", 3, Writes | Returns | TwoKeys, 1, 1, rpoplpush},
+        {"rpoplpush", 3, Writes | Returns | Pops | TwoKeys, 1, 1, rpoplpush},
         {"smove", 4, Writes | TwoKeys, 1, 1, smove},
     };
     return kTable;

@@ -152,15 +152,16 @@ struct RangeOptions
 {
     std::optional<bool> isReverse = {};
     std::optional<RangeKind> kind = {};
+    bool isStored = false;
     bool hasScores = false;
     qint64 offset = 0;
     qint64 limit = -1; ///< Negative: all.
 
     /// Returns the error for the options in \a args, or null.
-    const char *read(const Args &args)
+    const char *read(std::span<const QByteArray> args)
     {
         for (std::size_t i = 4; i < args.size(); ++i) {
-            if (isWord(args[i], "withscores")) {
+            if (isWord(args[i], "withscores") && !isStored) {
                 hasScores = true;
             } else if (isWord(args[i], "limit") && i + 2 < args.size()) {
                 const auto skipped = toInteger(args[++i]);
@@ -201,7 +202,10 @@ struct RangeOptions
     }
 };
 
-void tellRange(RangeOptions options, const Args &args, KeyContext &keyContext, Reply &reply)
+/// Calls \a use with the selected sorted set and the members that \a args choose, or answers with
+/// an error. The bounds are the third and the fourth word.
+void useRange(RangeOptions &options, std::span<const QByteArray> args, KeyContext &keyContext,
+              Reply &reply, const auto &use)
 {
     if (const char *const fault = options.read(args))
         return reply.error(fault);
@@ -214,9 +218,16 @@ void tellRange(RangeOptions options, const Args &args, KeyContext &keyContext, R
     if (!members)
         return;
     const Span whole = range->in(*members, isReverse);
-    const Span span = isByRank ? whole : options.limited(*members, whole);
-    const Scores scores = reply.isResp3() ? Scores::Pairs : Scores::Flat;
-    tellMembers(*members, span, isReverse, options.hasScores ? scores : Scores::None, reply);
+    use(*members, isByRank ? whole : options.limited(*members, whole));
+}
+
+void tellRange(RangeOptions options, const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    useRange(options, args, keyContext, reply, [&](const CollectionView &members, Span span) {
+        const Scores scores = reply.isResp3() ? Scores::Pairs : Scores::Flat;
+        tellMembers(members, span, options.isReverse == true,
+                    options.hasScores ? scores : Scores::None, reply);
+    });
 }
 
 void countRange(RangeKind kind, const Args &args, KeyContext &keyContext, Reply &reply)
@@ -239,12 +250,23 @@ void removeRange(RangeKind kind, const Args &args, KeyContext &keyContext, Reply
 
 void tellRank(bool isReverse, const Args &args, KeyContext &keyContext, Reply &reply)
 {
+    if (args.size() > 4)
+        return reply.error(wrongArity(args[0].toLower()));
+    const bool hasScore = args.size() == 4;
+    if (hasScore && !isWord(args[3], "withscore"))
+        return reply.error(kSyntaxError);
     const auto members = keyContext.collection(kSortedSet, reply);
-    if (const auto item = members ? members->find(args[2]) : std::nullopt)
-        reply.integer(members->count(isReverse ? Span{item->next, members->end()}
-                                               : Span{members->begin(), item->at}));
-    else if (members)
-        reply.null();
+    if (!members)
+        return;
+    const auto item = members->find(args[2]);
+    if (!item)
+        return hasScore ? reply.nullArray() : reply.null();
+    if (hasScore)
+        reply.array(2);
+    reply.integer(members->count(isReverse ? Span{item->next, members->end()}
+                                           : Span{members->begin(), item->at}));
+    if (hasScore)
+        reply.score(item->score());
 }
 
 void tellScores(std::span<const QByteArray> names, const CollectionView &members, Reply &reply)
@@ -334,6 +356,26 @@ void zrange(const Args &args, KeyContext &keyContext, Reply &reply)
     tellRange({}, args, keyContext, reply);
 }
 
+void zrangestore(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    RangeOptions options{.isStored = true};
+    keyContext.select(args[2]);
+    const auto store = [&](const CollectionView &members, Span span) {
+        Entries entries;
+        members.forEach(span, [&](const Item &item) {
+            const QByteArray name = item.name();
+            if (!keyContext.fault &&
+                keyContext.reserve(3 * (qsizetype{sizeof(Entry)} + name.size())))
+                entries.push_back({{name.constData(), name.size()}, {}, item.score()});
+        });
+        const qint64 count = std::ssize(entries);
+        keyContext.select(args[1]);
+        if (keyContext.replace(kSortedSet, std::move(entries), reply))
+            reply.integer(count);
+    };
+    useRange(options, std::span(args).subspan(1), keyContext, reply, store);
+}
+
 void zrevrange(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     tellRange({.isReverse = true, .kind = RangeKind::Rank}, args, keyContext, reply);
@@ -404,13 +446,14 @@ std::span<const Command> sortedSetCommands()
         {"zincrby", 4, Writes, 1, 0, zincrby},
         {"zlexcount", 4, 0, 1, 0, zlexcount},
         {"zmscore", -3, 0, 1, 0, zmscore},
-        {"zpopmax", -2, Writes | CreatesNothing | Returns, 1, 0, zpopmax},
-        {"zpopmin", -2, Writes | CreatesNothing | Returns, 1, 0, zpopmin},
+        {"zpopmax", -2, Writes | CreatesNothing | Returns | Pops, 1, 0, zpopmax},
+        {"zpopmin", -2, Writes | CreatesNothing | Returns | Pops, 1, 0, zpopmin},
         {"zrandmember", -2, 0, 1, 0, zrandmember},
         {"zrange", -4, 0, 1, 0, zrange},
         {"zrangebylex", -4, 0, 1, 0, zrangebylex},
         {"zrangebyscore", -4, 0, 1, 0, zrangebyscore},
-        {"zrank", 3, 0, 1, 0, zrank},
+        {"zrangestore", -5, Writes | Heavy | Stores | TwoKeys, 1, 1, zrangestore},
+        {"zrank", -3, 0, 1, 0, zrank},
         {"zrem", -3, Writes | CreatesNothing, 1, 0, zrem},
         {"zremrangebylex", 4, Writes | CreatesNothing, 1, 0, zremrangebylex},
         {"zremrangebyrank", 4, Writes | CreatesNothing, 1, 0, zremrangebyrank},
@@ -418,7 +461,7 @@ std::span<const Command> sortedSetCommands()
         {"zrevrange", -4, 0, 1, 0, zrevrange},
         {"zrevrangebylex", -4, 0, 1, 0, zrevrangebylex},
         {"zrevrangebyscore", -4, 0, 1, 0, zrevrangebyscore},
-        {"zrevrank", 3, 0, 1, 0, zrevrank},
+        {"zrevrank", -3, 0, 1, 0, zrevrank},
         {"zscan", -3, 0, 1, 0, zscan},
         {"zscore", 3, 0, 1, 0, zscore},
     };

@@ -84,7 +84,7 @@ void exec(Args &, Session &session)
     // A script without keys could name the watched key. That may be read-only for this token, or in
     // another database.
     wide.isTransaction =
-        keys.size() > 1 ||
+        keys.size() > 1 || transaction->needsTransaction ||
         (keys.size() == 1 && ((task.isWrite && !session.host.rights()->mayWrite(program.key)) ||
                               !program.key.startsWith(session.state.prefix)));
     if (keys.size() == 1 && !watches.empty())
@@ -95,6 +95,15 @@ void exec(Args &, Session &session)
     program.isTransaction = true;
     program.channelGrant = session.channelGrant();
     program.effort = core::Effort::Short;
+    if (transaction->prefix != session.state.prefix) {
+        // Only a transaction that has run changes the database, so later commands wait for it.
+        task.whenDone = [&session, prefix = transaction->prefix](QByteArrayView reply) {
+            if (reply.startsWith('*') && !reply.startsWith("*-1"))
+                session.state.prefix = prefix;
+            session.store.later([&session] { session.resume(); });
+        };
+        session.pause();
+    }
     session.run(std::move(task));
 }
 

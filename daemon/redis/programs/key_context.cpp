@@ -82,6 +82,16 @@ Fault KeyContext::faultOf(const QByteArray &key, bool isWrite) const
     return m_faultOf ? (*m_faultOf)(key, isWrite) : Fault();
 }
 
+void KeyContext::selectDatabase(const QByteArray &prefix)
+{
+    if (m_input != nullptr) {
+        m_prefix = prefix;
+    } else if (prefix != keyOf({})) {
+        m_missedKey = m_missedKey.value_or(core::kPagePrefix.toByteArray());
+        fault = kCrossSlot;
+    }
+}
+
 void KeyContext::select(const QByteArray &name)
 {
     if (nameOf(m_key) == name && m_key != kNoKey)
@@ -170,8 +180,11 @@ void KeyContext::run(const Command &command, const Args &args, Reply &reply)
     const bool addsEntries = command.has(Command::Writes) && !command.has(Command::Script);
     const qsizetype outerBytes = m_reservedBytes - (m_paging ? m_paging->pages.changedBytes() : 0);
     m_reply = &reply;
+    const QByteArray prefix = command.has(Command::Script) ? m_prefix : QByteArray();
     if (reserve(std::ssize(args) * kWordOverheadBytes * (addsEntries ? 4 : 2)))
         command.onKey(args, *this, reply);
+    if (command.has(Command::Script)) // Its SELECT ends with it.
+        m_prefix = prefix;
     m_reservedBytes = outerBytes + (m_paging ? m_paging->pages.changedBytes() : 0);
     m_grownBytes += std::max<qsizetype>(first.value.size() - before, 0);
     if (m_steps.areUsedUp())

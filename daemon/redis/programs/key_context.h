@@ -56,6 +56,8 @@ public:
     [[nodiscard]] bool checksKeys() const { return m_faultOf != nullptr; }
     /// Returns the error for a client that uses the stored \a key.
     [[nodiscard]] Fault faultOf(const QByteArray &key, bool isWrite) const;
+    /// Makes later names those below \a prefix. Another one than now needs a transaction.
+    void selectDatabase(const QByteArray &prefix);
     /// Selects the key that clients call \a name.
     void select(const QByteArray &name);
     void selectStored(const QByteArray &key);

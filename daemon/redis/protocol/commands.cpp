@@ -22,6 +22,14 @@ Error unknownError(QByteArray text, const QByteArray &missing)
 
 } // namespace
 
+std::size_t behindStreamsWord(const Args &args)
+{
+    std::size_t i = 1;
+    while (i < args.size() && !isWord(args[i], "streams"))
+        i += isWord(args[i], "group") ? 3U : isWord(args[i], "noack") ? 1U : 2U;
+    return std::min(i + 1, args.size());
+}
+
 std::size_t Command::keysEnd(const Args &args) const
 {
     if (has(Script)) {
@@ -30,15 +38,17 @@ std::size_t Command::keysEnd(const Args &args) const
         return count > 0 && count <= std::ssize(args) - 3 ? 4 : 0;
     }
     if (keyStep == 0)
-        return firstKey == 0 ? 0 : 2;
+        return firstKey == 0 ? 0 : std::min(keysBegin(args) + 1, args.size());
+    if (has(Streams))
+        return (keysBegin(args) + args.size()) / 2;
     if (has(Counted)) {
-        const qint64 first = has(Stores) ? 3 : 2;
+        const qint64 first = has(Stores) ? 3 : firstKey;
         const qint64 count = toInteger(args[static_cast<std::size_t>(first - 1)]).value_or(0);
         return count > 0 && count <= std::ssize(args) - first
                    ? static_cast<std::size_t>(first + count)
                    : 0;
     }
-    return has(TwoKeys) ? 3 : args.size();
+    return has(TwoKeys) ? 3 : args.size() - (has(EndsWithTimeout) ? 1 : 0);
 }
 
 std::vector<QByteArray> Command::furtherKeys(const Args &args, const QByteArray &prefix) const

@@ -18,6 +18,9 @@ using KeyHandler = void(const Args &args, KeyContext &keyContext, Reply &reply);
 /// args.
 using SessionHandler = void(Args &args, Session &session);
 
+/// Returns the index behind the option STREAMS of XREAD or XREADGROUP, or the number of \a args.
+std::size_t behindStreamsWord(const Args &args);
+
 /// One line of a table of commands.
 struct Command
 {
@@ -35,8 +38,7 @@ struct Command
         /// Uses the state of the connection, or is about the port. A Request cannot have it.
         Connected = 256,
         TwoKeys = 512,
-        /// A word is the number of the keys that follow it. It is the second, or with Stores the
-        /// third.
+        /// The word before the first key is the number of keys. With Stores it follows that key.
         Counted = 1024,
         Stores = 2048,           ///< It writes only its first key, and reads the others.
         CreatesNothing = 4096,   ///< A write that leaves a missing key as it is.
@@ -44,6 +46,11 @@ struct Command
         IgnoresValues = 1 << 14, ///< It needs at most to know whether its keys exist.
         Publishes = 1 << 15,
         Watches = 1 << 16,
+        /// With several members it runs as a transaction. So its node learns the outcome, also if
+        /// another node fails.
+        Pops = 1 << 17,
+        EndsWithTimeout = 1 << 18,
+        Streams = 1 << 19, ///< Its keys are the first half of the words behind STREAMS.
     };
 
     QByteArrayView name = {}; ///< The name in lower case.
@@ -62,7 +69,7 @@ struct Command
     /// Returns whether \a isTrue holds for each key in \a args, which must fit.
     bool allKeys(const Args &args, auto isTrue) const
     {
-        for (std::size_t i = static_cast<std::size_t>(firstKey), end = keysEnd(args); i < end;
+        for (std::size_t i = keysBegin(args), end = keysEnd(args); i < end;
              i += static_cast<std::size_t>(qMax(keyStep, 1))) {
             if (!(i == 2 && has(Counted) && has(Stores)) && !isTrue(args[i]))
                 return false;
@@ -72,7 +79,8 @@ struct Command
     /// Whether it can change \a key, which must be an element of \a args.
     [[nodiscard]] bool writes(const Args &args, const QByteArray &key) const
     {
-        return has(Writes) && (has(Stores) ? &key == &args[1] : name != "copy" || &key == &args[2]);
+        return has(Writes) &&
+               (has(Stores) ? &key == &args[keysBegin(args)] : name != "copy" || &key == &args[2]);
     }
     /// Whether it can give \a key a value if that has none.
     [[nodiscard]] bool creates(const Args &args, const QByteArray &key) const
@@ -87,6 +95,10 @@ struct Command
     [[nodiscard]] bool returnsValue(const Args &args) const;
     /// Returns whether the old value of the key matters neither for the new one nor for the reply.
     [[nodiscard]] bool isPlainWrite(const Args &args) const;
+    [[nodiscard]] std::size_t keysBegin(const Args &args) const
+    {
+        return has(Streams) ? behindStreamsWord(args) : static_cast<std::size_t>(firstKey);
+    }
     /// Returns the index behind the last key.
     [[nodiscard]] std::size_t keysEnd(const Args &args) const;
 };

@@ -102,6 +102,20 @@ std::vector<QByteArrayView> elementsOf(QByteArrayView array)
     return elements;
 }
 
+Args stringsOf(QByteArrayView reply)
+{
+    if (reply.startsWith(','))
+        return {reply.sliced(1).chopped(2).toByteArray()};
+    if (reply.startsWith('$')) {
+        const qint64 size = takeHead(reply);
+        return size < 0 ? Args() : Args{reply.first(size).toByteArray()};
+    }
+    Args strings;
+    for (const QByteArrayView element : elementsOf(reply))
+        std::ranges::move(stringsOf(element), std::back_inserter(strings));
+    return strings;
+}
+
 void Reply::error(const Error &error)
 {
     line('-', error.message());

@@ -31,6 +31,9 @@ QByteArray scoreText(double score);
 /// Returns the elements of the \a array, a reply of RESP2 or RESP3. Empty if it is something else.
 std::vector<QByteArrayView> elementsOf(QByteArrayView array);
 
+/// Returns the strings and scores in \a reply and in its arrays, in their order.
+Args stringsOf(QByteArrayView reply);
+
 /// Appends replies to a buffer, and the kinds of its errors to \a notes. Both must outlive it.
 class Reply
 {
@@ -62,6 +65,16 @@ public:
     void set(qint64 size) { head(m_isResp3 ? '~' : '*', size); }
     /// The score of a sorted set. RESP3 has its own type for it.
     void score(double number);
+    /// Begins an array or a map afterwards, before the elements that begin at the byte \a at.
+    void insertHead(qsizetype at, char type, qint64 size)
+    {
+        m_wire.insert(at, QByteArray(type + QByteArray::number(size) + "\r\n"));
+    }
+    void insertBulk(qsizetype at, const QByteArray &bytes)
+    {
+        m_wire.insert(at, QByteArray(bytes + "\r\n"));
+        insertHead(at, '$', bytes.size());
+    }
     void encoded(QByteArrayView replies) { m_wire += replies; }
 
     [[nodiscard]] bool isResp3() const { return m_isResp3; }

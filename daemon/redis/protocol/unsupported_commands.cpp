@@ -6,26 +6,23 @@ namespace {
 
 /// Each name in these lists has a space on both sides.
 constexpr QByteArrayView kUnsupportedNames =
-    " acl asking bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos blmove blmpop"
-    " blpop brpop brpoplpush bzmpop bzpopmax bzpopmin cluster debug delex digest dump failover"
-    " fcall fcall_ro function geoadd geodist geohash geopos georadius georadius_ro"
-    " georadiusbymember georadiusbymember_ro geosearch geosearchstore getbit hexpire hexpireat"
-    " hexpiretime hgetdel hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl"
-    " lastsave latency lcs lmpop lolwut memory migrate module monitor move msetex object pfadd"
-    " pfcount pfdebug pfmerge pfselftest psync randomkey readonly readwrite replconf replicaof"
-    " restore restore-asking save setbit shutdown slaveof slowlog spublish ssubscribe sunsubscribe"
-    " swapdb sync vadd vcard vdim vemb vrem vsim wait waitaof xack xackdel xadd xautoclaim xclaim"
-    " xdel xdelex xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim zmpop"
-    " zrangestore ";
+    " acl asking bgrewriteaof bgsave cluster debug delex digest dump failover fcall fcall_ro"
+    " function geoadd geodist geohash geopos georadius georadius_ro georadiusbymember"
+    " georadiusbymember_ro geosearch geosearchstore hexpire hexpireat hexpiretime hgetdel hgetex"
+    " hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx lastsave latency lcs"
+    " lolwut memory migrate module monitor move msetex object pfdebug pfselftest psync randomkey"
+    " readonly readwrite replconf replicaof restore restore-asking save shutdown slaveof slowlog"
+    " spublish ssubscribe sunsubscribe swapdb sync vadd vcard vdim vemb vrem vsim wait waitaof"
+    " xackdel xdelex ";
 constexpr QByteArrayView kUnsupportedSubcommands =
-    " client|caching client|getredir client|help client|info client|kill client|list"
+    " client|caching client|getredir client|help"
     " client|no-evict client|no-touch client|pause client|reply client|tracking"
     " client|trackinginfo client|unblock client|unpause command|getkeys command|getkeysandflags"
     " command|help config|help config|resetstat config|rewrite pubsub|help pubsub|shardchannels "
     "pubsub|shardnumsub script|debug script|help"
     " sentinel|ckquorum sentinel|config sentinel|failover sentinel|flushconfig sentinel|info-cache"
     " sentinel|is-master-down-by-addr sentinel|monitor sentinel|myid sentinel|remove"
-    " sentinel|reset sentinel|set ";
+    " sentinel|reset sentinel|set xgroup|help xinfo|help ";
 /// The commands of a module begin with its name and a dot.
 constexpr QByteArrayView kModuleNames = " bf cf cms ft json tdigest topk ts ";
 

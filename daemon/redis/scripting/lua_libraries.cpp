@@ -195,7 +195,7 @@ int luaRandom(lua_State *lua)
 int missingGlobal(lua_State *lua)
 {
     const QByteArrayView name = stringArgument(lua, 2);
-    if (name == QByteArrayView("cmsgpack") || name == QByteArrayView("struct")) {
+    if (name == QByteArrayView("os")) {
         ScriptRun::of(lua).keyContext->notes.add({.kind = Error::Kind::Other, .isOfCall = true});
         return luaL_error(lua, "DynaKV lacks the Lua library '%s' of Redis", name.data());
     }
@@ -248,7 +248,9 @@ void openLibraries(lua_State *lua)
 
     openOwn(lua, "bit", addBitFunctions);
     openOwn(lua, "cjson", addJsonFunctions);
+    openOwn(lua, "cmsgpack", addMessagePackFunctions);
     openOwn(lua, "redis", addRedisFunctions);
+    openOwn(lua, "struct", addStructFunctions);
 
     lua_newtable(lua);
     setFunctions(lua, {{"__index", missingGlobal}, {"__newindex", newGlobal}});

@@ -60,6 +60,8 @@ Connection::Connection(qintptr descriptor, server::Worker &worker, Context &cont
     (void)hasLostMajority();
     if (!isProtected())
         identify(security::unlimitedRights());
+    m_session->facts = {net::endpointOf(descriptor, true), net::endpointOf(descriptor, false)};
+    m_session->announce();
     connect(&m_client, &server::ClientSocket::readable, this, [this] {
         m_hasInput = true;
         pump();
@@ -77,6 +79,8 @@ void Connection::pump()
     if (!hasSocket() || hasLostToken())
         return close();
     const bool hasMore = isBackedUp() || takeCommands();
+    if (m_hasInputEnded || isDraining())
+        m_session->sendWaiterAway();
     m_hasInputSpace = holdInput(m_reader.heldBytes(), m_token);
     // Without space, the input waits until the earlier commands have ended. If one command alone
     // does not fit, its end cannot be found, and so the connection has to close.
@@ -152,6 +156,13 @@ void Connection::readInput()
     m_mayBeAbandoned |= m_reader.heldBytes() == 0 && m_session->isIdle();
     m_reader.append({buffer.data(), transfer.bytes});
     m_needsInput = false;
+}
+
+bool Connection::hasClientLeft()
+{
+    m_hasInput = true;
+    readInput();
+    return m_hasInputEnded || !hasSocket();
 }
 
 /// Runs the commands of one turn. Returns whether more can run immediately.

@@ -35,6 +35,8 @@ private:
     Fault logIn(const QByteArray &token) override;
     void logOut() override;
     [[nodiscard]] qsizetype sendMessages(QByteArrayView messages) override;
+    [[nodiscard]] bool mayWait() const override { return true; }
+    [[nodiscard]] bool hasClientLeft() override;
     void logRefusal(const QByteArray &code) override;
     void logOperation(const QByteArray &command, const QByteArray &result) override;
     [[nodiscard]] bool reserveReplies(qsizetype bytes) override { return reserveOutput(bytes); }

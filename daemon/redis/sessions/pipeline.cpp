@@ -154,6 +154,8 @@ void Pipeline::failFirst(const Error &error)
 void Pipeline::fillFirst(QByteArray reply, std::vector<ErrorNote> notes)
 {
     const Waiting &task = m_tasks.front();
+    if (task.whenDone)
+        task.whenDone(reply);
     m_commandBytes -= task.bytes;
     m_replyBytes += reply.size();
     task.answer->reply = std::move(reply);
@@ -232,7 +234,10 @@ void Pipeline::abandon()
         answer.isMissing = false;
         answer.messages.clear();
     }
-    m_tasks.clear();
+    for (const Waiting &task : std::exchange(m_tasks, {})) {
+        if (task.whenDone)
+            task.whenDone({});
+    }
     sendFinished();
     m_isAbandoned = true;
 }

@@ -59,6 +59,48 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     };
 }
 
+Session::~Session()
+{
+    if (!facts.address.isEmpty())
+        context.channels.clients.remove(id);
+}
+
+void Session::announce()
+{
+    if (facts.address.isEmpty())
+        return;
+    const security::Rights *const rights = host.rights();
+    facts.name = state.name;
+    facts.token = rights != nullptr ? std::optional(rights->id) : std::nullopt;
+    facts.user = rights != nullptr && !rights->name.isEmpty() ? rights->name : "default";
+    if (!facts.kill) {
+        facts.openedMs = store.wallMs();
+        facts.kill = std::bind_front(store.backHere<bool>([this](bool) {
+            end();
+            sendWaiterAway();
+            host.progressed();
+        }),
+                                     true);
+    }
+    context.channels.clients.put(id, facts, m_activity);
+}
+
+/// Only a command of the connection changes more than its time and its name.
+void Session::noteActivity(const Command &command)
+{
+    m_activity.lastMs.store(store.wallMs(), std::memory_order_relaxed);
+    m_activity.command.store(command.name.data(), std::memory_order_relaxed);
+    if (!command.has(Command::Connected))
+        return;
+    m_activity.database = static_cast<int>(base::api::redisDatabaseOf(state.prefix).value_or(0));
+    m_activity.protocol = state.isResp3 ? 3 : 2;
+    m_activity.state = state.subscriber && state.subscriber->count() > 0 ? 'P'
+                       : state.transaction                               ? 'x'
+                                                                         : 'N';
+    if (command.has(Command::NeedsNoToken) || command.name == "client")
+        announce();
+}
+
 void Session::proceed()
 {
     if (!m_held.empty() && m_pipeline.isIdle()) {
@@ -166,7 +208,8 @@ void Session::sweep(qint64 nowMs, qint64 msMax)
     open.largeSinceMs = open.largeSinceMs.value_or(nowMs);
     if (nowMs - *open.largeSinceMs < msMax)
         return;
-    open = {.fault =
+    open = {.task = {.prefix = open.prefix},
+            .fault =
                 Error(Error::Kind::TransactionLimit,
                       "EXECABORT Transaction discarded because it has held memory for too long.")};
     releaseMemory();
@@ -240,9 +283,9 @@ bool Session::admits(const Command &command, const Args &args)
     }
     return command.allKeys(args, [&](const QByteArray &name) {
         if (host.rights()->isUnlimited &&
-            state.prefix.size() + name.size() <= base::limits::kHistoryKeyBytesMax)
+            nextPrefix().size() + name.size() <= base::limits::kHistoryKeyBytesMax)
             return true;
-        error = keyFaultOf(state.prefix + name, command.writes(args, name), *host.rights(),
+        error = keyFaultOf(nextPrefix() + name, command.writes(args, name), *host.rights(),
                            store.view().history);
         if (error && error->isForbidden())
             host.logRefusal("NOPERM");
@@ -275,6 +318,7 @@ void Session::dispatch(const Command &command, Args &args)
         runOnKey(command, args);
     else
         command.onSession(args, *this);
+    noteActivity(command);
 }
 
 Task Session::taskFor(const QByteArray &key, bool isWrite) const
@@ -317,6 +361,7 @@ Task Session::wideTaskFor(const Command &command, const Args &args) const
     });
     std::ranges::move(command.furtherKeys(args, state.prefix),
                       std::back_inserter(wide->likelyKeys));
+    wide->isTransaction |= needsTransaction(command);
     if (command.has(Command::Script) && !first.isEmpty()) {
         wide->script = qHash(args[1]) | 1U;
         wide->isTransaction = context.wideScripts.contains(wide->script);
@@ -353,11 +398,17 @@ bool Session::readAlone(const Command &command, const Args &args, const QByteArr
     return isDone;
 }
 
+bool Session::needsTransaction(const Command &command) const
+{
+    return command.has(Command::Pops) && store.view().members.size() > 1 &&
+           store.view().featureLevel >= core::kLockLevel;
+}
+
 void Session::runOnKey(const Command &command, const Args &args)
 {
     if (state.transaction)
         return queue(command, args);
-    if (command.keyStep > 0)
+    if (command.keyStep > 0 || command.firstKey > 1 || needsTransaction(command))
         return run(wideTaskFor(command, args));
     const QByteArray key = command.firstKey > 0 ? state.prefix + args[1] : QByteArray(kNoKey);
     if (!command.has(Command::Writes) && !command.has(Command::Heavy)) {
@@ -381,14 +432,19 @@ void Session::queue(const Command &command, const Args &args)
                             "ERR a transaction has at most 16 MiB of commands"));
     transaction.bytes += bytesOf(args);
     transaction.task.isWrite |= command.has(Command::Writes);
+    transaction.needsTransaction |= needsTransaction(command);
+    if (command.name == "select") {
+        transaction.prefix = databasePrefix(args[1]).value_or(transaction.prefix);
+        transaction.needsTransaction |= transaction.prefix != state.prefix;
+    }
     command.allKeys(args, [&](const QByteArray &name) {
-        auto &[key, creates] = *transaction.keys.try_emplace(state.prefix + name).first;
+        auto &[key, creates] = *transaction.keys.try_emplace(nextPrefix() + name).first;
         creates |= command.creates(args, name);
         if (program.key.isEmpty())
             program.key = key;
         return true;
     });
-    for (QByteArray &key : command.furtherKeys(args, state.prefix))
+    for (QByteArray &key : command.furtherKeys(args, nextPrefix()))
         transaction.furtherKeys.insert(std::move(key));
     if (!transaction.fault)
         appendCommand(program.commands, args);
@@ -415,6 +471,32 @@ void Session::resume()
     host.progressed();
 }
 
+void Session::block(Blocking blocking)
+{
+    if (!host.mayWait())
+        return runOnKey(*findCommand(blocking.args[0]), blocking.args);
+    m_isPaused = true; // The time of a wait does not make a command slow.
+    m_blocked = std::make_shared<BlockedCommand>(*this, std::move(blocking));
+    m_activity.state = 'b';
+    m_blocked->start();
+}
+
+void Session::unblock(const TransactionProgram::Done &done)
+{
+    for (const QByteArrayView each : splitReplies(done.replies))
+        reply().encoded(each);
+    m_notes = done.notes;
+    m_blocked.reset();
+    m_activity.state = 'N';
+    resume();
+}
+
+void Session::sendWaiterAway()
+{
+    if (const auto blocked = m_blocked)
+        blocked->sendAway();
+}
+
 void Session::end(const Fault &error)
 {
     if (error)
@@ -428,6 +510,8 @@ void Session::abandon()
 {
     end();
     m_pipeline.abandon();
+    if (m_blocked)
+        unblock({});
     if (!std::exchange(m_held, {}).empty())
         m_pipeline.answer(errorReply(kNoMajority));
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/redis/protocol/key_space.h"
+#include "daemon/redis/sessions/blocked_command.h"
 #include "daemon/redis/sessions/pipeline.h"
 #include "daemon/redis/channels/subscriptions.h"
 #include "shared/security/access_token.h"
@@ -24,6 +25,10 @@ public:
     /// Sends the start of \a messages, keeps no copy of the rest, and returns how many bytes have
     /// left. The host calls Session::proceed() when more can leave. No reply may be unsent.
     [[nodiscard]] virtual qsizetype sendMessages(QByteArrayView messages) = 0;
+    /// Whether a blocking command may wait. Otherwise it tries once, as in MULTI.
+    [[nodiscard]] virtual bool mayWait() const { return false; }
+    /// Looks at the socket now.
+    [[nodiscard]] virtual bool hasClientLeft() { return false; }
     /// Write to the audit log.
     virtual void logRefusal(const QByteArray &code) = 0;
     virtual void logOperation(const QByteArray &command, const QByteArray &result) = 0;
@@ -48,6 +53,8 @@ public:
         Fault fault = {};                        ///< If set, EXEC answers with this error.
         std::map<QByteArray, bool> keys = {};    ///< Each with whether a command can create it.
         std::set<QByteArray> furtherKeys = {};   ///< See Command::furtherKeys().
+        QByteArray prefix = task.prefix;         ///< That of the last queued SELECT.
+        bool needsTransaction = false;           ///< Also with one key.
     };
     struct Watch
     {
@@ -80,6 +87,12 @@ public:
     /// The references must outlive the session.
     Session(Context &shared, Store::Post post, SessionHost &connection, QByteArray &output,
             CommandLog log);
+    ~Session();
+    Q_DISABLE_COPY_MOVE(Session)
+
+    /// Puts this session into the list of clients, or renews its `facts` there. It does nothing
+    /// without an address.
+    void announce();
 
     /// Goes on with the commands that wait. Call it before and after a series of take().
     void proceed();
@@ -146,6 +159,12 @@ public:
     /// Takes no further command until resume(). The handler answers between the two.
     void pause();
     void resume();
+    /// Runs a blocking command. The session must be idle.
+    void block(Blocking blocking);
+    /// Ends that command with the reply in \a done, if there is one.
+    void unblock(const TransactionProgram::Done &done);
+    /// See BlockedCommand::sendAway(). It does nothing unless a command is blocked.
+    void sendWaiterAway();
 
     Context &context;
     SessionHost &host;
@@ -153,6 +172,7 @@ public:
     const qint64 id;
     QByteArray localHost = {}; ///< The IP address that the client has connected to.
     State state = {};
+    ClientList::Facts facts = {};
     bool isReplyFirst = false; ///< The current reply leaves before the messages that wait.
 
 private:
@@ -160,6 +180,7 @@ private:
     [[nodiscard]] qsizetype commandBytes() const;
     [[nodiscard]] bool reserveFor(const Command &command, const Args &args);
     void followToken();
+    void noteActivity(const Command &command);
     void dispatch(const Command &command, Args &args);
     bool admits(const Command &command, const Args &args);
     /// Answers a \a command that only reads the stored \a key. Returns false if it has to wait for
@@ -167,6 +188,12 @@ private:
     bool readAlone(const Command &command, const Args &args, const QByteArray &key);
     void queue(const Command &command, const Args &args);
     void sendReply();
+    [[nodiscard]] bool needsTransaction(const Command &command) const;
+    /// Returns the prefix for the keys of the next command.
+    [[nodiscard]] const QByteArray &nextPrefix() const
+    {
+        return state.transaction ? state.transaction->prefix : state.prefix;
+    }
     [[nodiscard]] bool hasDueMessages() const
     {
         return state.subscriber && state.subscriber->hasDue() && !m_hasEnded;
@@ -175,6 +202,7 @@ private:
     void takeMessages();
     void writeMessages();
 
+    ClientList::Activity m_activity = {};
     CommandLog m_log;
     CommandTrace m_trace = {}; ///< The trace of the last command.
     Pipeline m_pipeline;
@@ -184,6 +212,7 @@ private:
     Args m_held = {}; ///< A command that waits until the pipeline is idle.
     /// The memory of the last command. Its handler keeps it during a pause.
     qsizetype m_lastBytes = 0;
+    std::shared_ptr<BlockedCommand> m_blocked = {};
     bool m_isPaused = false;
     bool m_hasEnded = false;
 };

@@ -49,17 +49,21 @@ std::shared_ptr<base::Reservation> Store::newReservation() const
 }
 
 template <typename Request>
-void Store::submit(Request request, auto then)
+void Store::submit(Request request, auto then,
+                   std::function<void(const typename Request::Outcome &)> unheard)
 {
     constexpr bool isListing = std::same_as<Request, core::ListingRequest>;
     auto done = [line = m_line, memory = isListing ? newReservation() : nullptr,
-                 then = std::move(then)](typename Request::Outcome outcome) mutable {
+                 then = std::move(then),
+                 unheard = std::move(unheard)](typename Request::Outcome outcome) mutable {
         if constexpr (isListing)
             core::countPage(outcome, *memory);
         line->post([line, memory = std::move(memory), then = std::move(then),
-                    outcome = std::move(outcome)]() mutable {
+                    unheard = std::move(unheard), outcome = std::move(outcome)]() mutable {
             if (line->store != nullptr)
                 then(outcome);
+            else if (unheard)
+                unheard(outcome);
         });
     };
     m_line->context.coordinator.submit(std::move(request), std::move(done));
@@ -167,7 +171,7 @@ bool Store::changesPagesOf(const QByteArray &key) const
     const table::Table &table = m_line->context.table;
     const auto kind =
         table.hasPages() ? text::collectionKindOf(table.rootTypeOf(key)) : std::nullopt;
-    return kind && kind != Collection::Kind::List;
+    return kind && !text::isSequence(*kind);
 }
 
 const core::RecordSource &Store::pageTable() const
@@ -252,7 +256,8 @@ bool Store::isWorthRepeating(const Fault &error, int &waits)
 }
 
 void Store::transact(TransactionProgram program, core::TransactionRequest request,
-                     Then<Transacted> then)
+                     Then<Transacted> then,
+                     std::function<void(const TransactionProgram::Run &)> unheard)
 {
     program.memory = m_line->context.memory;
     program.history = m_view->history;
@@ -290,14 +295,19 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
             return give(std::any_cast<TransactionProgram::Run>(std::move(outcome.reply)));
         then({{}, core::isRefusal(written.status)}, errorOf(written));
     };
+    const auto drop = [unheard = std::move(unheard)](const core::TransactionOutcome &outcome) {
+        const auto *const run = std::any_cast<TransactionProgram::Run>(&outcome.reply);
+        if (unheard && run != nullptr && outcome.written.status == core::WriteOutcome::Status::Done)
+            unheard(*run);
+    };
     if (!request.reads)
-        return submit(std::move(request), take);
+        return submit(std::move(request), take, drop);
     // The values are copied in the task, as in read().
-    later([this, request = std::move(request), take, give]() mutable {
+    later([this, request = std::move(request), take, give, drop]() mutable {
         refresh();
         if (auto run = transactAlone(request))
             return give(*std::move(run));
-        submit(std::move(request), take);
+        submit(std::move(request), take, drop);
     });
 }
 

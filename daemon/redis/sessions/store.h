@@ -84,9 +84,11 @@ public:
     /// Runs \a program at the home of its key.
     void update(const Program &program, Then<Replies> then);
     /// Runs the steps of \a program as a transaction. \a request has its keys, and says whether it
-    /// reads without locks. This function fills in the rest of both.
+    /// reads without locks. This function fills in the rest of both. \a unheard gets a run that has
+    /// committed after the end of this store.
     void transact(TransactionProgram program, core::TransactionRequest request,
-                  Then<Transacted> then);
+                  Then<Transacted> then,
+                  std::function<void(const TransactionProgram::Run &)> unheard = {});
     /// Whether a command with this \a error should be sent again: it has waited for a large or slow
     /// transaction, as it would in Redis, and not for a minute yet. Counts that in \a waits.
     static bool isWorthRepeating(const Fault &error, int &waits);
@@ -132,7 +134,8 @@ private:
     };
 
     template <typename Request>
-    void submit(Request request, auto then);
+    void submit(Request request, auto then,
+                std::function<void(const typename Request::Outcome &)> unheard = {});
     void readFromMembers(core::ReadRequest request, Then<Found> then);
     [[nodiscard]] std::optional<TransactionProgram::Run>
     transactAlone(const core::TransactionRequest &request) const;

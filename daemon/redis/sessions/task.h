@@ -36,6 +36,7 @@ struct Task
     bool returnsValue = false; ///< See Command::Returns.
     bool isDeletion = false;   ///< A shared update would hide it from the notifications.
     std::shared_ptr<Wide> wide = {};
+    std::function<void(QByteArrayView reply)> whenDone = {};
 
     /// Whether it can take long, or have a large reply.
     [[nodiscard]] bool isHeavy() const

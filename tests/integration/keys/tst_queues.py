@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lets Redis clients wait for jobs on real nodes. tests/redis compares the replies with those of Redis."""
+
+import pathlib
+import signal
+import ssl
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+TESTS = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(TESTS / "support"), str(TESTS / "redis")]
+import real_nodes
+from real_nodes import wait_for
+from resp import Connection, encode
+
+
+def plain(reply):
+    return [plain(each) for each in reply.value] if isinstance(reply.value, list) else reply.value
+
+
+class Queues(real_nodes.NodeTest):
+    def begin(self, size, secret=None):
+        self.nodes = self.start_on_hosts("--durability", "os", size=size, secret=secret, redis_port=6379)
+        if not secret:
+            wait_for(lambda: self.connect().call("MSET", "a", 1, "b", 2).value, b"OK")
+
+    def connect(self, node=0, **options):
+        client = Connection(self.nodes[node].address, **options)
+        self.addCleanup(client.close)
+        return client
+
+    def waiting_at(self, node):
+        return int(self.connect(node).call("INFO", "clients").value.partition(b"blocked_clients:")[2].split()[0])
+
+    def wait_in(self, node, *command):
+        """Returns a connection that waits in this command."""
+        client, before = self.connect(node), self.waiting_at(node)
+        client.socket.sendall(encode(command))
+        wait_for(lambda: self.waiting_at(node), before + 1)
+        return client
+
+    def test_each_kind_of_waiter_hears_of_a_write_at_another_node(self):
+        self.begin(5)
+        writer = self.connect()
+        for node in range(1, 5):
+            key, name = f"jobs{node}", f"jobs{node}".encode()
+            steps = [(["BLPOP", "none", key, 0], ["RPUSH", key, "a"], [name, b"a"]),
+                     (["BLMOVE", key, "taken", "LEFT", "LEFT", 0], ["RPUSH", key, "b"], b"b"),
+                     (["BZMPOP", 0, 1, key, "MIN"], ["ZADD", key, 2, "c"], [name, [[b"c", b"2"]]]),
+                     (["XREAD", "BLOCK", 0, "STREAMS", key, 0], ["XADD", key, 1, "d", 1],
+                      [[name, [[b"1-0", [b"d", b"1"]]]]])]
+            for waiting, write, expected in steps:
+                waiter = self.wait_in(node, *waiting)
+                writer.call(*write)
+                self.assertEqual(plain(waiter.read()), expected)
+
+    def test_waiters_of_a_node_are_served_in_their_order(self):
+        self.begin(1)
+        waiters = [self.wait_in(0, "BRPOP", "jobs", 0) for _ in range(5)]
+        self.assertIsNone(self.connect().call("BRPOP", "jobs", 0.001).value)
+        self.connect().call("LPUSH", "jobs", *range(5))
+        self.assertEqual(plain(waiters[0].read()), [b"jobs", b"0"])
+        self.assertCountEqual([int(plain(each.read())[1]) for each in waiters[1:]], range(1, 5))
+
+    def test_entry_reaches_each_reader_and_one_consumer_of_each_group(self):
+        self.begin(3)
+        writer = self.connect()
+        writer.pipeline([["XGROUP", "CREATE", "log", group, "$", "MKSTREAM"] for group in "gh"])
+        late = self.wait_in(1, "XREAD", "BLOCK", 0, "STREAMS", "log", 5)
+        waiters = [*(self.wait_in(1, "XREAD", "BLOCK", 0, "STREAMS", "log", 0) for _ in range(2)),
+                   *(self.wait_in(1, "XREADGROUP", "GROUP", group, "c", "BLOCK", 0, "STREAMS", "log", ">")
+                     for group in "gh")]
+        writer.call("XADD", "log", 1, "a", 1)
+        self.assertEqual({plain(each.read())[0][1][0][0] for each in waiters}, {b"1-0"})
+        writer.call("XADD", "log", 6, "a", 1)
+        self.assertEqual(plain(late.read())[0][1][0][0], b"6-0")
+        self.assertEqual([plain(writer.call("XPENDING", "log", group))[0] for group in "gh"], [1, 1])
+
+    def test_waiter_that_leaves_takes_nothing(self):
+        self.begin(1)
+        gone, writer = self.wait_in(0, "BLPOP", "jobs", 0), self.connect()
+        # The node finds the push and the end of the connection together.
+        self.nodes[0].process.send_signal(signal.SIGSTOP)
+        writer.socket.sendall(encode(["RPUSH", "jobs", "a"]))
+        gone.close()
+        self.nodes[0].process.send_signal(signal.SIGCONT)
+        writer.read()
+        self.assertEqual(plain(writer.call("BLPOP", "jobs", 0)), [b"jobs", b"a"])
+        writer.call("RPUSH", "jobs", *range(50))
+        for _ in range(50):
+            self.nodes[0].process.send_signal(signal.SIGSTOP)
+            hasty = self.connect()
+            hasty.socket.sendall(encode(["BLPOP", "jobs", 0]))
+            hasty.close()
+            self.nodes[0].process.send_signal(signal.SIGCONT)
+        wait_for(lambda: writer.call("CLIENT", "LIST").value.count(b"cmd=blpop"), 0)
+        wait_for(lambda: sorted(map(int, plain(writer.call("LRANGE", "jobs", 0, -1)))), list(range(50)))
+
+    def test_node_that_stops_sends_its_waiters_away(self):
+        self.begin(3)
+        waiter = self.wait_in(2, "BLPOP", "jobs", 0)
+        self.nodes[2].process.terminate()
+        self.assertRaises(ConnectionError, waiter.read)
+        self.assertEqual(self.nodes[2].process.wait(), 0)
+
+    def test_each_job_arrives_once_while_another_node_is_killed(self):
+        self.begin(3)
+
+        def work(node):
+            client, jobs = self.connect(node), []
+            while (reply := client.call("BRPOP", "jobs", 0)).is_error() or plain(reply)[1] != b"end":
+                jobs.append(reply if reply.is_error() else int(plain(reply)[1]))
+            return jobs
+
+        writer = self.connect()
+        writer.call("LPUSH", "jobs", *(f"{job:0100}" for job in range(3000)), *["end"] * 30)
+        with ThreadPoolExecutor(30) as pool:
+            workers = [pool.submit(work, number % 2) for number in range(30)]
+            wait_for(lambda: writer.call("LLEN", "jobs").value != 3030)
+            self.nodes[2].kill()
+        self.assertCountEqual([job for each in workers for job in each.result()], range(3000))
+
+    def test_clients_of_all_nodes_are_listed_and_killed(self):
+        self.begin(3)
+        waiter, asker = self.connect(2), self.connect()
+        waiter.call("CLIENT", "SETNAME", "worker")
+        own = waiter.call("CLIENT", "ID").value
+        waiter.socket.sendall(encode(["BLPOP", "jobs", 0]))
+        wait_for(lambda: b"flags=b" in asker.call("CLIENT", "LIST", "ID", own).value)
+        self.assertRegex(asker.call("CLIENT", "LIST").value.decode(), f"id={own} addr=.* name=worker .* cmd=blpop")
+        self.assertEqual(asker.call("CLIENT", "KILL", "ID", own).value, 1)
+        self.assertRaises(ConnectionError, waiter.read)
+
+    def test_token_reaches_only_its_own_connections_and_keys(self):
+        self.begin(1, secret="cluster.secret")
+        clients = []
+        for name, prefix in ("ada", "redis/0/"), ("bob", "redis/1/"):
+            self.nodes[0].dynakv("token", f"{name}.access", "--write", prefix)
+            clients.append(self.connect(tls=ssl.create_default_context(cafile=f"{name}.access")))
+            clients[-1].call("AUTH", pathlib.Path(f"{name}.access").read_text().split()[2])
+        ada, bob = clients
+        self.assertEqual(bob.call("CLIENT", "LIST").value.count(b"\n"), 1)
+        self.assertEqual(bob.call("CLIENT", "KILL", "ID", ada.call("CLIENT", "ID").value).value, 0)
+        for command in (["BLMPOP", 1, 1, "a", "LEFT"], ["XREAD", "COUNT", 1, "STREAMS", "a", 0],
+                        ["XINFO", "GROUPS", "a"], ["BITOP", "NOT", "b", "a"],
+                        ["EVAL", "return redis.call('xread', 'streams', 'a', 0)", 0]):
+            self.assertIn(b"NOPERM", bob.call(*command).value)
+        script = "redis.call('select', 1) return redis.call('set', 'a', 1)"
+        wait_for(lambda: b"NOPERM" in ada.call("EVAL", script, 1, "a").value)
+        self.assertTrue(ada.pipeline([["MULTI"], ["SELECT", 1], ["GET", "a"], ["EXEC"]])[2].is_error(b"NOPERM"))
+
+
+if __name__ == "__main__":
+    real_nodes.main()
