@@ -139,7 +139,10 @@ std::expected<Stored, Refusal> CollectionView::edited(Edit edit, const Shape &sh
     const auto kept = m_tree && !adds ? fewKept(*m_tree, edit.removed, shape) : std::nullopt;
     Stored stored;
     if (m_tree == nullptr || kept) {
-        stored.value = kept ? *kept : m_text.edited(std::move(edit));
+        if (kept)
+            stored.value = *kept;
+        else
+            stored.value = m_text.edited(std::move(edit));
         // A split takes memory, and a full node must still let a queue drain.
         const bool splits = (adds || kept) && needsPages(kind(), stored.value, shape);
         if (!splits && !kept)

@@ -46,7 +46,9 @@ BTree::Leaf Tree::leafAt(At at, QByteArray *passing)
 /// Makes the leaf of \a at the current one. Returns false if its entries cannot be read.
 bool Tree::enter(At at)
 {
-    if (m_steps != nullptr && (m_steps->taken += kStepsPerItem) > m_steps->max)
+    if (m_steps != nullptr)
+        m_steps->taken += kStepsPerItem;
+    if (m_steps != nullptr && m_steps->areUsedUp())
         m_pages.stop();
     if (m_pages.isStopped()) {
         m_leafFirst = 0;

@@ -42,6 +42,7 @@ public:
         editEnd(m_root.head, 0, edit.removed, addedIf(place == 0 || place < first), place);
         editEnd(m_root.tail, end, edit.removed, addedIf(place >= end), place);
         std::vector<Span> inside;
+        inside.reserve(edit.removed.size());
         for (const Span &span : edit.removed)
             inside.push_back(
                 {std::max<At>(span.begin, first) - first, std::min<At>(span.end, end) - first});

@@ -25,10 +25,11 @@ QByteArray takePart(QByteArrayView whole, qsizetype &at)
     const bool isObject = whole.trimmed().startsWith('{');
     qint64 entries = 0;
     while (at < whole.size()) {
-        if (whole[at] == '"')
-            at = std::min(afterString(whole, at), whole.size());
-        else if (whole[at++] == ',' && (++entries == base::limits::kPartEntriesMax ||
-                                        at - first >= base::limits::kValuePageBytesMax))
+        const char byte = whole[at];
+        at = byte == '"' ? std::min(afterString(whole, at), whole.size()) : at + 1;
+        entries += byte == ',' ? 1 : 0;
+        if (byte == ',' && (entries == base::limits::kPartEntriesMax ||
+                            at - first >= base::limits::kValuePageBytesMax))
             break;
     }
     QByteArray part = first == 0 ? QByteArray() : QByteArray(isObject ? "{" : "[");

@@ -58,8 +58,8 @@ def beside_redis(bench, stack, size):
     compare(MEMORY, lambda port: lambda: process_figure(port, "status", "VmRSS") * 1024 / size / len(FILLINGS),
             unit=SIZE)
     for label, command in RATES.items():
-        compare(label, lambda port, words=words_of(command): timed_redis(programs, port, words, size,
-                                                                         bench.options.seconds))
+        compare(label, lambda port, text=command: timed_redis(programs, port, words_of(text), size,
+                                                              bench.options.seconds))
     for label, command in WRITTEN.items():
         compare(label, lambda port, name=command: lambda: written(port, name), unit=SIZE)
 

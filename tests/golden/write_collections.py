@@ -23,7 +23,8 @@ EXPECTED = {"hash": {name: str(number) for name, number in NUMBERS.items()}, "se
 COMMANDS = [["HSET", "hash", *(word for entry in NUMBERS.items() for word in entry)], ["SADD", "set", *NUMBERS],
             ["ZADD", "zset", *(word for name, score in EXPECTED["zset"].items() for word in (score, name))],
             ["RPUSH", "first name", *list(NUMBERS)[:-3]], ["RPUSH", "first name", *list(NUMBERS)[-3:]],
-            ["LPOP", "first name", 20], ["RENAME", "first name", "list"], ["RPUSH", "two parts", *EXPECTED["two parts"]]]
+            ["LPOP", "first name", 20], ["RENAME", "first name", "list"],
+            ["RPUSH", "two parts", *EXPECTED["two parts"]]]
 
 
 def write(dynakvd, dynakv, folder):

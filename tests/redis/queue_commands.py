@@ -144,7 +144,7 @@ def lua_value(depth=0):
 
 
 def packing():
-    fields = choices(["b", "B", "h", "H", "i3", "I", "l", "L", "T", "f", "d", "s", "c2", "x", "<", ">", "!4", "i8"], k=5)
+    fields = choices("b B h H i3 I l L T f d s c2 x < > !4 i8".split(), k=5)
     form, numbers = " ".join(fields), ", ".join(str(randint(-70000, 70000)) for _ in fields)
     data = choice([randbytes(randrange(5)), b"\x92\x01\xa1a\xc3", b"\xde\0\1\xa1a\xd1\xff\0\5"])
     return [["EVAL", f"local ok, r = pcall(function() return {{{call}}} end) return ok and r", 0, data] for call in [

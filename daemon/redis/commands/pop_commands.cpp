@@ -155,12 +155,12 @@ std::span<const Command> handlers::popCommands()
     constexpr int kPops = Writes | CreatesNothing | Returns | Pops;
     constexpr int kWaits = kPops | Alone | EndsWithTimeout;
     constexpr int kMoves = Writes | Returns | Pops | Alone | TwoKeys;
-    constexpr auto kLeft = readSinglePop<List, false>;
-    constexpr auto kRight = readSinglePop<List, true>;
-    constexpr auto kLeast = readSinglePop<SortedSet, false>;
-    constexpr auto kGreatest = readSinglePop<SortedSet, true>;
-    constexpr auto kLists = readCountedPop<List, true>;
-    constexpr auto kSets = readCountedPop<SortedSet, true>;
+    static constexpr auto kLeft = readSinglePop<List, false>;
+    static constexpr auto kRight = readSinglePop<List, true>;
+    static constexpr auto kLeast = readSinglePop<SortedSet, false>;
+    static constexpr auto kGreatest = readSinglePop<SortedSet, true>;
+    static constexpr auto kLists = readCountedPop<List, true>;
+    static constexpr auto kSets = readCountedPop<SortedSet, true>;
     static constexpr Command kTable[] = {
         {"blmove", 6, kMoves, 1, 1, moveNow, popOrWait<readMove, true>},
         {"blmpop", -5, kPops | Alone | Counted, 3, 1, popNow<kLists>, popOrWait<kLists>},

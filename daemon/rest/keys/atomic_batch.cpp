@@ -26,8 +26,8 @@ core::TransactionResult AtomicBatch::operator()(const core::TransactionInput &in
         for (auto [get, end] = gets.equal_range(i); get != end; ++get) {
             const core::Record *const live = liveOf(get->second, Need::Value);
             const qint64 bytes = live ? core::shownBytesOf(*live) : 0;
-            if (bytes <= valueBytesMax || !core::isRoot(*live))
-                readBytes += bytes * (live && live->contentType.isEmpty() ? 1 : 6);
+            if (live && (bytes <= valueBytesMax || !core::isRoot(*live)))
+                readBytes += bytes * (live->contentType.isEmpty() ? 1 : 6);
             if (readBytes > kReadBytesMax)
                 return {.reply = Run{.isTooLarge = true}};
             const core::Record *const stored = input.live(get->second);
