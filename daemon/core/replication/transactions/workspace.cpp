@@ -182,8 +182,10 @@ void Workspace::takeChanges(Run &run)
                                                             : 0;
             const qsizetype paged = pagedBytesOf(change) - oldPaged;
             run.growthBytes += growth;
-            run.shownGrowthBytes += hasRoots && isOfTree(name) ? 0 : growth + paged;
-            run.takesOut |= newBytes < oldBytes || paged < 0;
+            if (!hasRoots || !isOfTree(name)) {
+                run.shownGrowthBytes += growth + paged;
+                run.takesOut |= newBytes + paged < oldBytes;
+            }
         }
         m_draft.add(name, change, m_runCount);
     }
