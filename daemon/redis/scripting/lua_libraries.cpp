@@ -195,10 +195,8 @@ int luaRandom(lua_State *lua)
 int missingGlobal(lua_State *lua)
 {
     const QByteArrayView name = stringArgument(lua, 2);
-    if (name == QByteArrayView("os")) {
+    if (name == QByteArrayView("os")) // Later releases of Redis have it.
         ScriptRun::of(lua).keyContext->notes.add({.kind = Error::Kind::Other, .isOfCall = true});
-        return luaL_error(lua, "DynaKV lacks the Lua library '%s' of Redis", name.data());
-    }
     return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'",
                       name.data());
 }

@@ -19,7 +19,7 @@ class TestRefusals : public QObject
     Q_OBJECT
 
 private:
-    /// Returns how the counts grow while \a client sends \a input, such as `XADD=1`.
+    /// Returns how the counts grow while \a client sends \a input, such as `VADD=1`.
     static QByteArray countedFor(SteppedClient &client, const QByteArray &input)
     {
         std::map<QByteArray, qint64> grown;
@@ -41,9 +41,9 @@ private Q_SLOTS:
     {
         SteppedNode node;
         SteppedClient client(node);
-        QTest::ignoreMessage(QtWarningMsg, QRegularExpression(QStringLiteral("lacks PFADD")));
-        QTest::failOnWarning(QRegularExpression(QStringLiteral("PFADD")));
-        QCOMPARE(countedFor(client, "pfadd a b\nPFADD a b"), "PFADD=2");
+        QTest::ignoreMessage(QtWarningMsg, QRegularExpression(QStringLiteral("lacks VCARD")));
+        QTest::failOnWarning(QRegularExpression(QStringLiteral("VCARD")));
+        QCOMPARE(countedFor(client, "vcard a b\nVCARD a b"), "VCARD=2");
     }
 
     void refusalCountsOnce_data()
@@ -54,7 +54,7 @@ private Q_SLOTS:
         const auto script = [](const QByteArray &source) {
             return QByteArray("eval \"" + source + "\" 1 a");
         };
-        const QByteArray hiding = script("redis.pcall('xadd') pcall(redis.call, 'xadd') return 1");
+        const QByteArray hiding = script("redis.pcall('vadd') pcall(redis.call, 'vadd') return 1");
         const std::pair<QByteArray, QByteArray> rows[] = {
             {"hunter2\nclient hunter2\nget\nset a x\nincr a\nhget a f\nexec", ""},
             {script("return redis.error_reply('ERR mine')"), ""},
@@ -74,15 +74,15 @@ private Q_SLOTS:
                  "exec",
              "transaction_limit=1"},
             {"multi\nget a\nset a " + large + "\nset a " + large + "\nexec", "value_size=2"},
-            {script("return redis.call('xadd')"), "XADD=1"},
-            {script("return redis.pcall('xadd')"), "XADD=1"},
-            {hiding, "XADD=2"},
-            {"multi\n" + hiding + '\n' + script("redis.call('xadd')") + "\nexec", "XADD=3"},
+            {script("return redis.call('vadd')"), "VADD=1"},
+            {script("return redis.pcall('vadd')"), "VADD=1"},
+            {hiding, "VADD=2"},
+            {"multi\n" + hiding + '\n' + script("redis.call('vadd')") + "\nexec", "VADD=3"},
             {script("redis.pcall('keys', '*')"), "not_in_script=1"},
             {script("redis.pcall('setrange', KEYS[1], 500, 'x')"), "value_size=1"},
-            {script("for i=1,300 do redis.pcall('get', i) end redis.pcall('xadd')"), "XADD=1"},
+            {script("for i=1,300 do redis.pcall('get', i) end redis.pcall('vadd')"), "VADD=1"},
             // This script runs three times, because it needs the highest effort.
-            {script("redis.pcall('xadd') while true do end"), "XADD=1 script_limit=1"}};
+            {script("redis.pcall('vadd') while true do end"), "VADD=1 script_limit=1"}};
         for (int row = 0; const auto &[input, counted] : rows)
             QTest::addRow("%d", row++) << input << counted;
     }

@@ -156,7 +156,7 @@ void TestScripts::faultyScriptGetsAnError_data()
         "0name:1: 1");
     row("error without a text", "error({})", "-ERR unknown error");
     row("line break in an error", "error({err = 'A b\\r\\n+OK'})", "-A b  +OK script: ");
-    row("missing library", "os.clock()", "DynaKV lacks the Lua library 'os'");
+    row("missing library", "os.clock()", "nonexistent global variable 'os'");
     row("write with no-writes", "#!lua flags=no-writes\nredis.call('del', KEYS[1])",
         "not allowed from read-only");
 }
