@@ -23,7 +23,8 @@ std::optional<QByteArray> fewKept(Tree &old, std::vector<Span> removed, const Sh
     for (const Span &span : removed)
         count -= span.end - span.begin;
     if (old.kind() != Kind::SortedSet || old.count() == 0 ||
-        count * (old.root().bytes() / old.count()) > shape.splitBytes() / 4)
+        count * (old.root().bytes() / old.count()) >
+            shape.joinBytes(old.kind()) / (shape.hasHistory ? 4 : 1))
         return std::nullopt;
     TextBuilder kept(old.kind());
     removed.push_back({old.count(), old.count()});
@@ -40,16 +41,22 @@ bool needsPages(Kind kind, const QByteArray &json, const Shape &shape)
     constexpr qint64 kEntriesMin = 16;
     const text::CollectionText entries(kind, json);
     return json.size() > shape.valueBytesMax ||
-           (json.size() > shape.splitBytes() && entries.count(entries.all()) >= kEntriesMin);
+           (json.size() > shape.splitBytes(kind) && entries.count(entries.all()) >= kEntriesMin);
 }
 
 } // namespace
 
-qsizetype Shape::splitBytes() const
+qsizetype Shape::splitBytes(Kind kind) const
 {
-    constexpr qsizetype kSplitPages = 64;
+    const qsizetype pages = isOfTransaction && kind != Kind::Hash && kind != Kind::Set ? 8 : 64;
     return hasHistory || pageBytes == 0 ? valueBytesMax
-                                        : std::min(kSplitPages * pageBytes, valueBytesMax);
+                                        : std::min(pages * pageBytes, valueBytesMax);
+}
+
+qsizetype Shape::joinBytes(Kind kind) const
+{
+    return Shape{valueBytesMax, pageBytes, hasHistory, true}.splitBytes(kind) /
+           (hasHistory ? 1 : 4);
 }
 
 bool Shape::allows(const Entry &entry) const
@@ -155,7 +162,7 @@ std::expected<Stored, Refusal> CollectionView::edited(Edit edit, const Shape &sh
     } else {
         stored = {editedRoot(*m_tree, std::move(edit), pageBytes), true};
         const core::RootHead head = core::RootHead::of(stored.value);
-        const bool joins = head.bytes <= shape.splitBytes() / (shape.hasHistory ? 1 : 4);
+        const bool joins = head.bytes <= shape.joinBytes(kind());
         // The pages of a new tree are no part of the commit, so that has no limit.
         if (!pages().isIncomplete() && (joins || pages().commitBytes() > kChangedBytesMax)) {
             Tree changed(kind(), stored.value, pages());

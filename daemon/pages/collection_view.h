@@ -21,10 +21,13 @@ struct Shape
     qsizetype valueBytesMax = 0; ///< The limit for one value, and for a name or value in a tree.
     qsizetype pageBytes = 0;     ///< 0: no collection gets pages.
     bool hasHistory = false;     ///< Then it stays one value for as long as it can.
+    bool isOfTransaction = false;
 
-    /// Returns the size above which one value becomes a tree. A tree becomes one value again below
-    /// a quarter of that, and with a history as soon as it can.
-    [[nodiscard]] qsizetype splitBytes() const;
+    /// Returns the size above which one value becomes a tree. A transaction stores a value three
+    /// times, so it gives pages sooner to the kinds that queues are made of.
+    [[nodiscard]] qsizetype splitBytes(Kind kind) const;
+    /// Returns the size up to which a tree becomes one value again.
+    [[nodiscard]] qsizetype joinBytes(Kind kind) const;
     /// Whether a collection with pages can have \a entry.
     [[nodiscard]] bool allows(const Entry &entry) const;
 };

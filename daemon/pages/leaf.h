@@ -99,7 +99,7 @@ inline qsizetype pieceBytesOf(qsizetype bytes, qsizetype pageBytes)
 struct Scanned
 {
     qint64 count = 0;
-    std::optional<double> next = {}; ///< The hash to go on with. Nothing: the text has no more.
+    std::optional<double> next = {}; ///< The hash to go on with. Nothing at the end of the text.
 };
 /// Visits the first \a count entries of \a text whose hash is at least \a from, by their hashes.
 /// Entries with the same hash come together.

@@ -62,7 +62,7 @@ core::TransactionResult Upload::operator()(const core::TransactionInput &input) 
     ++anchor->parts;
     anchor->partAtMs = input.wallMs;
     core::Change value{core::Change::Kind::Value, anchor->root, anchor->rootType, expiresAtMs};
-    const bool isSmall = isLast && core::shownBytesOf(value) <= shape.splitBytes();
+    const bool isSmall = isLast && core::shownBytesOf(value) <= shape.splitBytes(kind);
     if (isSmall) {
         value.value = Tree(kind, anchor->root, pages).wholeText();
         value.contentType = text::contentTypeOf(kind);

@@ -98,7 +98,8 @@ bool KeyContext::editCollection(const CollectionView &collection, CollectionView
     const pages::Shape shape{m_valueBytesMax, pageBytes,
                              history != nullptr && held.key != nullptr
                                  ? core::keepOf(*history, *held.key) > 0
-                                 : hasHistory};
+                                 : hasHistory,
+                             m_input != nullptr};
     auto stored = collection.edited(
         std::move(edit), shape, [&held] { return *held.key; },
         [this]() -> pages::PageSet & { return pageSet(); });
