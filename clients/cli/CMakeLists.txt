@@ -51,6 +51,7 @@ dynakv_library(dynakv_cli
         redis/redis_reply.h redis/redis_reply.cpp
         redis/redis_settings.h redis/redis_settings.cpp
         redis/redis_source.h redis/redis_source.cpp
+        redis/redis_stream.h redis/redis_stream.cpp
         redis/redis_url.h redis/redis_url.cpp
         transfer/export_command.cpp
         transfer/file_importer.h transfer/file_importer.cpp

@@ -17,6 +17,7 @@ dynakv_library(dynakv_text
         redis_words.h redis_words.cpp
         report_readers.h report_readers.cpp
         score_text.h
+        stream_row.h
         strict_json.h strict_json.cpp json_string.cpp
         typed_value.h typed_value.cpp
     LINK dynakv_base Qt6::Core)

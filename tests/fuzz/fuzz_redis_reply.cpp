@@ -3,6 +3,7 @@
 // Fuzzes what `dynakv import` reads from a Redis. How the input is cut into pieces must not matter,
 // no reply may exceed its limit, and any replies must give valid pages or an error.
 #include "clients/cli/redis/redis_source.h"
+#include "clients/cli/redis/redis_stream.h"
 #include "tests/fuzz/require.h"
 
 #include <cstdint>
@@ -48,6 +49,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size
     require(repliesIn(input, 1 + input.size() % 7) == replies);
     for (const cli::RedisReply &reply : replies)
         require(reply.items.join().size() + reply.items.size() <= kBytesMax);
+    for (const cli::RedisReply &reply : replies)
+        (void)cli::streamJsonOf(reply);
     importFrom(replies);
     return 0;
 }

@@ -135,21 +135,37 @@ class Import(real_nodes.NodeTest):
 
     def test_keys_that_cannot_be_copied_are_named_and_not_pruned(self):
         self.start_servers()
-        left = {b"stream", b"string", b"hash", b"list", b"binary"}
+        left = {b"string", b"hash"}
         run_all(self.node, [["SET", name, "old"] for name in [*left, "gone"]])
-        run_all(self.redis, [["XADD", "stream", "*", "a", 1], ["SET", "string", b"x" * (2**20 + 1)],
-                             ["HSET", "hash", "a", b"x" * 2**24], ["RPUSH", "list", *[1] * 400000],
-                             ["SADD", "binary", b"\xff" * 900000], ["SET", "n" * 1016, 1],
-                             ["SET", "n" * 1015, b"x" * 2**20], ["SELECT", 16], ["SET", "high", 1]])
+        run_all(self.redis, [["SET", "string", b"x" * (2**20 + 1)], ["HSET", "hash", "a", b"x" * 2**21],
+                             ["SET", "n" * 1016, 1], ["SET", "n" * 1015, b"x" * 2**20], ["SELECT", 16],
+                             ["SET", "high", 1]])
         options = URL, "--overwrite", "--prefix", "redis/", "--prune", "--yes"
         preview = self.run_import(1, *options, "--dry-run")
-        for text in ["redis/0/stream: the type is stream", "redis/16/high: the database is above 15",
-                     "the name has more than", "4 keys cannot be copied: the value is larger",
-                     "delete redis/0/gone\n", "1 to create, 0 to change, 1 to delete"]:
+        for text in ["redis/16/high: the database is above 15", "the name has more than",
+                     "2 keys cannot be copied: the value is larger", "delete redis/0/gone\n",
+                     "1 to create, 0 to change, 1 to delete"]:
             self.assertIn(text, preview)
-        self.assertIn("1 written, 1 deleted, 7 left behind", self.run_import(1, *options))
+        self.assertIn("1 written, 1 deleted, 4 left behind", self.run_import(1, *options))
         self.assertEqual(self.names(), left | {b"n" * 1015})
         self.assertIn("the node refused it", self.run_import(1, *options, "--max-value-bytes", "2M"))
+
+    def test_streams_keep_their_groups(self):
+        self.start_servers()
+        run_all(self.redis, [["XGROUP", "CREATE", "empty", "g", 0, "MKSTREAM"]])
+        for name, size in ("small", 9), ("large", 30000):
+            run_all(self.redis, [*(["XADD", name, n, "job", b"\xff%d" % n, "", ""] for n in range(1, size)),
+                                 *(["XGROUP", "CREATE", name, group, 0] for group in ("h", "g", b"g\0")),
+                                 *(["XREADGROUP", "GROUP", "g", who, "COUNT", size // 4, "STREAMS", name, ">"]
+                                   for who in ("bob", "ada")), ["XACK", name, "g", 2], ["XDEL", name, 3]])
+        self.assertIn(": 3 written, 0 left behind", self.run_import(0, URL, "--overwrite"))
+        self.assertIn(": 0 written, 3 unchanged", self.run_import(0, URL, "--overwrite"))
+        for name in "empty", "small", "large":
+            steps = [["XRANGE", name, "-", "+"], ["XPENDING", name, "g"], ["XINFO", "GROUPS", name],
+                     ["XREADGROUP", "GROUP", "g", "ada", "STREAMS", name, 0], ["XADD", name, "30000-*", "a", 1],
+                     ["XREADGROUP", "GROUP", "g", "eve", "COUNT", 2, "STREAMS", name, ">"]]
+            for step, ours, theirs in zip(steps, self.node.pipeline(steps), self.redis.pipeline(steps)):
+                self.assertTrue(ours == theirs, f"{step}: {ours!r:.300} is not {theirs!r:.300}")
 
     def test_dry_run_names_missing_commands(self):
         self.start_servers()

@@ -57,7 +57,7 @@ bool RedisReplyReader::readLine(QByteArrayView line)
     const char type = line.front();
     const QByteArrayView text = line.sliced(1);
     if (type == '+' || type == ':' || type == '-') {
-        if (type == '-' && m_replyBytes == 0)
+        if (type == '-' && m_replyBytes == 0 && m_reply.kind != RedisReply::Kind::TooLarge)
             m_reply.kind = RedisReply::Kind::Error;
         beginItem(text.size());
         appendToItem(text);
@@ -69,8 +69,10 @@ bool RedisReplyReader::readLine(QByteArrayView line)
     if ((type != '$' && type != '*') || !isNumber || length < -1 ||
         length > kLengthMax - m_elementsLeft)
         return false;
+    if (length < 0 || type == '*')
+        addToShape(length);
     if (length < 0) {
-        if (m_replyBytes == 0)
+        if (m_reply.shape.size() == 1)
             m_reply.kind = RedisReply::Kind::Null;
         endElement();
     } else if (type == '*') {
@@ -84,8 +86,17 @@ bool RedisReplyReader::readLine(QByteArrayView line)
     return true;
 }
 
+void RedisReplyReader::addToShape(qint64 element)
+{
+    if (std::ssize(m_reply.shape) > m_replyBytesMax)
+        m_reply = {RedisReply::Kind::TooLarge};
+    if (m_reply.kind != RedisReply::Kind::TooLarge)
+        m_reply.shape.push_back(element);
+}
+
 void RedisReplyReader::beginItem(qint64 bytes)
 {
+    addToShape(RedisReply::kItem);
     if (m_reply.kind == RedisReply::Kind::TooLarge)
         return;
     m_replyBytes += bytes + kItemBytes;

@@ -23,6 +23,11 @@ struct RedisReply
     /// The text of a string, a number or an error, or the elements of an array. Nested arrays are
     /// flattened, so the reply to SCAN is the cursor and then the keys.
     QByteArrayList items = {};
+    /// Each element in its order: the length of an array, kNull or kItem.
+    std::vector<qint64> shape = {};
+
+    static constexpr qint64 kNull = -1;
+    static constexpr qint64 kItem = -2;
 
     /// Returns the first item, or an empty text.
     [[nodiscard]] QByteArray text() const { return items.value(0); }
@@ -55,6 +60,7 @@ public:
 
 private:
     bool readLine(QByteArrayView line);
+    void addToShape(qint64 element);
     void beginItem(qint64 bytes);
     void appendToItem(QByteArrayView bytes);
     void endElement();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/redis/redis_source.h"
 
+#include "clients/cli/redis/redis_stream.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/text/collection.h"
 #include "shared/text/typed_value.h"
@@ -63,10 +64,13 @@ QByteArrayList fieldTtlCommand(const QByteArray &name, const RedisReply &hash)
     return command;
 }
 
-/// Returns nothing if \a items do not fit \a kind.
-std::optional<QByteArray> collectionJson(text::Collection::Kind kind, const QByteArrayList &items)
+/// Returns nothing if \a reply does not fit \a kind.
+std::optional<QByteArray> collectionJson(text::Collection::Kind kind, const RedisReply &reply)
 {
     using Kind = text::Collection::Kind;
+    if (kind == Kind::Stream && reply.kind == RedisReply::Kind::Value)
+        return streamJsonOf(reply);
+    const QByteArrayList &items = reply.items;
     const qsizetype step = kind == Kind::Hash || kind == Kind::SortedSet ? 2 : 1;
     if (items.size() % step != 0)
         return std::nullopt;
@@ -94,7 +98,7 @@ struct RedisSource::Type
     QByteArray name;
     std::optional<text::Collection::Kind> kind; ///< Nothing for a string.
     QByteArray lengthCommand;
-    QByteArray readCommand;
+    QByteArrayList readCommand; ///< The words before the key.
     QByteArrayList readOptions = {};
 };
 
@@ -293,12 +297,13 @@ base::Result<void> RedisSource::filter(const std::function<QByteArrayList(const 
 base::Result<void> RedisSource::readTypes()
 {
     using Kind = text::Collection::Kind;
-    static const std::array<Type, 5> types{{
-        {"string", std::nullopt, "STRLEN", "GET"},
-        {"hash", Kind::Hash, "HLEN", "HGETALL"},
-        {"set", Kind::Set, "SCARD", "SMEMBERS"},
-        {"zset", Kind::SortedSet, "ZCARD", "ZRANGE", {"0", "-1", "WITHSCORES"}},
-        {"list", Kind::List, "LLEN", "LRANGE", {"0", "-1"}},
+    static const std::array<Type, 6> types{{
+        {"string", std::nullopt, "STRLEN", {"GET"}},
+        {"hash", Kind::Hash, "HLEN", {"HGETALL"}},
+        {"set", Kind::Set, "SCARD", {"SMEMBERS"}},
+        {"zset", Kind::SortedSet, "ZCARD", {"ZRANGE"}, {"0", "-1", "WITHSCORES"}},
+        {"list", Kind::List, "LLEN", {"LRANGE"}, {"0", "-1"}},
+        {"stream", Kind::Stream, "XLEN", {"XINFO", "STREAM"}, {"FULL", "COUNT", "0"}},
     }};
     return filter(
         [](const Key &key) {
@@ -310,6 +315,8 @@ base::Result<void> RedisSource::readTypes()
             if (reply.text() == "none")
                 return false;
             const auto type = std::ranges::find(types, reply.text(), &Type::name);
+            if (type != types.end() && type->kind == Kind::Stream && !m_options.hasLargeCollections)
+                return leave(key, "streams work when all members are upgraded");
             if (type == types.end())
                 return leave(key, "the type is " + reply.text().left(32));
             key.type = &*type;
@@ -368,7 +375,8 @@ base::Result<bulk::Page> RedisSource::readValues()
          m_pending.pop_front()) {
         const Key &key = keys.emplace_back(m_pending.front());
         bytes += key.bytes;
-        commands.push_back(QByteArrayList{key.type->readCommand, key.name} + key.type->readOptions);
+        commands.push_back(key.type->readCommand + QByteArrayList{key.name} +
+                           key.type->readOptions);
         commands.push_back({m_hasExpireTime ? "PEXPIRETIME" : "PTTL", key.name});
         if (!m_hasExpireTime && m_hasTime)
             commands.push_back({"TIME"});
@@ -406,6 +414,8 @@ std::optional<client::Value> RedisSource::valueOf(const Key &key,
                                                   std::span<const RedisReply> replies)
 {
     constexpr qint64 kNoSuchKey = -2;
+    if (replies[1].number() == kNoSuchKey)
+        return std::nullopt;
     if (const auto error = std::ranges::find_if(replies, &RedisReply::isError);
         error != replies.end()) {
         leaveFailed(key, *error);
@@ -414,11 +424,11 @@ std::optional<client::Value> RedisSource::valueOf(const Key &key,
     const RedisReply &content = replies[0];
     const qint64 expiry = qMin(replies[1].number(), kLatestExpiryMs);
     const bool isTooLarge = content.kind == RedisReply::Kind::TooLarge;
-    if (expiry == kNoSuchKey || (content.items.isEmpty() && !isTooLarge))
+    if (content.items.isEmpty() && !isTooLarge)
         return std::nullopt;
 
     const auto &kind = key.type->kind;
-    const auto bytes = kind ? collectionJson(*kind, content.items) : content.text();
+    const auto bytes = kind ? collectionJson(*kind, content) : content.text();
     if (!bytes) {
         leave(key, "the reply does not fit the type");
         return std::nullopt;

@@ -135,10 +135,10 @@ void TestRedisImport::largeReplyIsSkipped()
         QVERIFY(!reader.isComplete() && reader.append(input.mid(i, 1)));
     using Kind = RedisReply::Kind;
     const std::vector<RedisReply> expected = {{Kind::TooLarge},
-                                              {Kind::Value, {"7", "\r\n", ""}},
-                                              {Kind::Null},
-                                              {Kind::Value},
-                                              {Kind::Error, {"ERR no"}}};
+                                              {Kind::Value, {"7", "\r\n", ""}, {2, -2, 2, -2, -2}},
+                                              {Kind::Null, {}, {-1}},
+                                              {Kind::Value, {}, {0}},
+                                              {Kind::Error, {"ERR no"}, {-2}}};
     QVERIFY(reader.take() == expected);
 }
 
