@@ -36,7 +36,6 @@ Groups:
   windows-test    Wine and a virtual display, to test it
   node            only checks Node.js
   clients         Go, to test the clients; checks Node.js
-  commands        Redis, to compare the replies to its commands
   redis           Redis and its clients for Python, PHP and Ruby, to test the Redis protocol
   failover        etcd, Redis and their clients, to compare what a failed node costs
   width           etcd, Redis, nginx and load generators, to compare the speed
@@ -73,10 +72,9 @@ packages_of() {
     windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
     node) ;;
     clients) echo "golang-go" ;;
-    commands) echo "redis-server" ;;
     redis)
         echo "openssl redis-server redis-tools python3-redis python3-django python3-django-redis"
-        echo "php-cli php-predis php-redis php-symfony-lock ruby ruby-redis ruby-activesupport"
+        echo "php-cli php-predis php-redis php-symfony-lock ruby ruby-redis ruby-activesupport ruby-sidekiq"
         ;;
     failover) echo "iproute2 etcd-server etcd-client golang-go golang-etcd-server-dev redis-server python3-redis" ;;
     width) echo "etcd-server redis-server nginx-light nghttp2-client wrk golang-go golang-etcd-server-dev python3" ;;

@@ -377,6 +377,11 @@ std::optional<StartFailure> DaemonApp::startApi()
         config.server.connectionsMax =
             static_cast<int>(std::min<qint64>(m_options.connectionsMax, usable));
     }
+    // A connection with TLS can take 64 KiB, also before it has sent a token.
+    constexpr qint64 kMachineBytesPerConnection = 4 * 64 * 1024;
+    if (const qint64 machine = machineMemoryBytes(); machine > 0)
+        config.server.connectionsMax = static_cast<int>(
+            std::min<qint64>(config.server.connectionsMax, machine / kMachineBytesPerConnection));
     config.threads = m_options.httpThreads > 0 ? m_options.httpThreads : defaultHttpThreads();
     config.api.durability = m_options.durability;
     config.api.writeConcern = m_options.writeConcern;
@@ -409,6 +414,10 @@ void DaemonApp::addRedisCommands(rest::RestServerConfig &config)
     m_redis->pageBytes = m_options.pageBytes;
     m_redis->programVersion = DYNAKV_VERSION;
     m_redis->memoryBytesMax = m_memoryBytesMax;
+    m_redis->port = m_options.redisPort;
+    m_redis->clientsMax = config.server.connectionsMax * 3 / 4;
+    m_redis->machineBytes = machineMemoryBytes();
+    m_redis->residentBytes = [] { return processStats().residentBytes.value_or(0); };
     m_redis->runsScripts = m_options.redisPort != 0;
     m_redis->memory = config.server.memory;
     m_redis->channels.members = m_node.get();
@@ -433,8 +442,8 @@ void DaemonApp::addRedisPort(rest::RestServerConfig &config)
         rest::RedisStats stats{m_options.redisPort, m_redis->clients, m_redis->refusals,
                                m_redis->unknownOutcomes};
         for (std::size_t i = 0; const redis::Command &command : redis::commands())
-            stats.commands.emplace_back(command.name.toByteArray(), m_redis->calls[i++]);
-        stats.commands.emplace_back("other", m_redis->calls.back());
+            stats.commands.emplace_back(command.name.toByteArray(), m_redis->calls[i++].count);
+        stats.commands.emplace_back("other", m_redis->calls.back().count);
         stats.refusalsByKind = redis::refusals();
         return stats;
     };
@@ -487,7 +496,7 @@ int DaemonApp::serve()
     m_joinTimer.start(core::kTickMs);
     QObject::connect(&m_channelsTimer, &QTimer::timeout, &m_channelsTimer, [this] {
         if (m_redis)
-            m_redis->channels.tick();
+            m_redis->tick();
     });
     m_channelsTimer.start(redis::Channels::kTickMs);
     notifyServiceManager("READY=1");

@@ -10,6 +10,7 @@ dynakv_library(dynakv_redis
         protocol/error.h protocol/error.cpp
         protocol/glob.h protocol/glob.cpp
         protocol/key_space.h
+        protocol/lookup.h
         protocol/numbers.h protocol/numbers.cpp
         protocol/refusals.h protocol/refusals.cpp
         protocol/resp.h protocol/resp.cpp
@@ -21,6 +22,7 @@ dynakv_library(dynakv_redis
         channels/notifications.h channels/notifications.cpp
         channels/notify_setting.h channels/notify_setting.cpp
         channels/publication.h
+        channels/slow_log.h channels/slow_log.cpp
         channels/subscriber_reports.h channels/subscriber_reports.cpp
         channels/subscriptions.h channels/subscriptions.cpp
         channels/task_gate.h
@@ -48,9 +50,10 @@ dynakv_library(dynakv_redis
         scripting/script_replies.cpp
         scripting/script_run.h
         sessions/blocked_command.h sessions/blocked_command.cpp
+        sessions/checked_scripts.h
         sessions/command_log.h sessions/command_log.cpp
         sessions/connection.h sessions/connection.cpp
-        sessions/context.h
+        sessions/context.h sessions/context.cpp
         sessions/new_scripts.h
         sessions/pipeline.h sessions/pipeline.cpp
         sessions/pipeline_runs.cpp
@@ -81,15 +84,18 @@ dynakv_library(dynakv_redis
         commands/pop_commands.cpp
         commands/random_entries.h commands/random_entries.cpp
         commands/script_commands.cpp
+        commands/search_commands.cpp
         commands/sentinel_commands.cpp
         commands/set_commands.cpp
         commands/several_keys.cpp
+        commands/slow_log_command.cpp
         commands/sort_command.cpp
         commands/sorted_set_commands.cpp
         commands/sorted_set_range.h commands/sorted_set_range.cpp
         commands/stream.h commands/stream.cpp
         commands/stream_commands.cpp
         commands/stream_group_commands.cpp
+        commands/stream_info_command.cpp
         commands/stream_read_commands.cpp
         commands/subscribe_commands.cpp
         commands/transaction_commands.cpp

@@ -25,7 +25,7 @@ inline constexpr qsizetype kCommitBytesMax = qsizetype{15} << 20;
 /// Limits of a transaction below feature level 3: its keys, and the size of their new values.
 inline constexpr std::size_t kUnjoinedKeysMax = 256;
 inline constexpr qsizetype kUnjoinedBytesMax = qsizetype{1} << 20;
-/// So many entries of an upload fit into one commit, wherever they belong in their collection.
+/// The entries in one part of an upload. They fit into a commit, even if each changes another page.
 inline constexpr qint64 kPartEntriesMax = 1000;
 inline constexpr qint64 kTtlMsMin = 1000;
 inline constexpr qint64 kTtlMsMax = qint64{10} * 365 * 86'400 * 1000;
@@ -44,7 +44,7 @@ inline constexpr int kRequestTimeoutMsDefault = 3000;
 inline constexpr int kRequestTimeoutMsMax = 60'000;
 /// How long a node waits for the members that list one page of a backup.
 inline constexpr int kMajorityPageMs = 15'000;
-inline constexpr int kConnectionsDefault = 1024;
+inline constexpr int kConnectionsDefault = 20'000;
 inline constexpr int kConnectionsMax = 100'000;
 inline constexpr int kHttpThreadsMax = 64;
 inline constexpr quint16 kApiPortDefault = 6660;

@@ -80,7 +80,7 @@ SCRIPTS = [f"return {expression}" for expression in [
     "math.max(1, 2)", "{unpack({1, 2})}", "redis.call('ping')", "redis.call('echo', ARGV[1])", "redis.call()",
     "redis.call('nothing')", "redis.pcall('get')", "redis.call('multi')", "unknown", "nil + 1", "error('failed')", "(",
     "table.maxn({})", "table.maxn({1, 2, [7] = 3, a = 4})", "table.maxn(ARGV)", "table.maxn(1)",
-    "string.sub(redis.REDIS_VERSION, 1, 2)",
+    "string.sub(redis.REDIS_VERSION, 2, 2)",
 ]] + ["local n = 0 for i, v in ipairs(ARGV) do n = n + i * #v end return n", "global = 1", "error({err = 'MY error'})"]
 
 # These commands need no key, and each is complete.
@@ -172,6 +172,11 @@ def options(*names):
     return words
 
 
+def comparison():
+    digest_of_1 = "65cd25028f98f158"
+    return [choice(["IFEQ", "ifne", "IFDEQ", "IFDNE", "x"]), choice([value(), 1, digest_of_1, digest_of_1.upper()])]
+
+
 def zadd_arguments():
     flags = options(*CONDITIONS, "CH", "CH", "INCR")
     return [*flags, *([score(), member()] if "INCR" in flags and random() < 0.8 else several(score, member))]
@@ -201,7 +206,7 @@ def random_entry_arguments(option):
 
 def lpos_arguments():
     names = choices(["RANK", "RANK", "COUNT", "COUNT", "maxlen"], k=randint(0, 3))
-    # Redis 7.0 negates the rank, which overflows for the smallest one.
+    # Redis refuses the smallest rank, which it cannot negate.
     numbers = [choice([randint(-3, 3), randint(0, 3), index()]) for _ in names]
     return [member(), *(word for name, n in zip(names, numbers) for word in (name, MIN + 1 if n == MIN else n))]
 
@@ -225,7 +230,9 @@ ARGUMENTS = {
     **dict.fromkeys("TTL PTTL EXPIRETIME PEXPIRETIME".split(), list),
     **dict.fromkeys("SETNX GETSET MSET MSETNX APPEND".split(), lambda: [value()]),
     **dict.fromkeys("INCRBY DECRBY".split(), lambda: [integer()]),
-    "SET": lambda: [value(), *options("NX", "XX", "GET", "KEEPTTL", *UNITS)],
+    "SET": lambda: [value(), *options("NX", "XX", "GET", "KEEPTTL", *UNITS), *choice([[], [], comparison()])],
+    "DELEX": lambda: choice([[], comparison(), comparison()]),
+    "DIGEST": list,
     "SETEX": lambda: [expiry("EX"), value()],
     "PSETEX": lambda: [expiry("PX"), value()],
     "GETEX": lambda: options("PERSIST", "PERSIST", "KEEPTTL", *UNITS),
@@ -277,7 +284,8 @@ ARGUMENTS_BY_KIND = {
         **dict.fromkeys("LPUSH RPUSH LPUSHX RPUSHX".split(), lambda: several(member)),
         **dict.fromkeys("LPOP RPOP".split(), optional_count),
         **dict.fromkeys("LRANGE LTRIM".split(), lambda: [index(), index()]),
-        **dict.fromkeys("LSET LREM".split(), lambda: [index(), member()]),
+        "LSET": lambda: [choice([randint(-9, 9), randint(-2**31, 2**31 - 1), "x"]), member()],  # Redis keeps 32 bits.
+        "LREM": lambda: [index(), member()],
         "LINSERT": lambda: [choice(["BEFORE", "after"] * 9 + ["x"]), member(), member()],
         "LPOS": lpos_arguments,
         "LLEN": list,
@@ -316,8 +324,8 @@ def on_key(key, names=None):
     command = [name if random() < 0.9 else name.lower(), key, *([key] if name == "RENAME" else ARGUMENTS[name]())]
     if random() < 0.03 and name != "SPOP":
         return command[:-1]
-    if name in ("ZRANK", "ZREVRANK"):  # They have an option that Redis 7.0 lacks.
-        return command
+    if name in ("ZRANK", "ZREVRANK", "HSCAN") and random() < 0.4:
+        return [*command, "NOVALUES" if name == "HSCAN" else "WITHSCORE"]
     return command + ["extra"] if random() < 0.03 and name not in (*TAKE_MANY_KEYS, "MSETNX") else command
 
 
@@ -383,7 +391,6 @@ def sorting():
     names = [randrange(200) if alpha or random() < 0.6 else choice(SCORES + NOT_SCORES) for _ in range(randint(1, 8))]
     words = [word for name in names for word in ([randint(0, 3), name] if kind == "zset" else [name])]
     return [["DEL", "sorted"], [ADDS[kind], "sorted", *words], ["SORT", key(), "BY", "nosort", "LIMIT", 0, 0],
-            ["ZADD", "absent", "XX", 1, "a"],  # This clears errno. SORT of Redis 7.0 fails after an earlier ERANGE.
             *([name, "sorted", *alpha, *sort_arguments(kind != "set")] for name in ("SORT", "SORT_RO")),
             ["DEL", "sorted"]]
 

@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All intended differences from Redis 7, and the comparison of two replies.
+"""All intended differences from Redis 8.8, and the comparison of two replies.
 
 The random commands avoid these differences:
 - Scripts have no string.dump. They may change library tables, for their own run.
 - `pairs` has another order if a key has 32 bytes or more.
 - An EVAL between MULTI and DISCARD loads its script.
+- redis.REDIS_VERSION is 7.2.0.
 - The contents of INFO, CONFIG and COMMAND differ.
 
 STATED has the differences with a fixed reply, and `agree` has those that the comparison allows.
 """
+
+import re
 
 from commands import FIXED_TIMES_MS, inner_command
 
@@ -33,10 +36,11 @@ STATED = {
     "a stream is trimmed exactly, also with ~": [
         ("XADD", "s", 1, "a", 1, "$1-0"), ("XADD", "s", "MAXLEN", "~", 1, 2, "a", 1, "$2-0"), ("XLEN", "s", ":1"),
         ("DEL", "s", ":1")],
-    "these options of later releases work": [
-        ("ZADD", "z", 1.5, "a", ":1"), ("ZRANK", "z", "a", "WITHSCORE", "*[:0, $b'1.5']"), ("DEL", "z", ":1"),
-        ("HSET", "h", "a", 1, ":1"), ("HSCAN", "h", 0, "NOVALUES", "*[$b'0', *[$b'a']]"), ("DEL", "h", ":1")],
-    "a transaction has only commands on keys, scripts, SELECT, PING, ECHO, TIME and UNWATCH": [
+    "a script sees no address": [("EVAL", "local t = {} return tostring(t) .. tostring(next) .. tostring(t)", 0,
+                                  "$table: 0x1function: 0x2table: 0x1")],
+    "MEMORY USAGE counts the name and the value": [
+        ("SET", "a", "12345", "+OK"), ("MEMORY", "USAGE", "a", "SAMPLES", 0, ":14"), ("DEL", "a", ":1")],
+    "a transaction has no commands that change the connection or all keys": [
         ("MULTI", "+OK"), ("FLUSHDB", "-ERR"), ("EXEC", "-EXECABORT")],
     "a value has at most 1 MiB": [("SETRANGE", "a", MIB, "x", TOO_LARGE), ("SET", "a", "x" * (MIB + 1), TOO_LARGE)],
     "so has an entry of a collection": [
@@ -51,6 +55,7 @@ STATED = {
 ERROR_STARTS = (b"ERR unknown command", b"ERR unknown subcommand", b"ERR string exceeds maximum allowed size",
                 b"NOSCRIPT", b"NOPROTO")
 UNORDERED = ("KEYS", "SCAN", "HKEYS", "HVALS", "SMEMBERS", "SPOP", "SUNION", "SINTER", "SDIFF")
+LONG_SCORE = re.compile(rb"-?[\d.]{16,}(e[+-]\d+)?")
 CLOCK_TOLERANCE_S = 600  # The two servers do not run a command at the same moment.
 
 
@@ -74,10 +79,15 @@ def scanned_entries(name, reply):
     return pairs(entries) if name == "HSCAN" else sorted(entries.value)
 
 
-def without_negative_zero(reply):
-    """Redis stores the score -0 as 0 in a small sorted set, and DynaKV in each."""
+def with_plain_scores(reply):
+    """Redis stores the score -0 as 0 in a small sorted set, and DynaKV in each.
+
+    If a score needs 16 digits or more, Redis does not always find the shortest or the nearest text for it.
+    """
     if isinstance(reply.value, list):
-        return reply._replace(value=list(map(without_negative_zero, reply.value)))
+        return reply._replace(value=list(map(with_plain_scores, reply.value)))
+    if isinstance(reply.value, bytes) and LONG_SCORE.fullmatch(reply.value):
+        return reply._replace(value=float(reply.value))
     return reply._replace(value=b"0") if reply.value == b"-0" else reply
 
 
@@ -103,6 +113,7 @@ def agree(command, redis, dynakv):
     if name == "HGETALL":
         return pairs(redis) == pairs(dynakv)
     if name in ("HSCAN", "SSCAN", "ZSCAN"):
+        name = "SSCAN" if "NOVALUES" in command else name
         return redis.value[0] == dynakv.value[0] and scanned_entries(name, redis) == scanned_entries(name, dynakv)
     if name in ("SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER"):
         return have_same_shape(redis, dynakv)
@@ -112,5 +123,5 @@ def agree(command, redis, dynakv):
         theirs, ours = ({k.value: v for k, v in zip(each.value[::2], each.value[1::2])} for each in (redis, dynakv))
         return theirs.keys() <= ours.keys() and theirs[b"proto"] == ours[b"proto"]
     if name.startswith("Z") or (name.startswith("EVAL") and "call('z" in command[1]):
-        return without_negative_zero(redis) == without_negative_zero(dynakv)
+        return with_plain_scores(redis) == with_plain_scores(dynakv)
     return redis == dynakv

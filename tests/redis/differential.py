@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Sends the same random commands to Redis and to DynaKV, and compares the replies.
 
-differences.py lists the intended differences. Needs Linux, iproute2, redis-server and the right to make namespaces.
+differences.py lists the intended differences. Needs Linux, iproute2, micromamba and the right to make namespaces.
 """
 
 import argparse
@@ -22,7 +22,7 @@ import several_keys
 from differences import STATED, agree, have_same_shape
 from real_nodes import enter_namespaces, start_cluster, wait_until
 from resp import Connection, Reply, to_bytes
-from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost
+from servers import REFUSED, UNKNOWN, DynaKVHost, RedisHost, newest_redis
 
 MAX_DIFFERENCES = 20
 MAX_UNAVAILABLE = 5  # On a busy machine, a command can time out.
@@ -228,6 +228,7 @@ def main():
     parser.add_argument("--nodes", type=int, default=1, help="number of nodes; each pipeline goes to a random one (1)")
     parser.add_argument("--page-bytes", type=int, default=2048, help="the option of the nodes, at least 64 (2048)")
     options = parser.parse_args()
+    newest_redis()
     enter_namespaces()
     random.seed(options.seed)
     directory = Path(tempfile.mkdtemp(prefix="dynakv-differential."))

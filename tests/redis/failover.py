@@ -27,7 +27,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 from real_nodes import Server, enter_namespaces, start_cluster, wait_until
 from resp import PORT, Connection
-from servers import SENTINEL_PORT, DynaKVHost, SentinelHost
+from servers import SENTINEL_PORT, DynaKVHost, SentinelHost, newest_redis
 
 HERE = Path(__file__).resolve().parent
 PROGRAMS = {"ioredis": ("node", "counter.cjs"), "node-redis": ("node", "counter.cjs"),
@@ -144,6 +144,8 @@ def main():
     options = parser.parse_args()
     if bool(options.dynakvd) == options.sentinel or (options.sentinel and options.protected):
         parser.error("name dynakvd, or use only --sentinel")
+    if options.sentinel:
+        newest_redis()
     enter_namespaces()
     directory = Path(tempfile.mkdtemp(prefix="dynakv-failover."))
     print(f"logs: {directory}", flush=True)

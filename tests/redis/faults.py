@@ -20,7 +20,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 from faulty_run import ROUND_S, Client, FaultyRun
 from real_nodes import Server, enter_namespaces, start_cluster
-from servers import DynaKVHost, SentinelHost
+from servers import DynaKVHost, SentinelHost, newest_redis
 
 
 class Run(FaultyRun):
@@ -92,6 +92,8 @@ def main():
     options = parser.parse_args()
     if not options.dynakvd and not options.sentinel:
         parser.error("name dynakvd, or use --sentinel")
+    if options.sentinel:
+        newest_redis()
     enter_namespaces()
     random.seed(options.seed)
     directory = Path(tempfile.mkdtemp(prefix="dynakv-faults."))

@@ -52,8 +52,9 @@ def id_range():
 
 
 def trimming(size):
-    return choice([["MAXLEN", *choice([[], ["="]]), choice([randint(size // 2, 2 * size)] * 9 + [0, -1, "x"])],
-                   ["MINID", max(last_ms - randint(size // 2, 2 * size), 0)], ["MAXLEN", 5, "LIMIT", 2]])
+    bound = choice([["MAXLEN", *choice([[], ["="]]), choice([randint(size // 2, 2 * size)] * 9 + [0, -1, "x"])],
+                    ["MINID", max(last_ms - randint(size // 2, 2 * size), 0)], ["MAXLEN", 5, "LIMIT", 2]])
+    return [*bound, *choice([[], [], ["KEEPREF"], ["DELREF"], ["acked"], ["ACKED"]])]
 
 
 def new_entry(key, size):
@@ -88,14 +89,56 @@ def on_stream(size):
         ["XAUTOCLAIM", key, group, consumer, choice([0, 0, 10**9]), id_range()[0], *count, *choice([[], ["JUSTID"]])],
         ["XINFO", "GROUPS", key], ["TYPE", key],
         ["EVAL", WITHOUT_FIELDS, 0, 3, 3, "XPENDING", key, group, *id_range(), 50, *choice([[], [consumer]])],
-        ["EVAL", WITHOUT_FIELDS, 0, 6, 6, "XINFO", "CONSUMERS", key, group],
-        ["EVAL", "local r = redis.call(unpack(ARGV)) r[4], r[6] = 0, 0 return r", 0, "XINFO", "STREAM", key]]
+        ["EVAL", WITHOUT_FIELDS, 0, 6, 8, "XINFO", "CONSUMERS", key, group],
+        ["EVAL", "local r = redis.call(unpack(ARGV)) r[4], r[6] = 0, 0 return r", 0, "XINFO", "STREAM", key],
+        ["EVAL", WITHOUT_TIMES, 0, "XINFO", "STREAM", key, "FULL", *count],
+        ["EVAL", CLAIMING, 0, "XREADGROUP", "GROUP", group, consumer, "CLAIM", choice([0, 0, 10**9, -1]), "STREAMS",
+         key, ">"]]
     return [choice(forms)] if random() < 0.998 else [["DEL", key]]
 
 
 # Runs a command, and clears the times in the rows of its reply.
 WITHOUT_FIELDS = ("local r = redis.call(unpack(ARGV, 3)) "
                   "for _, row in ipairs(r) do for i = ARGV[1], ARGV[2] do row[i] = 0 end end return r")
+WITHOUT_TIMES = """local function clear(row)
+  for i, each in ipairs(row) do
+    if type(each) == 'table' then clear(each) elseif type(each) == 'number' and each > 1e12 then row[i] = 0 end
+    if row[i - 1] == 'active-time' then row[i] = 0 end
+  end
+end
+local r = redis.call(unpack(ARGV)) r[4], r[6] = 0, 0 clear(r) return r"""
+# The order of the claimed entries depends on the times of their deliveries.
+CLAIMING = """local r, found = redis.call(unpack(ARGV)), {}
+for i, entry in ipairs(r and r[1][2] or {}) do found[i] = entry[1] .. ' ' .. #entry[2] .. ' ' .. entry[4] end
+table.sort(found) return found"""
+# The ids depend on the time, so this counts the entries and compares ids with each other.
+NAMING = """local first = redis.call('xadd', 'named', unpack(ARGV))
+local second = redis.call('xadd', 'named', unpack(ARGV))
+return {first == second, redis.call('xlen', 'named'), unpack(redis.call('xinfo', 'stream', 'named'), 15, 26)}"""
+SEARCHING = """local at, found = '0', {}
+redis.call(unpack(ARGV, 2))
+repeat
+  local page = redis.call('scan', at, 'match', ARGV[1])
+  at = page[1]
+  for _, name in ipairs(page[2]) do found[name] = true end
+until at == '0'
+local names = redis.call('keys', ARGV[1])
+for _, name in ipairs(names) do assert(found[name]) found[name] = nil end
+return {#names, next(found) == nil, redis.call('dbsize'), #redis.call('info', 'cluster')}"""
+
+
+def naming():
+    name = choice([["IDMP", choice("pq"), randrange(300)], ["IDMPAUTO", choice("pq")], ["IDMPAUTO", "p"] * 2])
+    fields = choice([["a", 1, "b", randrange(9)], ["b", randrange(9), "a", 1]])
+    # A name is forgotten after 100 seconds, so the stream lives only for one pipeline.
+    return [*(["EVAL", NAMING, 0, *name, choice(["*"] * 9 + [1]), *fields] for _ in range(2)), ["DEL", "named"]]
+
+
+def searching():
+    change = choice([["SET", "found", 1], ["DEL", "found"], ["DEL", "a", "list"], ["RENAME", "a", "found"]])
+    pattern = choice(["*", "f*", "?", "zset*"])
+    return choice([[["EVAL", SEARCHING, 0, pattern, *change]],
+                   commands.as_transaction([change, ["KEYS", pattern], ["DBSIZE"]])])
 
 
 def long_stream(size):
@@ -123,7 +166,8 @@ def on_bits():
     span = [choice([index(), randint(-99, 99)]), index(), choice(["BIT", "byte", "x"])][:randint(0, 3)]
     forms = [["SETBIT", key, offset(), choice([0, 1, 1, 2])], ["GETBIT", key, offset()], ["BITCOUNT", key, *span],
              ["BITPOS", key, choice([0, 1, 0, 1, 2]), *span], ["SET", key, randbytes(randrange(9))],
-             ["BITOP", choice(["AND", "or", "XOR", "NOT", "x"]), key, *others[:randint(1, 2)]],
+             ["BITOP", choice(["AND", "or", "XOR", "NOT", "DIFF", "DIFF1", "ANDOR", "ONE", "x"]), key,
+              *choices([key, *others], k=randint(1, 3))],
              *([name, key, *(word for _ in range(randint(0, 3)) for word in field())]
                for name in ("BITFIELD", "BITFIELD", "BITFIELD_RO"))]
     return [mistaken(choice(forms)), ["GET", key]]
@@ -143,6 +187,10 @@ def lua_value(depth=0):
                    "{" + ", ".join(items) + "}", f"{{a = {number}}}", f"{{[3] = {number}}}"])
 
 
+def some_number():
+    return f"{choice(['', '-'])}{randrange(10 ** randint(1, 12))}e{randint(-25, 9)}"
+
+
 def packing():
     fields = choices("b B h H i3 I l L T f d s c2 x < > !4 i8".split(), k=5)
     form, numbers = " ".join(fields), ", ".join(str(randint(-70000, 70000)) for _ in fields)
@@ -153,7 +201,8 @@ def packing():
         f"cmsgpack.pack(cmsgpack.unpack_limit(ARGV[1], {randrange(3)}, {randrange(3)}))",
         f"struct.pack('{form}', {numbers})", f"struct.size('{form}')",
         f"cmsgpack.pack(struct.unpack('{form}', struct.pack('{form}', {numbers})))",
-        "struct.unpack('Bc0', '\\2' .. ARGV[1])"]]
+        "struct.unpack('Bc0', '\\2' .. ARGV[1])", f"redis.call('echo', {some_number()})", "os.clock() >= 0",
+        "(function(j) j.decode_array_with_array_mt(true) return j.encode(j.decode('[[], {}, [1]]')) end)(cjson.new())"]]
 
 
 def selecting():
@@ -170,5 +219,6 @@ NAMES = """BLPOP BRPOP BLMPOP LMPOP BZPOPMIN BZPOPMAX BZMPOP ZMPOP ZRANGESTORE X
 
 
 def pipeline():
-    weights = {pop: 4, lambda: on_stream(20): 20, on_bits: 5, on_sketch: 1, packing: 0.5, selecting: 1}
+    weights = {pop: 4, lambda: on_stream(20): 20, on_bits: 5, on_sketch: 1, packing: 0.5, selecting: 1,
+               naming: 0.5, searching: 0.5}
     return [command for _ in range(randint(1, 60)) for command in choices(list(weights), weights.values())[0]()]

@@ -1,13 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Hosts that speak the Redis protocol: DynaKV, Redis, and Redis with Sentinel."""
 
-from real_nodes import Node, Server
+import functools
+import subprocess
+from pathlib import Path
+
+from real_nodes import ROOT, Node, Server
 from resp import PORT, ask
 
 SENTINEL_PORT = 26379
 # The replies of DynaKV when it cannot serve a command at the moment.
 REFUSED = (b"TRYAGAIN", b"OOM")
 UNKNOWN = b"ERR outcome unknown"
+
+
+@functools.cache
+def newest_redis():
+    """Installs the reference if it is missing, and returns its program. Call it before entering namespaces."""
+    prefix = subprocess.check_output([ROOT / ".ci/tool.sh", "redis", "redis-server=8.8"], text=True)
+    return Path(prefix.strip()) / "bin/redis-server"
 
 
 class DynaKVHost(Node):
@@ -33,7 +44,7 @@ class RedisHost(Server):
         (self.data / name).write_text("\n".join(lines))
 
     def commands(self):
-        return [["redis-server", self.data / "redis.conf"]]
+        return [[newest_redis(), self.data / "redis.conf"]]
 
     def is_ready(self):
         return ask(self.address, PORT, "PING")
@@ -53,7 +64,7 @@ class SentinelHost(RedisHost):
                        f"sentinel monitor main {(master or self).address} {PORT} 2", *self.sentinel_settings)
 
     def commands(self):
-        return [*super().commands(), ["redis-server", self.data / "sentinel.conf", "--sentinel"]]
+        return [*super().commands(), [newest_redis(), self.data / "sentinel.conf", "--sentinel"]]
 
     def server(self):
         master = ask(self.address, SENTINEL_PORT, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "main")

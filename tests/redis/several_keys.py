@@ -99,7 +99,7 @@ def combining_options(name, count):
         return choice([0, 1, 2, -1, 0.5, "inf"]) if random() < 0.7 else score()
 
     weights = ["WEIGHTS", *(weight() for _ in range(count + choice([0] * 18 + [-1, 1])))]
-    aggregate = [choice(["AGGREGATE", "aggregate"]), choice(["SUM", "MIN", "max"] * 6 + ["x"])]
+    aggregate = [choice(["AGGREGATE", "aggregate"]), choice(["SUM", "MIN", "max", "COUNT"] * 6 + ["x"])]
     limit = ["LIMIT", choice([0, 1, 2, 3, commands.integer()])]
     fitting = [limit] if name.endswith("CARD") else [] if "DIFF" in name else [weights, aggregate]
     if not name.endswith(("CARD", "STORE")):

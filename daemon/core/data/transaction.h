@@ -87,6 +87,7 @@ struct TransactionOutcome
     bool isBeyondLimit = false; ///< The status is Rejected, and the detail names the limit.
     /// The tags of all transactions of its attempt, in their order.
     std::shared_ptr<const std::vector<Version>> tags = {};
+    bool hasMetLocks = false; ///< It has waited for another transaction.
 
     /// Returns what has become of the \a tag that the function has seen.
     [[nodiscard]] Version finalTag(const Version &tag) const

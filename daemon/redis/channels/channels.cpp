@@ -96,6 +96,8 @@ QByteArray Channels::answer(const QByteArray &body)
         words = subscriptions.names(true);
     } else if (kind == "clients" || kind == "kill") {
         words = clients.select(std::span(request).subspan(1), m_wallMs(), kind == "kill");
+    } else if (kind == "slowlog") {
+        words = slowLog.answer(std::span(request).subspan(1));
     } else if (kind == SubscriberReports::kNote) {
         if (!audience->takeReport(std::span(request).subspan(1)))
             words = {SubscriberReports::kMissed};
@@ -212,6 +214,12 @@ void Channels::selectClients(const Args &filters, bool kills, Names then)
 {
     Args request{kills ? "kill" : "clients"};
     request.insert(request.end(), filters.begin(), filters.end());
+    list(request, std::move(then));
+}
+
+void Channels::askSlowLogs(Args request, Names then)
+{
+    request.insert(request.begin(), "slowlog");
     list(request, std::move(then));
 }
 

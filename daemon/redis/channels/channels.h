@@ -6,6 +6,7 @@
 #include "daemon/redis/channels/client_list.h"
 #include "daemon/redis/channels/notifications.h"
 #include "daemon/redis/channels/publication.h"
+#include "daemon/redis/channels/slow_log.h"
 #include "daemon/redis/channels/waiters.h"
 #include "daemon/redis/protocol/resp.h"
 #include "daemon/redis/channels/subscriber_reports.h"
@@ -51,6 +52,8 @@ public:
     void listPatterns(Names then);
     /// Gives the lines of ClientList::select().
     void selectClients(const Args &filters, bool kills, Names then);
+    /// Gives the texts of SlowLog::answer().
+    void askSlowLogs(Args request, Names then);
     /// See core::Broadcaster::Listener.
     void hear(core::HeardNotes notes, const core::Broadcaster::TakeAnswers &reply);
 
@@ -58,6 +61,7 @@ public:
     const std::shared_ptr<Audience> audience;
     Subscriptions &subscriptions = audience->here;
     ClientList clients = {};
+    SlowLog slowLog = {};
 
 private:
     void askAll(const Args &request, std::vector<QByteArray> topics,

@@ -60,16 +60,19 @@ struct BitRange
 };
 
 /// Reads a first and a last index, and their unit. Those at the end of \a words can be missing.
-std::expected<BitRange, const char *> readBitRange(std::span<const QByteArray> words, qint64 bytes)
+/// \a isUnitFirst: a bad unit is reported before a bad last index.
+std::expected<BitRange, const char *> readBitRange(std::span<const QByteArray> words, qint64 bytes,
+                                                   bool isUnitFirst = false)
 {
     if (words.size() > 3)
         return std::unexpected(kSyntaxError);
     const auto first = words.empty() ? 0 : toInteger(words[0]);
     const auto last = words.size() < 2 ? -1 : toInteger(words[1]);
-    if (!first || !last)
-        return std::unexpected(kNotAnInteger);
     const bool isInBits = words.size() == 3 && isWord(words[2], "bit");
-    if (words.size() == 3 && !isInBits && !isWord(words[2], "byte"))
+    const bool lacksUnit = words.size() == 3 && !isInBits && !isWord(words[2], "byte");
+    if (!first || (!last && !(lacksUnit && isUnitFirst)))
+        return std::unexpected(kNotAnInteger);
+    if (lacksUnit || !last)
         return std::unexpected(kSyntaxError);
     const qint64 unit = isInBits ? 1 : 8;
     const qint64 size = bytes * 8 / unit;
@@ -90,6 +93,41 @@ void visitBytes(const QByteArray &value, BitRange range, const auto &visit)
             return;
     }
 }
+
+/// In which sources of BITOP the bits of one byte are set.
+struct BitTally
+{
+    quint8 first = 0;
+    quint8 others = 0;
+    quint8 all = 0;
+    quint8 odd = 0;
+    quint8 several = 0;
+
+    void add(quint8 byte, bool isFirst)
+    {
+        several |= (first | others) & byte;
+        all = isFirst ? byte : all & byte;
+        odd ^= byte;
+        (isFirst ? first : others) |= byte;
+    }
+};
+
+struct BitOperation
+{
+    const char *name;
+    int (*bitsOf)(BitTally);
+    bool needsTwoKeys = false;
+};
+
+constexpr BitOperation kBitOperations[] = {
+    {"and", [](BitTally in) { return +in.all; }},
+    {"or", [](BitTally in) { return in.first | in.others; }},
+    {"xor", [](BitTally in) { return +in.odd; }},
+    {"not", [](BitTally in) { return ~in.first; }},
+    {"one", [](BitTally in) { return in.odd & ~in.several; }},
+    {"diff", [](BitTally in) { return in.first & ~in.others; }, true},
+    {"diff1", [](BitTally in) { return in.others & ~in.first; }, true},
+    {"andor", [](BitTally in) { return in.first & in.others; }, true}};
 
 /// One step of BITFIELD.
 struct BitField
@@ -197,15 +235,13 @@ void setbit(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void bitcount(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (!keyContext.exists())
-        return reply.integer(0);
-    if (!keyContext.expectString(reply))
-        return;
     const auto range = args.size() == 3
                            ? std::unexpected(kSyntaxError)
                            : readBitRange(std::span(args).subspan(2), keyContext.value().size());
     if (!range)
         return reply.error(range.error());
+    if (!keyContext.expectString(reply))
+        return;
     const bool isReversed =
         args.size() > 3 && toInteger(args[2]) < 0 && toInteger(args[2]) > toInteger(args[3]);
     qint64 count = 0;
@@ -222,13 +258,13 @@ void bitpos(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto bit = toInteger(args[2]);
     if (bit != 0 && bit != 1)
         return reply.error(bit ? "ERR The bit argument must be 1 or 0." : kNotAnInteger);
+    const auto range = readBitRange(std::span(args).subspan(3), keyContext.value().size(), true);
+    if (!range)
+        return reply.error(range.error());
     if (!keyContext.exists())
         return reply.integer(bit == 1 ? -1 : 0);
     if (!keyContext.expectString(reply))
         return;
-    const auto range = readBitRange(std::span(args).subspan(3), keyContext.value().size());
-    if (!range)
-        return reply.error(range.error());
     // Without a last index, the string goes on with zeros.
     qint64 found = bit == 0 && args.size() < 5 && range->first < range->end ? range->end : -1;
     visitBytes(keyContext.value(), *range, [&](qint64 at, quint8 byte, quint8 mask) {
@@ -241,30 +277,34 @@ void bitpos(const Args &args, KeyContext &keyContext, Reply &reply)
 
 void bitop(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    const QByteArray name = args[1].left(8).toLower();
-    if (name == "diff" || name == "diff1" || name == "andor" || name == "one")
-        return reply.error({Error::Kind::Other, "ERR DynaKV lacks this operation of BITOP"});
-    if (name != "and" && name != "or" && name != "xor" && name != "not")
+    const auto operation = std::ranges::find_if(
+        kBitOperations, [&args](const BitOperation &each) { return isWord(args[1], each.name); });
+    if (operation == std::end(kBitOperations))
         return reply.error(kSyntaxError);
-    if (name == "not" && args.size() != 4)
+    if (isWord(args[1], "not") && args.size() != 4)
         return reply.error("ERR BITOP NOT must be called with a single source key.");
-    QByteArray result;
+    if (operation->needsTwoKeys && args.size() < 5)
+        return reply.error(QByteArray("ERR BITOP " + args[1].toUpper() +
+                                      " must be called with at least two source keys."));
+    std::vector<BitTally> tallies;
     for (const QByteArray &key : std::span(args).subspan(3)) {
         keyContext.select(key);
-        if (!keyContext.expectString(reply))
+        const QByteArray &value = keyContext.value();
+        const qsizetype growth = std::max<qsizetype>(value.size() - std::ssize(tallies), 0);
+        if (!keyContext.expectString(reply) ||
+            !keyContext.reserve(growth * qsizetype{sizeof(BitTally)}))
             return;
-        const qsizetype size = std::max(result.size(), keyContext.value().size());
-        const QByteArray other = keyContext.value().leftJustified(size, '\0');
-        result = result.leftJustified(size, '\0');
-        keyContext.addWork(size);
-        const char how = name == "not" || &key != &args[3] ? name.front() : 'o';
-        std::ranges::transform(result, other, result.begin(), [how](char a, char b) {
-            return static_cast<char>(how == 'a'   ? a & b
-                                     : how == 'o' ? a | b
-                                     : how == 'x' ? a ^ b
-                                                  : ~b);
-        });
+        tallies.resize(tallies.size() + static_cast<std::size_t>(growth));
+        keyContext.addWork(std::ssize(tallies));
+        for (qsizetype at = 0; BitTally &tally : tallies) {
+            tally.add(static_cast<quint8>(at < value.size() ? value[at] : 0), &key == &args[3]);
+            ++at;
+        }
     }
+    QByteArray result(std::ssize(tallies), '\0');
+    std::ranges::transform(tallies, result.begin(), [operation](BitTally each) {
+        return static_cast<char>(operation->bitsOf(each));
+    });
     reply.integer(result.size());
     keyContext.select(args[2]);
     keyContext.remove();

@@ -29,6 +29,7 @@ struct Combining
     std::vector<Operand> operands = {};
     qint64 allMembers = 0; ///< The sum of the sizes of the different operands.
     Aggregate aggregate = Aggregate::Sum;
+    bool countsOperands = false; ///< Each member has the score 1 in each of them.
     bool hasScores = false;
     qint64 limit = 0; ///< For the count. 0: none.
 
@@ -101,9 +102,11 @@ const char *Combining::readOptions(std::span<const QByteArray> words)
             }
         } else if (takesWeights && isWord(words[i], "aggregate") && left > 0) {
             const QByteArray &word = words[++i];
-            if (!isWord(word, "sum") && !isWord(word, "min") && !isWord(word, "max"))
+            countsOperands = isWord(word, "count");
+            const bool isSum = countsOperands || isWord(word, "sum");
+            if (!isSum && !isWord(word, "min") && !isWord(word, "max"))
                 return kSyntaxError;
-            aggregate = isWord(word, "sum")   ? Aggregate::Sum
+            aggregate = isSum                 ? Aggregate::Sum
                         : isWord(word, "min") ? Aggregate::Min
                                               : Aggregate::Max;
         } else if (!onlyCounts() && !command.has(Command::Stores) &&
@@ -132,7 +135,7 @@ bool Combining::add(const Operand &operand, bool isFirst, Entries &result,
     const bool isInOrder = isSet && !operand.members.isLarge();
     const auto scoreOf = [&](const Item &item) {
         // As in Redis, an intersection takes infinity times 0 for 0 only in its first operand.
-        const double product = (isSet ? 1 : item.score()) * operand.weight;
+        const double product = (isSet || countsOperands ? 1 : item.score()) * operand.weight;
         return addsNew ? zeroIfNan(product) : product;
     };
     const auto merge = [&](std::size_t index, double score) {

@@ -24,7 +24,9 @@ std::span<const Command> commands()
                                   handlers::transactionCommands, handlers::valueCommands,
                                   handlers::bitCommands,         handlers::hyperLogLogCommands,
                                   handlers::popCommands,         handlers::streamCommands,
-                                  handlers::streamGroupCommands, handlers::streamReadCommands})
+                                  handlers::streamGroupCommands, handlers::streamReadCommands,
+                                  handlers::streamInfoCommands,  handlers::slowLogCommands,
+                                  handlers::searchCommands})
             std::ranges::copy(family(), std::back_inserter(joined));
         std::ranges::sort(joined, {},
                           [](const Command &each) { return std::string_view(each.name.data()); });

@@ -7,11 +7,12 @@
 
 #include <algorithm>
 
-/// CONFIG, with the settings that clients read, and the one that they change.
+/// CONFIG, with the settings that clients read, and those that they change.
 namespace dynakv::redis {
 namespace {
 
 constexpr char kNotifySetting[] = "notify-keyspace-events";
+constexpr char kSlowSetting[] = "slowlog-log-slower-than";
 
 bool asksFor(const Args &args, QByteArrayView setting)
 {
@@ -25,10 +26,13 @@ void writeSettings(const Args &args, const QByteArray &notifyFlags, Session &ses
     std::vector<std::pair<QByteArray, QByteArray>> settings{
         {"appendonly", "yes"},
         {"databases", QByteArray::number(kDatabases)},
+        {"maxclients", QByteArray::number(session.context.clientsMax)},
         {"maxmemory-policy", evictionPolicyOf(session.store.view().caches, session.state.prefix)},
         {kNotifySetting, notifyFlags},
         {"proto-max-bulk-len", QByteArray::number(session.context.valueBytesMax)},
         {"save", ""},
+        {kSlowSetting, QByteArray::number(session.context.channels.slowLog.slowUs)},
+        {"slowlog-max-len", QByteArray::number(SlowLog::kEntriesMax)},
         {"timeout", "0"}};
     std::erase_if(settings, [&args](const auto &each) { return !asksFor(args, each.first); });
     Reply reply = session.reply();
@@ -69,9 +73,12 @@ void setSetting(const Args &args, Session &session)
 {
     if (args.size() < 4 || args.size() % 2 != 0)
         return session.reject(wrongArity("config|set"));
+    if (args.size() == 4 && isWord(args[2], kSlowSetting))
+        return handlers::setSlowTime(args[3], session);
     if (args.size() > 4 || !isWord(args[2], kNotifySetting))
-        return session.reject(Error(
-            Error::Kind::Other, "ERR CONFIG SET changes only notify-keyspace-events in DynaKV"));
+        return session.reject(Error(Error::Kind::Other,
+                                    "ERR CONFIG SET changes only notify-keyspace-events and "
+                                    "slowlog-log-slower-than in DynaKV"));
     const auto flags = checkedNotifyFlags(args[3]);
     if (!flags)
         return session.reject(

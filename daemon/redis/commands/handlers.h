@@ -4,7 +4,7 @@
 #include "daemon/redis/protocol/commands.h"
 
 /// The families of commands. Each file has the handlers of a family, and ends with their table. A
-/// handler does what Redis 7 does, unless docs/redis.md says otherwise.
+/// handler does what Redis 8.8 does, unless docs/redis.md says otherwise.
 namespace dynakv::redis::handlers {
 
 std::span<const Command> bitCommands();
@@ -21,12 +21,15 @@ std::span<const Command> listCommands();
 std::span<const Command> moveCommands();
 std::span<const Command> popCommands();
 std::span<const Command> scriptCommands();
+std::span<const Command> searchCommands();
 std::span<const Command> sentinelCommands();
 std::span<const Command> setCommands();
+std::span<const Command> slowLogCommands();
 std::span<const Command> sortCommands();
 std::span<const Command> sortedSetCommands();
 std::span<const Command> streamCommands();
 std::span<const Command> streamGroupCommands();
+std::span<const Command> streamInfoCommands();
 std::span<const Command> streamReadCommands();
 std::span<const Command> subscribeCommands();
 std::span<const Command> transactionCommands();
@@ -35,6 +38,8 @@ std::span<const Command> valueCommands();
 SessionHandler client;
 /// Returns false if \a name is not allowed, and then answers with an error.
 bool setClientName(const QByteArray &name, Session &session);
+/// Answers CONFIG SET slowlog-log-slower-than.
+void setSlowTime(const QByteArray &microseconds, Session &session);
 
 /// Answers MGET or EXISTS without a transaction, if this node has the leases.
 SessionHandler readSeveral;

@@ -220,6 +220,9 @@ void lrem(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto count = toInteger(args[2]);
     if (!count)
         return reply.error(kNotAnInteger);
+    if (count == std::numeric_limits<qint64>::min())
+        return reply.error("ERR value is out of range, value must between -9223372036854775807 and "
+                           "9223372036854775807");
     const auto list = keyContext.collection(kList, reply);
     if (!list)
         return;

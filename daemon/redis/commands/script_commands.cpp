@@ -59,20 +59,22 @@ QByteArray keyOfScript(const QByteArray &sha)
 }
 
 /// Returns the script \a sha if it is the value \a live. A client of REST may have changed the key.
-std::optional<QByteArray> sourceIn(const core::Record *live, const QByteArray &sha)
+std::optional<QByteArray> sourceIn(const core::Record *live, const QByteArray &sha,
+                                   const Session &session)
 {
-    if (live == nullptr || live->value.size() > kScriptBytesMax || shaOf(live->value) != sha)
+    if (live == nullptr || live->value.size() > kScriptBytesMax)
         return std::nullopt;
-    return QByteArray(live->value.constData(), live->value.size()); // The table may only lend it.
+    return session.context.checkedScripts.shared(sha, live->value);
 }
 
 /// Gives the stored script \a sha, or nothing.
 void loadScript(const QByteArray &sha, Session &session,
                 Store::Then<std::optional<QByteArray>> then)
 {
-    session.store.read(keyOfScript(sha), [sha, then](const Store::Found &found, auto &error) {
-        then(sourceIn(found.live(), sha), error);
-    });
+    session.store.read(keyOfScript(sha),
+                       [sha, then, &session](const Store::Found &found, auto &error) {
+                           then(sourceIn(found.live(), sha, session), error);
+                       });
 }
 
 /// Returns whether the stored \a scripts leave space for \a bytes, or have the script \a sha.
@@ -195,12 +197,13 @@ void prepareEval(Args &args, Session &session)
         runEval(args, session);
         session.resume();
     };
-    loadScript(shaOf(args[1]), session,
-               [run, source = args[1], &session](auto &stored, auto &error) {
-                   if (stored || error || compileFault(source))
-                       return run();
-                   storeScript(source, false, session, run);
-               });
+    const QByteArray sha = shaOf(args[1]);
+    session.noteScript(sha);
+    loadScript(sha, session, [run, source = args[1], &session](auto &stored, auto &error) {
+        if (stored || error || compileFault(source))
+            return run();
+        storeScript(source, false, session, run);
+    });
 }
 
 void prepareEvalsha(Args &args, Session &session)
@@ -208,8 +211,10 @@ void prepareEvalsha(Args &args, Session &session)
     if (!allowsScripts(session, isReadOnlyEval(args)))
         return;
     const QByteArray sha = args[1].toLower();
+    session.noteScript(sha.left(kShaBytes));
     std::optional<QByteArray> stored;
-    if (session.store.readAlone(keyOfScript(sha), [&](auto live) { stored = sourceIn(live, sha); }))
+    if (session.store.readAlone(keyOfScript(sha),
+                                [&](auto live) { stored = sourceIn(live, sha, session); }))
         return runEvalsha(args, stored, session);
     session.pause();
     loadScript(sha, session, [args, &session](auto &source, auto &error) mutable {

@@ -84,7 +84,7 @@ sortedElements(const CollectionView &collection, const SortOptions &options, Key
         at = item.next;
     }
     for (SortedElement &element : elements) {
-        const auto number = isNumeric ? toSortKey(element.name) : 0.0;
+        const auto number = isNumeric ? toScore(element.name) : 0.0;
         if (!number)
             return std::nullopt;
         element.score = *number;

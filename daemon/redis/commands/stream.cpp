@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/commands/stream.h"
 
+#include "shared/text/stream_row.h"
+
 #include <charconv>
 
 namespace dynakv::redis {
@@ -13,14 +15,6 @@ std::optional<quint64> toUnsigned(QByteArrayView text)
     quint64 number = 0;
     const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
     return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
-}
-
-QByteArray rowTextOf(std::span<const QByteArray> words)
-{
-    QByteArray text;
-    for (const QByteArray &word : words)
-        text.append(QByteArray::number(word.size())).append(':').append(word).append(' ');
-    return text;
 }
 
 Args wordsOfRow(QByteArrayView text, std::size_t countMax = SIZE_MAX)
@@ -61,7 +55,7 @@ GroupRow groupRowOf(Args words)
 auto orderOf(const GroupRow &row)
 {
     return std::tuple(row.kind, row.group,
-                      row.kind == GroupRow::Kind::Consumer ? row.consumer : QByteArray(),
+                      row.kind == GroupRow::Kind::Pending ? QByteArray() : row.consumer,
                       row.kind == GroupRow::Kind::Pending ? row.id : StreamId());
 }
 
@@ -131,11 +125,14 @@ Stream::Stream(KeyContext &keyContext, const CollectionView &list)
     , m_list(list)
     , m_size(list.count(list.all()))
 {
-    Args words = wordsAt(m_size - 1, 4);
-    words.resize(4);
-    head = {idIn(words[0]), idIn(words[1]),
+    Args words = wordsAt(m_size - 1, 6);
+    words.resize(6);
+    head = {idIn(words[0]),
+            idIn(words[1]),
             std::clamp<qint64>(countIn(words[2]), 0, std::max<qint64>(m_size - 1, 0)),
-            std::max<qint64>(countIn(words[3]), 0)};
+            std::max<qint64>(countIn(words[3]), 0),
+            countIn(words[4]),
+            countIn(words[5])};
 }
 
 std::optional<Stream> Stream::open(KeyContext &keyContext, Reply &reply)
@@ -183,17 +180,20 @@ Stream::Rows Stream::entriesIn(StreamId first, StreamId last) const
     return rows;
 }
 
-std::vector<StreamId> Stream::tell(Rows rows, Reply &reply, bool isReverse, bool needsIds) const
+std::vector<StreamId> Stream::tell(Rows rows, Reply &reply, bool isReverse, bool needsIds,
+                                   std::span<const qint64> numbers) const
 {
     std::vector<StreamId> ids;
     visitSpan(m_list, spanOf(rows), isReverse, [&](const Item &item) {
         Args words = wordsOfRow(item.name());
         words.resize(std::max<std::size_t>(words.size(), 1));
-        reply.array(2);
+        reply.array(2 + std::ssize(numbers));
         reply.bulk(words.front());
         reply.array(std::ssize(words) - 1);
         for (const QByteArray &word : std::span(words).subspan(1))
             reply.bulk(word);
+        for (const qint64 number : numbers)
+            reply.integer(number);
         if (needsIds)
             ids.push_back(idIn(words.front()));
     });
@@ -202,14 +202,19 @@ std::vector<StreamId> Stream::tell(Rows rows, Reply &reply, bool isReverse, bool
 
 QByteArray Stream::headText() const
 {
-    return rowTextOf(Args{head.lastId.toText(), head.lastDeleted.toText(),
-                          QByteArray::number(head.length), QByteArray::number(head.added)});
+    Args words{head.lastId.toText(), head.lastDeleted.toText(), QByteArray::number(head.length),
+               QByteArray::number(head.added)};
+    if (head.named > 0)
+        words.insert(words.end(),
+                     {QByteArray::number(head.named), QByteArray::number(head.repeated)});
+    return text::streamRowOf(words);
 }
 
 void Stream::append(std::span<const QByteArray> fields)
 {
     splice({m_size - 1, m_size},
-           {{rowTextOf(Args{head.lastId.toText()}) + rowTextOf(fields)}, {headText()}});
+           {{text::streamRowOf(Args{head.lastId.toText()}) + text::streamRowOf(fields)},
+            {headText()}});
 }
 
 void Stream::saveHead()
@@ -264,13 +269,30 @@ void Stream::visitRows(Rows rows, const std::function<bool(const GroupRow &, qin
     }
 }
 
+/// A worker that finds nothing must not write each time.
+void Stream::meet(const QByteArray &group, const QByteArray &consumer, bool isServed)
+{
+    constexpr qint64 kSeenMs = 60'000;
+    const qint64 nowMs = m_keyContext->wallMs();
+    const auto known = isServed ? std::nullopt : find({GroupRow::Kind::Consumer, group, consumer});
+    if (!known || nowMs - known->atMs >= kSeenMs)
+        put({GroupRow::Kind::Consumer,
+             group,
+             consumer,
+             {},
+             nowMs,
+             isServed ? nowMs
+             : known  ? known->count
+                      : -1});
+}
+
 void Stream::replace(Rows old, std::span<const GroupRow> rows)
 {
     Entries added;
     for (const GroupRow &row : rows)
-        added.push_back({rowTextOf(Args{QByteArray(1, std::to_underlying(row.kind)), row.group,
-                                        row.consumer, row.id.toText(), QByteArray::number(row.atMs),
-                                        QByteArray::number(row.count)})});
+        added.push_back({text::streamRowOf(
+            Args{QByteArray(1, std::to_underlying(row.kind)), row.group, row.consumer,
+                 row.id.toText(), QByteArray::number(row.atMs), QByteArray::number(row.count)})});
     splice(old, std::move(added));
 }
 
@@ -322,7 +344,7 @@ qint64 Stream::addedUpTo(StreamId id) const
     if (head.added == 0 || id == head.lastId || (head.length == 0 && id < head.lastId))
         return head.added;
     const StreamId first = firstId();
-    if (id > first || id > head.lastId ||
+    if (id > first || (id != StreamId() && id < head.lastDeleted) || id > head.lastId ||
         (head.lastDeleted != StreamId() && head.lastDeleted >= first))
         return -1;
     return head.added - head.length + (id == first ? 1 : 0);
@@ -330,14 +352,60 @@ qint64 Stream::addedUpTo(StreamId id) const
 
 bool Stream::hasGapFrom(StreamId id) const
 {
-    return head.length > 0 && head.lastDeleted != StreamId() && id <= head.lastDeleted &&
-           firstId() <= head.lastDeleted;
+    return head.length > 0 && head.lastDeleted != StreamId() && id <= head.lastDeleted;
+}
+
+qint64 Stream::readUpTo(const GroupRow &group, StreamId next) const
+{
+    const bool isCounted = group.count >= 0 && group.id >= firstId() && !hasGapFrom(group.id);
+    return isCounted ? group.count + 1 : addedUpTo(next);
+}
+
+std::optional<qint64> Stream::lagOf(const GroupRow &group) const
+{
+    if (head.length == 0 || std::max(group.id, head.lastDeleted) < firstId())
+        return head.length;
+    const qint64 read =
+        group.count >= 0 && !hasGapFrom(group.id) ? group.count : addedUpTo(group.id);
+    return read < 0 ? std::nullopt : std::optional(head.added - read);
+}
+
+std::map<QByteArray, qint64> Stream::pendingByConsumer(const QByteArray &group) const
+{
+    std::map<QByteArray, qint64> counts;
+    visitRows(rowsOf(GroupRow::Kind::Pending, group),
+              [&counts](const GroupRow &row, qint64) { return ++counts[row.consumer] > 0; });
+    return counts;
 }
 
 QByteArray noGroup(const QByteArray &key, const QByteArray &group)
 {
     return "NOGROUP No such key '" + key + "' or consumer group '" + group.left(1024).constData() +
            '\'';
+}
+
+QByteArray noSuchGroup(const QByteArray &key, const QByteArray &group)
+{
+    return "NOGROUP No such consumer group '" + QByteArray(group.left(1024).constData()) +
+           "' for key name '" + key + '\'';
+}
+
+QByteArray subcommandSyntax(const Args &args)
+{
+    return "ERR unknown subcommand or wrong number of arguments for '" + args[1].left(128) +
+           "'. Try " + args[0].toUpper() + " HELP.";
+}
+
+QByteArray subcommandOf(const Args &args, const std::map<QByteArray, int> &known, Reply &reply)
+{
+    const auto found = known.find(args[1].left(16).toLower());
+    if (found == known.end())
+        reply.error(unknownSubcommand(args));
+    else if (!Command{.arity = found->second}.fits(args))
+        reply.error(wrongArity(QByteArray(args[0].toLower() + '|' + found->first)));
+    else
+        return found->first;
+    return {};
 }
 
 } // namespace dynakv::redis

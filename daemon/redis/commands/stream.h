@@ -5,6 +5,7 @@
 
 #include <compare>
 #include <limits>
+#include <map>
 
 /// A stream and its groups, on top of the list in which they are stored. See
 /// docs/formats/collections.md.
@@ -28,17 +29,20 @@ struct StreamId
     auto operator<=>(const StreamId &) const = default;
 };
 
-/// What a stream knows of a group, of a consumer, or of an entry that is not acknowledged yet.
+/// What a stream knows of a group, of a consumer, or of an entry that is not acknowledged yet. A
+/// *name* is what a producer has called an entry, with the two in `group` and `consumer`.
 struct GroupRow
 {
-    enum class Kind : char { Consumer = 'c', Group = 'g', Pending = 'p' };
+    enum class Kind : char { Consumer = 'c', Group = 'g', Name = 'n', Pending = 'p' };
 
     Kind kind = Kind::Group;
     QByteArray group = {};
     QByteArray consumer = {};
     StreamId id = {}; ///< Of a group: the last entry that it has got.
-    qint64 atMs = 0;  ///< When the entry was delivered, or the consumer has last got one.
-    qint64 count = 0; ///< The deliveries of the entry. Of a group: the entries read, or -1.
+    qint64 atMs = 0;  ///< When the entry was delivered or named, or the consumer was seen.
+    /// The deliveries of the entry. Of a group: the entries read. Of a consumer: when it has last
+    /// got an entry. -1: none.
+    qint64 count = 0;
 };
 
 /// The selected key as a stream. Its rows have indexes: first those of the groups, then the
@@ -46,12 +50,18 @@ struct GroupRow
 class Stream
 {
 public:
+    /// A name counts for so long, and a producer has at most so many.
+    static constexpr qint64 kNameSeconds = 100;
+    static constexpr qint64 kNamesMax = 100;
+
     struct Head
     {
         StreamId lastId = {};
         StreamId lastDeleted = {}; ///< The greatest id of an XDEL.
         qint64 length = 0;
         qint64 added = 0;
+        qint64 named = 0;    ///< The entries that were added with a name.
+        qint64 repeated = 0; ///< Those that were not added, because their name was known.
     };
     /// The indexes from `first` up to, but not including, `end`.
     struct Rows
@@ -72,9 +82,9 @@ public:
     [[nodiscard]] StreamId idAt(qint64 index) const;
     /// 0-0 if there is no entry.
     [[nodiscard]] StreamId firstId() const;
-    /// Writes each entry as its id and its fields. Returns their ids if \a needsIds.
+    /// Writes each entry as its id, its fields and \a numbers. Returns their ids if \a needsIds.
     std::vector<StreamId> tell(Rows rows, Reply &reply, bool isReverse = false,
-                               bool needsIds = false) const;
+                               bool needsIds = false, std::span<const qint64> numbers = {}) const;
     /// Adds the entry with the id `head.lastId`. Count it in the head before.
     void append(std::span<const QByteArray> fields);
     void saveHead();
@@ -88,19 +98,27 @@ public:
     /// Calls \a visit for these \a rows and their indexes until it returns false.
     void visitRows(Rows rows, const std::function<bool(const GroupRow &, qint64)> &visit) const;
     void put(const GroupRow &row) { replace(placeOf(row), {&row, 1}); }
+    /// Notes that a consumer is alive, and creates it if needed. \a isServed: it has got an entry.
+    void meet(const QByteArray &group, const QByteArray &consumer, bool isServed);
     void replace(Rows old, std::span<const GroupRow> rows);
     /// Removes the rows in \a ranges. For entries, change the head afterwards.
     void remove(std::span<const Rows> ranges);
 
-    /// Returns how many entries were added up to \a id, or -1 if deletions hide that.
-    [[nodiscard]] qint64 addedUpTo(StreamId id) const;
-    /// Whether an entry from \a id on was deleted by XDEL.
-    [[nodiscard]] bool hasGapFrom(StreamId id) const;
+    /// Returns the count of \a group when it has read the entry \a next.
+    [[nodiscard]] qint64 readUpTo(const GroupRow &group, StreamId next) const;
+    /// Returns how many entries \a group has not got, or nothing if deletions hide that.
+    [[nodiscard]] std::optional<qint64> lagOf(const GroupRow &group) const;
+    /// Returns the number of the pending entries of each consumer that has some.
+    [[nodiscard]] std::map<QByteArray, qint64> pendingByConsumer(const QByteArray &group) const;
 
     Head head = {};
 
 private:
     Stream(KeyContext &keyContext, const CollectionView &list);
+    /// Returns how many entries were added up to \a id, or -1 if deletions hide that.
+    [[nodiscard]] qint64 addedUpTo(StreamId id) const;
+    /// Whether an entry from \a id on was deleted by XDEL.
+    [[nodiscard]] bool hasGapFrom(StreamId id) const;
     [[nodiscard]] Span spanOf(Rows rows) const;
     [[nodiscard]] Args wordsAt(qint64 index, std::size_t countMax) const;
     [[nodiscard]] qint64 firstRowFrom(const GroupRow &wanted, bool passesEqual) const;
@@ -115,5 +133,11 @@ private:
 
 /// Returns the error for a key or a group that is missing.
 QByteArray noGroup(const QByteArray &key, const QByteArray &group);
+/// The same in the words of XGROUP and XINFO.
+QByteArray noSuchGroup(const QByteArray &key, const QByteArray &group);
+QByteArray subcommandSyntax(const Args &args);
+/// Returns the subcommand of \a args if it is among the \a known ones, and has their number of
+/// words. A negative number is the least. Otherwise it answers with an error.
+QByteArray subcommandOf(const Args &args, const std::map<QByteArray, int> &known, Reply &reply);
 
 } // namespace dynakv::redis

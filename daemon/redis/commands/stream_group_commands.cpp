@@ -12,18 +12,6 @@ constexpr StreamId kLastId{StreamId::kMax, StreamId::kMax};
 /// About the memory of a row that a command keeps, besides its names.
 constexpr qsizetype kKeptRowBytes = 300;
 
-QByteArray noSuchGroup(const QByteArray &key, const QByteArray &group)
-{
-    return "NOGROUP No such consumer group '" + QByteArray(group.left(1024).constData()) +
-           "' for key name '" + key + '\'';
-}
-
-QByteArray subcommandSyntax(const Args &args)
-{
-    return "ERR unknown subcommand or wrong number of arguments for '" + args[1].left(128) +
-           "'. Try " + args[0].toUpper() + " HELP.";
-}
-
 /// Opens the stream `args[1]` if it has the group `args[2]`. Otherwise it answers with an error.
 std::optional<Stream> openWithGroup(const Args &args, KeyContext &keyContext, Reply &reply)
 {
@@ -32,15 +20,6 @@ std::optional<Stream> openWithGroup(const Args &args, KeyContext &keyContext, Re
         return stream;
     reply.error(noGroup(args[1], args[2]));
     return std::nullopt;
-}
-
-/// Returns the number of the pending entries of each consumer that has some.
-std::map<QByteArray, qint64> pendingByConsumer(const Stream &stream, const QByteArray &group)
-{
-    std::map<QByteArray, qint64> counts;
-    stream.visitRows(stream.rowsOf(RowKind::Pending, group),
-                     [&counts](const GroupRow &row, qint64) { return ++counts[row.consumer] > 0; });
-    return counts;
 }
 
 /// XGROUP CREATE and XGROUP SETID.
@@ -78,7 +57,8 @@ void setGroup(bool creates, const Args &args, KeyContext &keyContext, Reply &rep
         return reply.error("BUSYGROUP Consumer Group name already exists");
     if (!keyContext.exists())
         stream->saveHead();
-    stream->put({RowKind::Group, args[3], {}, *id, 0, read.value_or(-1)});
+    stream->put(
+        {RowKind::Group, args[3], {}, *id, 0, std::min(read.value_or(-1), stream->head.added)});
     reply.ok();
 }
 
@@ -115,7 +95,7 @@ void tellPendingSummary(const Stream &stream, const QByteArray &group, Reply &re
             return true;
         });
     }
-    const auto counts = pendingByConsumer(stream, group);
+    const auto counts = stream.pendingByConsumer(group);
     reply.array(std::ssize(counts));
     for (const auto &[consumer, count] : counts) {
         reply.array(2);
@@ -221,96 +201,7 @@ void claimInOrder(Claim claim, StreamId first, qint64 count, Stream &stream, Key
         reply.bulk(id.toText());
     if (claim.claimed > 0 || !deleted.empty())
         stream.replace({all.first, end}, kept);
-    if (claim.claimed > 0)
-        stream.put(claim.owner);
-}
-
-void tellField(Reply &reply, const char *name, qint64 number)
-{
-    reply.bulk(name);
-    if (number < 0)
-        reply.null();
-    else
-        reply.integer(number);
-}
-
-void tellField(Reply &reply, const char *name, const QByteArray &text)
-{
-    reply.bulk(name);
-    reply.bulk(text);
-}
-
-void describeStream(const Stream &stream, Reply &reply)
-{
-    constexpr qint64 kEntriesPerNode = 100; // Redis has nodes, and dashboards show their number.
-    const Stream::Head &head = stream.head;
-    const qint64 nodes = (head.length + kEntriesPerNode - 1) / kEntriesPerNode;
-    reply.map(10);
-    tellField(reply, "length", head.length);
-    tellField(reply, "radix-tree-keys", nodes);
-    tellField(reply, "radix-tree-nodes", nodes + 1);
-    tellField(reply, "last-generated-id", head.lastId.toText());
-    tellField(reply, "max-deleted-entry-id", head.lastDeleted.toText());
-    tellField(reply, "entries-added", head.added);
-    tellField(reply, "recorded-first-entry-id", stream.firstId().toText());
-    tellField(reply, "groups", stream.rowsOf(RowKind::Group, std::nullopt).count());
-    for (const bool isLast : {false, true}) {
-        reply.bulk(isLast ? "last-entry" : "first-entry");
-        stream.tell(stream.entries().limited(1, isLast), reply);
-        if (head.length == 0)
-            reply.null();
-    }
-}
-
-void describeGroups(const Stream &stream, Reply &reply)
-{
-    const Stream::Rows groups = stream.rowsOf(RowKind::Group, std::nullopt);
-    reply.array(groups.count());
-    stream.visitRows(groups, [&](const GroupRow &group, qint64) {
-        const bool isCounted =
-            stream.head.added > 0 && group.count >= 0 && !stream.hasGapFrom(group.id);
-        const qint64 read = isCounted ? group.count : stream.addedUpTo(group.id);
-        reply.map(6);
-        tellField(reply, "name", group.group);
-        tellField(reply, "consumers", stream.rowsOf(RowKind::Consumer, group.group).count());
-        tellField(reply, "pending", stream.rowsOf(RowKind::Pending, group.group).count());
-        tellField(reply, "last-delivered-id", group.id.toText());
-        tellField(reply, "entries-read", group.count);
-        reply.bulk("lag");
-        if (read < 0)
-            reply.null();
-        else
-            reply.integer(stream.head.added - read);
-        return true;
-    });
-}
-
-void describeConsumers(const Stream &stream, const QByteArray &group, qint64 wallMs, Reply &reply)
-{
-    auto pending = pendingByConsumer(stream, group);
-    const Stream::Rows consumers = stream.rowsOf(RowKind::Consumer, group);
-    reply.array(consumers.count());
-    stream.visitRows(consumers, [&](const GroupRow &row, qint64) {
-        reply.map(3);
-        tellField(reply, "name", row.consumer);
-        tellField(reply, "pending", pending[row.consumer]);
-        tellField(reply, "idle", std::max<qint64>(wallMs - row.atMs, 0));
-        return true;
-    });
-}
-
-/// Returns the subcommand of \a args if it is among the \a known ones, and has their number of
-/// words. A negative number is the least. Otherwise it answers with an error.
-QByteArray subcommandOf(const Args &args, const std::map<QByteArray, int> &known, Reply &reply)
-{
-    const auto found = known.find(args[1].left(16).toLower());
-    if (found == known.end())
-        reply.error(unknownSubcommand(args));
-    else if (!Command{.arity = found->second}.fits(args))
-        reply.error(wrongArity(QByteArray(args[0].toLower() + '|' + found->first)));
-    else
-        return found->first;
-    return {};
+    stream.meet(claim.owner.group, claim.owner.consumer, claim.claimed > 0);
 }
 
 } // namespace
@@ -340,7 +231,7 @@ void xgroup(const Args &args, KeyContext &keyContext, Reply &reply)
     }
     if (group.count() == 0)
         return reply.error(noSuchGroup(args[2], args[3]));
-    const GroupRow consumer{RowKind::Consumer, args[3], args[4], {}, keyContext.wallMs()};
+    const GroupRow consumer{RowKind::Consumer, args[3], args[4], {}, keyContext.wallMs(), -1};
     if (what == "delconsumer")
         return deleteConsumer(consumer, *stream, reply);
     const bool isNew = !stream->find(consumer);
@@ -442,8 +333,7 @@ void xclaim(const Args &args, KeyContext &keyContext, Reply &reply)
             return;
     }
     reply.insertHead(start, '*', claim.claimed);
-    if (claim.claimed > 0)
-        stream->put(claim.owner);
+    stream->meet(args[2], args[3], claim.claimed > 0);
 }
 
 void xautoclaim(const Args &args, KeyContext &keyContext, Reply &reply)
@@ -470,31 +360,6 @@ void xautoclaim(const Args &args, KeyContext &keyContext, Reply &reply)
         claimInOrder(claim, *first, count, *stream, keyContext, reply);
 }
 
-void xinfo(const Args &args, KeyContext &keyContext, Reply &reply)
-{
-    const QByteArray what =
-        subcommandOf(args, {{"stream", -3}, {"groups", 3}, {"consumers", 4}}, reply);
-    if (what.isEmpty())
-        return;
-    if (!keyContext.exists())
-        return reply.error(kNoSuchKey);
-    const auto stream = Stream::open(keyContext, reply);
-    if (!stream)
-        return;
-    if (what == "groups")
-        describeGroups(*stream, reply);
-    else if (what == "stream" && args.size() == 3)
-        describeStream(*stream, reply);
-    else if (what == "stream" && isWord(args[3], "full"))
-        reply.error({Error::Kind::Other, "ERR DynaKV lacks the option FULL of XINFO STREAM"});
-    else if (what == "stream")
-        reply.error(subcommandSyntax(args));
-    else if (stream->find({RowKind::Group, args[3]}))
-        describeConsumers(*stream, args[3], keyContext.wallMs(), reply);
-    else
-        reply.error(noSuchGroup(args[2], args[3]));
-}
-
 std::span<const Command> streamGroupCommands()
 {
     using enum Command::Flag;
@@ -504,7 +369,6 @@ std::span<const Command> streamGroupCommands()
         {"xautoclaim", -6, kChanges | Returns, 1, 0, xautoclaim},
         {"xclaim", -6, kChanges | Returns, 1, 0, xclaim},
         {"xgroup", -2, Writes | Heavy, 2, 0, xgroup},
-        {"xinfo", -2, 0, 2, 0, xinfo},
         {"xpending", -3, 0, 1, 0, xpending},
     };
     return kTable;

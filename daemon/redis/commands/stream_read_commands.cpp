@@ -15,25 +15,30 @@ struct StreamRead
     std::optional<QByteArray> group = {};
     QByteArray consumer = {};
     std::optional<qint64> timeoutMs = {};
+    std::optional<qint64> claimIdleMs = {};
     qint64 count = std::numeric_limits<qint64>::max();
     bool needsAck = true;
 
     /// Returns the error for the option at the start of \a words, and removes it.
-    const char *readOption(std::span<const QByteArray> &words, bool isOfGroup)
+    QByteArray readOption(std::span<const QByteArray> &words, bool isOfGroup)
     {
         const bool isGroup = isWord(words[0], "group") && words.size() > 2;
         const bool isNoAck = isWord(words[0], "noack");
         const auto number = words.size() > 1 ? toInteger(words[1]) : std::nullopt;
-        if ((isGroup || isNoAck) && !isOfGroup)
-            return isGroup ? "ERR The GROUP option is only supported by XREADGROUP. You called "
-                             "XREAD instead."
-                           : "ERR The NOACK option is only supported by XREADGROUP. You called "
-                             "XREAD instead.";
+        const bool isClaim = isWord(words[0], "claim") && words.size() > 1;
+        if ((isGroup || isNoAck || isClaim) && !isOfGroup)
+            return "ERR The " + words[0].toUpper() +
+                   " option is only supported by XREADGROUP. You called XREAD instead.";
         if (isGroup) {
             group = words[1];
             consumer = words[2];
         } else if (isNoAck) {
             needsAck = false;
+        } else if (isClaim) {
+            claimIdleMs = number;
+            if (number < 0)
+                return number ? "ERR min-idle-time must be a positive integer"
+                              : "ERR min-idle-time is not an integer or out of range";
         } else if (words.size() > 1 && isWord(words[0], "block")) {
             timeoutMs = number;
             if (number < 0)
@@ -47,7 +52,7 @@ struct StreamRead
             return kSyntaxError;
         }
         words = words.subspan(isGroup ? 3 : isNoAck ? 1 : 2);
-        return nullptr;
+        return {};
     }
     static std::expected<StreamRead, QByteArray> of(const Args &args)
     {
@@ -55,15 +60,16 @@ struct StreamRead
         StreamRead read;
         auto words = std::span(args).subspan(1);
         while (words.size() < 2 || !isWord(words[0], "streams")) {
-            const char *const fault =
+            const QByteArray fault =
                 words.empty() ? kSyntaxError : read.readOption(words, isOfGroup);
-            if (fault != nullptr)
+            if (!fault.isEmpty())
                 return std::unexpected(fault);
         }
         if (words.size() % 2 == 0)
             return std::unexpected("ERR Unbalanced '" + args[0].toLower() +
-                                   "' list of streams: for each stream key an ID or '" +
-                                   (isOfGroup ? '>' : '$') + "' must be specified.");
+                                   "' list of streams: for each stream key an ID" +
+                                   (isOfGroup ? " or '>'" : ", '+', or '$'") +
+                                   " must be specified.");
         if (isOfGroup && !read.group)
             return std::unexpected("ERR Missing GROUP option for XREADGROUP");
         read.keys = words.subspan(1, words.size() / 2);
@@ -77,14 +83,16 @@ struct StreamRead
     {
         if (group && !stream.find({GroupRow::Kind::Group, *group}))
             return noGroup(key, *group) + " in XREADGROUP with GROUP option";
-        if (group && id == "$")
-            return "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the "
-                   "history of this consumer by specifying a proper ID, or use the > ID to get new "
-                   "messages. The $ ID would just return an empty result set.";
+        if (group && (id == "$" || id == "+"))
+            return "ERR The " + id +
+                   " ID is meaningless in the context of XREADGROUP: you want to read the history "
+                   "of this consumer by specifying a proper ID, or use the > ID to get new "
+                   "messages. The " +
+                   id + " ID would just return an empty result set.";
         if (!group && id == ">")
             return "ERR The > ID can be specified only when calling XREADGROUP using the GROUP "
                    "<group> <consumer> option.";
-        const bool isSign = id == "$" || id == ">" || (!group && id == "+");
+        const bool isSign = id == "$" || id == ">" || id == "+";
         return isSign || StreamId::read(id) ? "" : StreamId::kInvalid;
     }
 };
@@ -99,8 +107,9 @@ Stream::Rows entriesBehind(const Stream &stream, StreamId id, qint64 count)
 void deliverNew(const StreamRead &read, GroupRow group, Stream::Rows rows, Stream &stream,
                 KeyContext &keyContext, Reply &reply)
 {
-    reply.array(rows.count());
-    const std::vector<StreamId> ids = stream.tell(rows, reply, false, true);
+    constexpr std::array<qint64, 2> kNeverDelivered{};
+    const std::vector<StreamId> ids = stream.tell(
+        rows, reply, false, true, std::span(kNeverDelivered).first(read.claimIdleMs ? 2 : 0));
     const qsizetype rowBytes = 300 + (2 * (group.group.size() + read.consumer.size()));
     if (ids.empty() || !keyContext.reserve(std::ssize(ids) * rowBytes))
         return;
@@ -110,15 +119,36 @@ void deliverNew(const StreamRead &read, GroupRow group, Stream::Rows rows, Strea
         return pending.emplace(row.id, row).second;
     });
     for (const StreamId &id : ids) {
-        group.count =
-            group.count >= 0 && !stream.hasGapFrom(id) ? group.count + 1 : stream.addedUpTo(id);
+        group.count = stream.readUpTo(group, id);
+        group.id = id;
         pending[id] = {
             GroupRow::Kind::Pending, group.group, read.consumer, id, keyContext.wallMs(), 1};
     }
-    group.id = ids.back();
     if (read.needsAck)
         stream.replace(old, pending | std::views::values | std::ranges::to<std::vector>());
     stream.put(group);
+}
+
+/// Returns the pending entries that the option CLAIM takes, the oldest delivery first.
+std::vector<GroupRow> idleEntries(const StreamRead &read, const GroupRow &group,
+                                  const Stream &stream, KeyContext &keyContext)
+{
+    std::vector<GroupRow> idle;
+    if (!read.claimIdleMs)
+        return idle;
+    stream.visitRows(
+        stream.rowsOf(GroupRow::Kind::Pending, group.group), [&](const GroupRow &row, qint64) {
+            if (std::max<qint64>(keyContext.wallMs() - row.atMs, 0) >= read.claimIdleMs &&
+                keyContext.reserve(300))
+                idle.push_back(row);
+            return true;
+        });
+    std::ranges::stable_sort(idle, {}, &GroupRow::atMs);
+    qint64 kept = 0;
+    std::erase_if(idle, [&](const GroupRow &row) {
+        return kept == read.count || stream.entriesIn(row.id, row.id).count() == 0 || ++kept == 0;
+    });
+    return idle;
 }
 
 /// Gives the consumer its pending entries behind \a id again.
@@ -157,27 +187,39 @@ bool tellStream(const StreamRead &read, const QByteArray &key, const QByteArray 
         read.group ? stream.find({GroupRow::Kind::Group, *read.group}) : std::nullopt;
     const auto from = StreamId::read(id);
     const bool isHistory = group && from;
+    std::vector<GroupRow> idle;
+    if (group && !isHistory)
+        idle = idleEntries(read, *group, stream, keyContext);
     const Stream::Rows rows =
         isHistory   ? Stream::Rows()
         : id == "+" ? stream.entries().limited(1, true)
                     : entriesBehind(stream, group ? group->id : from.value_or(stream.head.lastId),
-                                    read.count);
-    if (!isHistory && rows.count() == 0)
-        return false;
-    if (!reply.isResp3())
-        reply.array(2);
-    reply.bulk(key);
+                                    read.count - std::ssize(idle));
+    const qint64 count = rows.count() + std::ssize(idle);
+    if (isHistory || count > 0) {
+        if (!reply.isResp3())
+            reply.array(2);
+        reply.bulk(key);
+    }
+    if (count > 0)
+        reply.array(count);
     if (!group) {
-        reply.array(rows.count());
         stream.tell(rows, reply);
-        return true;
+        return count > 0;
+    }
+    for (GroupRow &row : idle) {
+        const qint64 idleMs = keyContext.wallMs() - std::exchange(row.atMs, keyContext.wallMs());
+        stream.tell(stream.entriesIn(row.id, row.id), reply, false, false,
+                    std::array{std::max<qint64>(idleMs, 0), row.count++});
+        row.consumer = read.consumer;
+        stream.put(row);
     }
     if (from)
         deliverAgain(read, group->group, *from, stream, keyContext, reply);
     else
         deliverNew(read, *group, rows, stream, keyContext, reply);
-    stream.put({GroupRow::Kind::Consumer, group->group, read.consumer, {}, keyContext.wallMs()});
-    return true;
+    stream.meet(group->group, read.consumer, count > 0);
+    return isHistory || count > 0;
 }
 
 void readStreamsNow(const Args &args, KeyContext &keyContext, Reply &reply)

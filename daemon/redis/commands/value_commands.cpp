@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/data/key_hash.h"
 #include "daemon/redis/protocol/command_reader.h"
 #include "daemon/redis/commands/expiry.h"
 #include "daemon/redis/commands/handlers.h"
@@ -7,6 +8,41 @@
 
 namespace dynakv::redis {
 namespace {
+
+QByteArray digestOf(const QByteArray &value)
+{
+    return QByteArray::number(core::hashBytes(value, 0), 16).rightJustified(16, '0');
+}
+
+/// IFEQ, IFNE, IFDEQ or IFDNE.
+struct Comparison
+{
+    bool wantsEqual = true;
+    bool isOfDigest = false;
+
+    static std::optional<Comparison> of(QByteArrayView word)
+    {
+        const bool isEqual = isWord(word, "ifeq") || isWord(word, "ifdeq");
+        if (!isEqual && !isWord(word, "ifne") && !isWord(word, "ifdne"))
+            return std::nullopt;
+        return Comparison{isEqual, word.size() == 5};
+    }
+    /// Returns whether the key compares like this with \a other, or nothing after an error.
+    std::optional<bool> holds(QByteArrayView other, KeyContext &keyContext, Reply &reply) const
+    {
+        if (!keyContext.exists())
+            return !wantsEqual;
+        if (!keyContext.expectString(reply))
+            return std::nullopt;
+        if (isOfDigest && other.size() != 16) {
+            reply.error("ERR must be exactly 16 hexadecimal characters");
+            return std::nullopt;
+        }
+        return wantsEqual == (isOfDigest ? isWord(other, digestOf(keyContext.value()))
+                                         : other == QByteArrayView(keyContext.value()));
+    }
+    bool operator==(const Comparison &) const = default;
+};
 
 /// The options of SET and GETEX.
 struct SetOptions
@@ -17,6 +53,8 @@ struct SetOptions
     bool hasExpiryWord = false; ///< KEEPTTL for SET, PERSIST for GETEX.
     std::optional<TimeForm> form = {};
     QByteArrayView time = {};
+    std::optional<Comparison> comparison = {};
+    QByteArrayView compared = {};
 };
 
 std::optional<TimeForm> timeFormOf(QByteArrayView word)
@@ -41,6 +79,11 @@ std::optional<SetOptions> readSetOptions(const Args &args, bool isSet)
             options.ifPresent = true;
         } else if (isSet && isWord(word, "get")) {
             options.returnsOld = true;
+        } else if (const auto wanted = isSet ? Comparison::of(word) : std::nullopt;
+                   wanted && options.comparison.value_or(*wanted) == *wanted &&
+                   !options.ifMissing && !options.ifPresent && i + 1 < args.size()) {
+            options.comparison = wanted;
+            options.compared = args[++i];
         } else if (isWord(word, isSet ? "keepttl" : "persist") && !options.form) {
             options.hasExpiryWord = true;
         } else if (form && !options.hasExpiryWord && options.form.value_or(*form) == *form &&
@@ -77,10 +120,14 @@ std::optional<bool> store(const Args &args, const QByteArray &value, const SetOp
     }
     if (options.returnsOld && !keyContext.expectString(reply))
         return std::nullopt;
-    if (options.returnsOld)
+    const bool isAllowed = !(keyContext.exists() ? options.ifMissing : options.ifPresent);
+    const auto holds = isAllowed && options.comparison
+                           ? options.comparison->holds(options.compared, keyContext, reply)
+                           : isAllowed;
+    if (holds && options.returnsOld)
         tellValue(keyContext, reply);
-    if (keyContext.exists() ? options.ifMissing : options.ifPresent)
-        return false;
+    if (holds != true)
+        return holds;
     keyContext.edit() = value;
     if (atMs)
         keyContext.expireAt(*atMs);
@@ -227,6 +274,51 @@ void del(const Args &args, KeyContext &keyContext, Reply &reply)
     reply.integer(count);
 }
 
+void delex(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (args.size() != 2 && args.size() != 4)
+        return reply.error(wrongArity("delex"));
+    std::optional<bool> goes = keyContext.exists();
+    if (keyContext.exists() && args.size() == 4) {
+        if (keyContext.kind())
+            return reply.error("ERR Key should be of string type if conditions are specified");
+        const auto comparison = Comparison::of(args[2]);
+        if (!comparison)
+            return reply.error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+        goes = comparison->holds(args[3], keyContext, reply);
+    }
+    if (goes)
+        reply.integer(*goes ? 1 : 0);
+    if (goes == true)
+        keyContext.remove();
+}
+
+void digest(const Args &, KeyContext &keyContext, Reply &reply)
+{
+    if (!keyContext.exists())
+        reply.null();
+    else if (keyContext.expectString(reply))
+        reply.bulk(digestOf(keyContext.value()));
+}
+
+/// Tells the bytes of the name and the value, without those that the table needs to manage them.
+void memory(const Args &args, KeyContext &keyContext, Reply &reply)
+{
+    if (!isWord(args[1], "usage"))
+        return reply.error(unknownSubcommand(args));
+    if (args.size() < 3)
+        return reply.error(wrongArity("memory|usage"));
+    for (std::size_t i = 3; i < args.size(); i += 2) {
+        const bool isOption = isWord(args[i], "samples") && i + 1 < args.size();
+        if (const auto samples = isOption ? toInteger(args[i + 1]) : -1; samples < 0)
+            return reply.error(samples ? +kSyntaxError : kNotAnInteger);
+    }
+    if (keyContext.exists())
+        reply.integer(keyContext.keyOf(args[2]).size() + keyContext.shownBytes());
+    else
+        reply.null();
+}
+
 void exists(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     reply.integer(std::ranges::count_if(std::span(args).subspan(1), [&](const QByteArray &name) {
@@ -304,12 +396,15 @@ std::span<const Command> valueCommands()
     static constexpr Command kTable[] = {
         {"append", 3, Writes, 1, 0, append},
         {"del", -2, Writes | CreatesNothing | Deletes | IgnoresValues, 1, 1, del},
+        {"delex", -2, Writes | CreatesNothing | Deletes, 1, 0, delex},
+        {"digest", 2, 0, 1, 0, digest},
         {"exists", -2, IgnoresValues, 1, 1, exists, readSeveral},
         {"get", 2, 0, 1, 0, get},
         {"getdel", 2, Writes | CreatesNothing | Returns, 1, 0, getdel},
         {"getex", -2, Writes | CreatesNothing | Returns, 1, 0, getex},
         {"getrange", 4, 0, 1, 0, getrange},
         {"getset", 3, Writes | Returns, 1, 0, getset},
+        {"memory", -2, 0, 2, 0, memory},
         {"mget", -2, 0, 1, 1, mget, readSeveral},
         {"mset", -3, Writes | IgnoresValues, 1, 2, mset},
         {"msetnx", -3, Writes | IgnoresValues, 1, 2, msetnx},

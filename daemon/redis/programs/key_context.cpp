@@ -125,6 +125,27 @@ void KeyContext::selectStored(const QByteArray &key)
     }
 }
 
+const LookedUp *KeyContext::lookUp(const Args &args)
+{
+    Lookup wanted{m_prefix, args};
+    if (lookups != nullptr && lookups->contains(wanted))
+        return &lookups->at(wanted);
+    if (m_input == nullptr)
+        m_missedKey = m_missedKey.value_or(core::kPagePrefix.toByteArray());
+    m_missedLookup = m_missedLookup.value_or(std::move(wanted));
+    fault = kCrossSlot;
+    return nullptr;
+}
+
+void KeyContext::visitUsed(const std::function<void(const QByteArray &, bool)> &visit)
+{
+    for (auto &[key, held] : m_others) {
+        m_selected = &held;
+        if (key.startsWith(m_prefix))
+            visit(key, held.existed);
+    }
+}
+
 QRandomGenerator &KeyContext::random()
 {
     if (seed && !m_random)

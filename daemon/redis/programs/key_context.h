@@ -5,7 +5,7 @@
 #include "daemon/core/data/transaction.h"
 #include "daemon/pages/collection_view.h"
 #include "daemon/redis/channels/publication.h"
-#include "daemon/redis/protocol/resp.h"
+#include "daemon/redis/protocol/lookup.h"
 #include "daemon/redis/programs/script_budget.h"
 #include "shared/base/limits.h"
 #include "shared/base/memory_budget.h"
@@ -69,6 +69,13 @@ public:
     {
         return m_others.size() > m_others.count(key) || (m_paging && m_paging->workBytes > 0);
     }
+    /// Returns what the node has found for the command \a args. If that is null, it has set the
+    /// fault, and the commands run again when the node has it.
+    [[nodiscard]] const LookedUp *lookUp(const Args &args);
+    [[nodiscard]] const std::optional<Lookup> &missedLookup() const { return m_missedLookup; }
+    /// Selects each key of the database that the commands have used, and calls \a visit with the
+    /// key and with whether it existed before them.
+    void visitUsed(const std::function<void(const QByteArray &key, bool existed)> &visit);
     /// Returns the source of all random numbers. With a `seed`, each run draws the same.
     QRandomGenerator &random();
 
@@ -153,6 +160,7 @@ public:
     bool hasHistory = false;                       ///< The same, for the only key.
     const core::HistoryRules *history = nullptr;   ///< The same, for the keys of a transaction.
     const core::RecordSource *pageTable = nullptr; ///< Has pages to read outside a transaction.
+    const Lookups *lookups = nullptr;
     bool needsMoreEffort = false;
     bool needsSlowRun = false; ///< A script has reached a limit, see ScriptBudget::forSlowRun().
     bool needsValues = true;   ///< Otherwise the keys that are selected next may lack their values.
@@ -215,6 +223,7 @@ private:
     QVarLengthArray<Held *, 4> m_touched = {}; ///< Those that the current command has selected.
     qsizetype m_newBytes = 0;                  ///< The size of their new values.
     std::optional<QByteArray> m_missedKey = {};
+    std::optional<Lookup> m_missedLookup = {};
     std::unique_ptr<QRandomGenerator> m_random = {};
     qsizetype m_collectionWork = 0;
     qsizetype m_grownBytes = 0;

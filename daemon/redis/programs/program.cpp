@@ -82,10 +82,14 @@ QByteArray runProgram(const Program &program, KeyContext &keyContext, bool isWat
     keyContext.audience = program.audience;
     keyContext.pageBytes = program.pageBytes;
     keyContext.hasHistory = program.hasHistory;
+    if (keyContext.isLongRun)
+        keyContext.notes.addLongRun();
     if (!isWatchedSame) {
         appendSized(replies, [&] { reply.nullArray(); });
     } else if (program.isTransaction) {
         appendSized(replies, [&] { runTransaction(program, keyContext, reply); });
+    } else if (!program.script.empty()) {
+        appendSized(replies, [&] { runCommand(program.script, keyContext, reply); });
     } else {
         qsizetype valueBytes = 0;
         for (CommandReader reader(program.commands); const auto args = reader.next();) {
@@ -186,6 +190,8 @@ core::WriteRequest toUpdate(const Program &program)
         .effort = program.effort};
     if (!program.channelGrant.isEmpty())
         write.value = program.channelGrant + program.commands;
+    if (!program.script.empty())
+        appendCommand(write.value, program.script);
     // A node of 0.2.0 takes four or five arguments.
     write.arguments.resize(program.pageBytes > 0 ? 7 : program.channelGrant.isEmpty() ? 4 : 5);
     return write;

@@ -40,6 +40,14 @@ struct Program
     const Audience *audience = nullptr;
     qsizetype pageBytes = 0; ///< These two are those of pages::Shape.
     bool hasHistory = false;
+    /// The words of an EVAL, in place of the commands. So its source is not copied for each call.
+    Args script = {};
+
+    /// Returns the size of its commands, without the source of `script`.
+    [[nodiscard]] qsizetype inputBytes() const
+    {
+        return script.empty() ? commands.size() : bytesOf(script) - script[1].size();
+    }
 };
 
 /// The result of a program.

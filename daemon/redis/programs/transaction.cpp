@@ -41,10 +41,11 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
     qsizetype replyBytes = 0;
     qsizetype pageBytes = 0;
     run.steps.reserve(steps.size());
-    for (const auto &[program, prefix, watched] : steps) {
+    for (const auto &[program, prefix, watched, lookups] : steps) {
         KeyContext keyContext(seen, prefix, faultOf, program.valueBytesMax);
         keyContext.reserveIn(memory);
         keyContext.history = &history;
+        keyContext.lookups = lookups.get();
         keyContext.seed = seed + static_cast<quint32>(run.steps.size());
         QByteArray replies = runProgram(program, keyContext, std::ranges::all_of(watched, isSame));
         const bool isTooLarge = replies.size() > base::limits::kValueBytesMax;
@@ -53,8 +54,11 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
         replyBytes += replies.size();
         const bool needsMoreEffort = keyContext.needsMoreEffort ||
                                      (keyContext.needsSlowRun && input.effort < core::Effort::Slow);
-        if (!run.steps.empty() && (needsMoreEffort || replyBytes > replyBytesMax))
+        if (!run.steps.empty() &&
+            (needsMoreEffort || keyContext.missedLookup() || replyBytes > replyBytesMax))
             break;
+        if (keyContext.missedLookup())
+            return {.reply = Run{.missedLookup = keyContext.missedLookup()}};
         if (needsMoreEffort)
             return {.needsMoreEffort = true};
         if (run.steps.empty() && replies.size() > program.replyBytesMax)

@@ -20,6 +20,7 @@ struct TransactionProgram
         QByteArray prefix = {}; ///< That of the client's database.
         /// The state that each of these keys must have.
         std::map<QByteArray, QByteArray> watched = {};
+        std::shared_ptr<const Lookups> lookups = {};
     };
     /// What a step has done.
     struct Done
@@ -33,6 +34,7 @@ struct TransactionProgram
     {
         std::vector<Done> steps = {}; ///< The first steps. The others have not run.
         qsizetype neededBytes = 0;    ///< If there are none: see Program::replyBytesMax.
+        std::optional<Lookup> missedLookup = {}; ///< Or the first step needs this.
         /// With `notesReads`: the value that each key had, without its bytes.
         std::map<QByteArray, std::optional<core::Record>> read = {};
     };

@@ -90,7 +90,7 @@ bool Command::isPlainWrite(const Args &args) const
 {
     const auto needsOld = [](const QByteArray &word) {
         return isWord(word, "nx") || isWord(word, "xx") || isWord(word, "get") ||
-               isWord(word, "keepttl");
+               isWord(word, "keepttl") || isWord(word.left(2), "if");
     };
     return has(Replaces) && std::none_of(args.begin() + std::abs(arity), args.end(), needsOld);
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/redis/protocol/resp.h"
+#include "daemon/redis/protocol/lookup.h"
 
 #include <expected>
+#include <functional>
 #include <span>
 
 namespace dynakv::redis {
@@ -17,6 +18,10 @@ using KeyHandler = void(const Args &args, KeyContext &keyContext, Reply &reply);
 /// Runs a command that needs the connection, or has to prepare its work on keys. It may take \a
 /// args.
 using SessionHandler = void(Args &args, Session &session);
+/// Gives the result of \a wanted. If its task \a hasAsked before, it also gives those that will
+/// probably follow. An error ends the task.
+using LookupHandler = void(const Lookup &wanted, bool hasAsked, Session &session,
+                           const std::function<void(const Lookups &, const Fault &)> &then);
 
 /// Returns the index behind the option STREAMS of XREAD or XREADGROUP, or the number of \a args.
 std::size_t behindStreamsWord(const Args &args);
@@ -60,6 +65,7 @@ struct Command
     int keyStep = 0;                     ///< Distance between several keys. 0: there is only one.
     KeyHandler *onKey = nullptr;         ///< Null: not allowed in a transaction or a script.
     SessionHandler *onSession = nullptr; ///< Null: Session::runOnKey() does the work.
+    LookupHandler *onLookup = nullptr;   ///< See KeyContext::lookUp().
 
     [[nodiscard]] bool has(Flag flag) const { return (flags & flag) != 0; }
     [[nodiscard]] bool fits(const Args &args) const
@@ -115,9 +121,9 @@ std::expected<QByteArray, const char *> databasePrefix(const QByteArray &word);
 /// Whether \a word is \a lowerCase, in upper or lower case.
 bool isWord(QByteArrayView word, QByteArrayView lowerCase);
 
-/// Clients choose their commands by this version.
-inline constexpr char kRedisVersion[] = "7.0.0";
-inline constexpr int kRedisVersionNumber = 0x070000;
+/// Clients choose their commands by this version. From 7.4 on they expect fields with an expiry.
+inline constexpr char kRedisVersion[] = "7.2.0";
+inline constexpr int kRedisVersionNumber = 0x070200;
 inline constexpr char kSyntaxError[] = "ERR syntax error";
 inline constexpr char kNotAnInteger[] = "ERR value is not an integer or out of range";
 inline const Error kValueTooLarge(Error::Kind::ValueSize,

@@ -105,6 +105,8 @@ struct ErrorNote
     bool isOfCall = false; ///< A script has got it, and has hidden it from the client.
     qint64 count = 1;
 
+    /// Such a note is about no error, see ErrorNotes::addLongRun().
+    [[nodiscard]] bool isOfLongRun() const { return kind == Error::Kind::Plain && isOfCall; }
     /// Whether it comes from the state of the node or the cluster, and not from the command.
     [[nodiscard]] bool isOfCluster() const
     {
@@ -119,6 +121,8 @@ class ErrorNotes
 {
 public:
     void add(ErrorNote added);
+    /// Tells the slow log that the reply has needed a thread for long work.
+    void addLongRun() { m_notes.push_back({.reply = reply, .isOfCall = true}); }
     /// Call it when one error replaces all replies. What scripts have got still counts.
     void replaceReplies();
 

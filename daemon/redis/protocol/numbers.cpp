@@ -87,10 +87,4 @@ std::optional<double> toScoreLimit(const QByteArray &text)
     return parseAll<double>(beforeZeroByte(text), std::strtod);
 }
 
-std::optional<double> toSortKey(const QByteArray &text)
-{
-    const auto number = parseAll<double>(beforeZeroByte(text), std::strtod);
-    return errno == ERANGE ? std::nullopt : number;
-}
-
 } // namespace dynakv::redis

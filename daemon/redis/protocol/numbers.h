@@ -24,7 +24,5 @@ std::optional<double> toScore(const QByteArray &text);
 /// Parses the end of a range of scores. That is less strict: an empty text is 0, and a zero byte
 /// ends the text.
 std::optional<double> toScoreLimit(const QByteArray &text);
-/// Parses an element for SORT. That works like toScoreLimit(), but has the range of a double.
-std::optional<double> toSortKey(const QByteArray &text);
 
 } // namespace dynakv::redis

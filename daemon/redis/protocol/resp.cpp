@@ -4,6 +4,9 @@
 #include "shared/text/field_text.h"
 
 #include <algorithm>
+#include <QByteArrayList>
+#include <QLocale>
+
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -84,10 +87,22 @@ QByteArray errorReply(const Error &error)
 
 QByteArray scoreText(double score)
 {
-    if (score != 0 && std::abs(score) < 1e17 && score == std::trunc(score))
-        return QByteArray::number(static_cast<qint64>(score)); // The same text, and much faster.
-    std::array<char, 32> digits{};
-    return {digits.data(), std::snprintf(digits.data(), digits.size(), "%.17g", score)};
+    if (score != 0 && std::abs(score) <= 0x1p62 && score == std::trunc(score))
+        return QByteArray::number(static_cast<qint64>(score));
+    const QByteArray sign = std::signbit(score) ? "-" : "";
+    if (!std::isfinite(score))
+        return sign + (std::isnan(score) ? "nan" : "inf");
+    const QByteArrayList parts =
+        QByteArray::number(std::abs(score), 'e', QLocale::FloatingPointShortest).split('e');
+    const int exponent = parts[1].toInt();
+    QByteArray digits = QByteArray(parts[0]).replace(".", "");
+    const qsizetype decimals = digits.size() - 1 - exponent;
+    if (decimals <= 0 && decimals > -8)
+        return sign + digits.append(-decimals, '0');
+    if (decimals <= 0 || (decimals >= 7 && std::abs(exponent) >= 4))
+        return sign + parts[0] + (exponent < 0 ? "e" : "e+") + QByteArray::number(exponent);
+    digits = digits.rightJustified(decimals + 1, '0');
+    return sign + digits.insert(digits.size() - decimals, '.');
 }
 
 std::vector<QByteArrayView> elementsOf(QByteArrayView array)

@@ -26,7 +26,7 @@ qsizetype bytesOf(const Args &args);
 void appendCommand(QByteArray &wire, const Args &args);
 QByteArray errorReply(const Error &error);
 
-/// Returns \a score as Redis 7.0 prints it.
+/// Returns \a score as Redis prints it, with the fewest digits that identify it.
 QByteArray scoreText(double score);
 /// Returns the elements of the \a array, a reply of RESP2 or RESP3. Empty if it is something else.
 std::vector<QByteArrayView> elementsOf(QByteArrayView array);

@@ -6,20 +6,23 @@ namespace {
 
 /// Each name in these lists has a space on both sides.
 constexpr QByteArrayView kUnsupportedNames =
-    " acl asking bgrewriteaof bgsave cluster debug delex digest dump failover fcall fcall_ro"
-    " function geoadd geodist geohash geopos georadius georadius_ro georadiusbymember"
-    " georadiusbymember_ro geosearch geosearchstore hexpire hexpireat hexpiretime hgetdel hgetex"
-    " hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx lastsave latency lcs"
-    " lolwut memory migrate module monitor move msetex object pfdebug pfselftest psync randomkey"
-    " readonly readwrite replconf replicaof restore restore-asking save shutdown slaveof slowlog"
-    " spublish ssubscribe sunsubscribe swapdb sync vadd vcard vdim vemb vrem vsim wait waitaof"
-    " xackdel xdelex ";
+    " acl arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget"
+    " armset arnext arop arring arscan arseek arset asking bgrewriteaof bgsave cluster debug dump"
+    " failover fcall fcall_ro function geoadd geodist geohash geopos georadius georadius_ro"
+    " georadiusbymember georadiusbymember_ro geosearch geosearchstore hexpire hexpireat hexpiretime"
+    " hgetdel hgetex hotkeys hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx"
+    " lastsave latency lcs lolwut migrate module monitor move msetex object pfdebug pfselftest"
+    " psync randomkey readonly readwrite replconf replicaof restore restore-asking save shutdown"
+    " slaveof spublish ssubscribe sunsubscribe swapdb sync trimslots vadd vcard vdim vemb vgetattr"
+    " vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim wait waitaof xackdel xcfgset"
+    " xdelex xidmprecord xnack ";
 constexpr QByteArrayView kUnsupportedSubcommands =
     " client|caching client|getredir client|help"
     " client|no-evict client|no-touch client|pause client|reply client|tracking"
     " client|trackinginfo client|unblock client|unpause command|getkeys command|getkeysandflags"
     " command|help config|help config|resetstat config|rewrite pubsub|help pubsub|shardchannels "
     "pubsub|shardnumsub script|debug script|help"
+    " memory|doctor memory|help memory|malloc-stats memory|purge memory|stats slowlog|help"
     " sentinel|ckquorum sentinel|config sentinel|failover sentinel|flushconfig sentinel|info-cache"
     " sentinel|is-master-down-by-addr sentinel|monitor sentinel|myid sentinel|remove"
     " sentinel|reset sentinel|set xgroup|help xinfo|help ";

@@ -87,6 +87,7 @@ void addJsonFunctions(lua_State *lua)
                       {"encode_max_depth", cjsonNumber<&S::encodeDepthMax, INT_MAX>},
                       {"decode_max_depth", cjsonNumber<&S::decodeDepthMax, INT_MAX>},
                       {"encode_number_precision", cjsonNumber<&S::digits, 14>},
+                      {"decode_array_with_array_mt", cjsonChoice<&S::marksArrays>},
                       {"encode_keep_buffer", cjsonChoice<&S::keepsBuffer>},
                       {"encode_invalid_numbers", cjsonChoice<&S::encodesInvalidNumbers, true>},
                       {"decode_invalid_numbers", cjsonChoice<&S::decodesInvalidNumbers>}});

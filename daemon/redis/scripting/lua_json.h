@@ -12,6 +12,8 @@ struct CjsonSettings
     enum Choice : quint8 { Off, On, Null };
     /// No setting allows more, because a thread of macOS has only 512 KiB of stack.
     static constexpr int kDepthMax = 1000;
+    /// A table is an array if its metatable has this field.
+    static constexpr char kArrayMark[] = "__is_cjson_array";
     /// The bytes with a short escape, and what follows the backslash for each.
     static constexpr QByteArrayView kEscaped = "\"\\/\b\f\n\r\t";
     static constexpr QByteArrayView kEscapeLetters = "\"\\/bfnrt";
@@ -31,6 +33,7 @@ struct CjsonSettings
     Choice keepsBuffer = On; ///< Has no effect.
     Choice encodesInvalidNumbers = Off;
     Choice decodesInvalidNumbers = On;
+    Choice marksArrays = Off; ///< Then an empty array is encoded as one again, see kArrayMark.
 };
 
 int cjsonEncode(lua_State *lua);

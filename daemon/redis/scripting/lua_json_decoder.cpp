@@ -198,6 +198,12 @@ private:
         }
         const char closing = isObject ? '}' : ']';
         lua_newtable(m_lua);
+        if (!isObject && m_settings.marksArrays == CjsonSettings::On) {
+            lua_newtable(m_lua);
+            lua_pushboolean(m_lua, 1);
+            lua_setfield(m_lua, -2, CjsonSettings::kArrayMark);
+            lua_setmetatable(m_lua, -2);
+        }
         readToken();
         for (int index = 1; m_token != closing; ++index) {
             if (index > 1) {

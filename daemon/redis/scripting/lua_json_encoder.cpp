@@ -113,9 +113,13 @@ private:
         if (depth > std::min(m_settings.encodeDepthMax, CjsonSettings::kDepthMax) ||
             lua_checkstack(m_lua, 3) == 0)
             luaL_error(m_lua, "Cannot serialise, excessive nesting (%d)", depth);
-        const int length = arrayLength();
-        if (length == 0)
+        const bool isMarked = luaL_getmetafield(m_lua, -1, CjsonSettings::kArrayMark) != 0;
+        lua_pop(m_lua, isMarked ? 1 : 0);
+        const int length = isMarked ? static_cast<int>(lua_objlen(m_lua, -1)) : arrayLength();
+        if (length == 0 && !isMarked)
             return writeObject(depth);
+        if (length == 0)
+            m_json.append('[');
         for (int i = 1; i <= length; ++i) {
             m_json.append(i == 1 ? '[' : ',');
             lua_rawgeti(m_lua, -1, i);

@@ -192,13 +192,39 @@ int luaRandom(lua_State *lua)
     return 1;
 }
 
+/// Names a table, a function or a coroutine by a number, because its address would help an attack.
+int luaTostring(lua_State *lua)
+{
+    luaL_checkany(lua, 1);
+    if (lua_topointer(lua, 1) == nullptr || luaL_getmetafield(lua, 1, "__tostring") != 0)
+        return callOriginal(lua);
+    const int numbers = lua_upvalueindex(2); // The last number is at index 1.
+    lua_pushvalue(lua, 1);
+    lua_rawget(lua, numbers);
+    if (lua_isnil(lua, -1)) {
+        lua_rawgeti(lua, numbers, 1);
+        lua_pushinteger(lua, lua_tointeger(lua, -1) + 1);
+        lua_pushvalue(lua, -1);
+        lua_rawseti(lua, numbers, 1);
+        lua_pushvalue(lua, 1);
+        lua_pushvalue(lua, -2);
+        lua_rawset(lua, numbers);
+    }
+    lua_pushfstring(lua, "%s: 0x%d", luaL_typename(lua, 1),
+                    static_cast<int>(lua_tointeger(lua, -1)));
+    return 1;
+}
+
+int luaClock(lua_State *lua)
+{
+    lua_pushnumber(lua, static_cast<double>(LuaSandbox::of(lua).usedUs()) / 1e6);
+    return 1;
+}
+
 int missingGlobal(lua_State *lua)
 {
-    const QByteArrayView name = stringArgument(lua, 2);
-    if (name == QByteArrayView("os")) // Later releases of Redis have it.
-        ScriptRun::of(lua).keyContext->notes.add({.kind = Error::Kind::Other, .isOfCall = true});
     return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'",
-                      name.data());
+                      stringArgument(lua, 2).data());
 }
 
 int newGlobal(lua_State *lua)
@@ -229,6 +255,10 @@ void openLibraries(lua_State *lua)
     setFunctions(lua, {{"load", luaLoad}, {"loadstring", luaLoadstring}, {"unpack", luaUnpack}});
     guard(lua, "collectgarbage", luaCollectgarbage);
     guard(lua, "pcall", luaPcall);
+    lua_getfield(lua, -1, "tostring");
+    lua_newtable(lua);
+    lua_pushcclosure(lua, luaTostring, 2);
+    lua_setfield(lua, -2, "tostring");
 
     openStandard(lua, luaopen_string);
     removeFields(lua, {"dump"});
@@ -247,6 +277,7 @@ void openLibraries(lua_State *lua)
     openOwn(lua, "bit", addBitFunctions);
     openOwn(lua, "cjson", addJsonFunctions);
     openOwn(lua, "cmsgpack", addMessagePackFunctions);
+    openOwn(lua, "os", [](lua_State *same) { setFunctions(same, {{"clock", luaClock}}); });
     openOwn(lua, "redis", addRedisFunctions);
     openOwn(lua, "struct", addStructFunctions);
 

@@ -39,7 +39,7 @@ std::size_t LuaMemory::free(void *block)
 {
     const char *const bytes = static_cast<char *>(block);
     if (block == nullptr ||
-        (!std::less{}(bytes, m_first.data()) && std::less{}(bytes, m_first.data() + kChunkBytes)))
+        (!std::less{}(bytes, m_first.data()) && std::less{}(bytes, m_first.data() + kFirstBytes)))
         return 0;
     Loose *const loose = static_cast<Loose *>(block) - 1;
     loose->previous->next = loose->next;
@@ -62,7 +62,7 @@ void LuaMemory::restore(QByteArrayView image)
     while (m_loose.next != &m_loose)
         free(m_loose.next + 1);
     m_next = std::copy(image.begin(), image.end(), m_first.data());
-    m_freeBytes = kChunkBytes - static_cast<std::size_t>(image.size());
+    m_freeBytes = kFirstBytes - static_cast<std::size_t>(image.size());
 }
 
 } // namespace dynakv::redis

@@ -32,6 +32,8 @@ public:
     void restore(QByteArrayView image);
 
 private:
+    /// The largest script fits, with the garbage of its compiler.
+    static constexpr std::size_t kFirstBytes = std::size_t{1} << 20;
     static constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
     static constexpr std::size_t kAlignment = 8;
 
@@ -43,11 +45,11 @@ private:
         std::size_t bytes = 0;
     };
 
-    alignas(kAlignment) std::array<char, kChunkBytes> m_first;
+    alignas(kAlignment) std::array<char, kFirstBytes> m_first;
     std::vector<std::unique_ptr<char[]>> m_chunks;
     Loose m_loose{&m_loose, &m_loose}; ///< Begins and ends the ring of loose blocks.
     char *m_next = m_first.data();
-    std::size_t m_freeBytes = kChunkBytes; ///< Behind `m_next`.
+    std::size_t m_freeBytes = kFirstBytes; ///< Behind `m_next`.
 };
 
 } // namespace dynakv::redis

@@ -29,7 +29,7 @@ qint64 processorTimeUs()
 
 // A look at the clock costs more than ten instructions, and only a call can take long.
 constexpr int kInstructionsPerStep = 100;
-constexpr qsizetype kImagesBytesMax = qsizetype{2} << 20;
+constexpr qsizetype kImagesBytesMax = qsizetype{4} << 20;
 
 /// Returns the bytes of all strings that a function gets, except the longest.
 qsizetype argumentBytes(lua_State *lua)
@@ -260,6 +260,12 @@ void LuaSandbox::chargeTime()
 {
     const qint64 nowUs = processorTimeUs();
     m_budget.timeUsLeft -= nowUs - std::exchange(m_chargedUs, nowUs);
+}
+
+qint64 LuaSandbox::usedUs()
+{
+    chargeTime();
+    return m_chargedUs - m_beganUs;
 }
 
 /// The processor time needs a system call, so it is read only when the budget could be used up.

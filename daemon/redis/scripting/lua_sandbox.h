@@ -48,6 +48,8 @@ public:
     void free(void *block);
     /// Collects the garbage if there may be much. Call it only between two instructions.
     void collectIfDue(lua_State *lua);
+    /// Returns the processor time of this run so far.
+    qint64 usedUs();
     /// Stops the run if its time is over. Each instruction, call and allocation is a step.
     void step();
     /// Returns from run() immediately. The script cannot catch that.
@@ -66,6 +68,7 @@ private:
     void *m_owner;
     std::unique_ptr<Interpreter> m_interpreter;
     qint64 m_chargedUs; ///< The processor time of the thread at the last chargeTime().
+    qint64 m_beganUs = m_chargedUs;
     qint64 m_checkAtUs; ///< The budget cannot be used up before this monotonic time.
     qsizetype m_usedBytes = 0;
     qsizetype m_reservedBytes = 0;                   ///< The most that it has used.

@@ -24,7 +24,7 @@ const char *readCall(lua_State *lua, ScriptRun &run)
     for (int i = 1; i <= lua_gettop(lua); ++i) {
         LuaSandbox::of(lua).step();
         if (lua_type(lua, i) == LUA_TNUMBER)
-            run.call.push_back(scoreText(lua_tonumber(lua, i)));
+            run.call.push_back(scoreText(lua_tonumber(lua, i) + 0.0)); // The sum turns -0 into 0.
         else if (lua_type(lua, i) == LUA_TSTRING)
             run.call.push_back(stringAt(lua, i).toByteArray());
         else
@@ -153,7 +153,7 @@ int redisLog(lua_State *lua)
     if (lua_isnumber(lua, 1) == 0)
         return raiseError(lua, "ERR First argument must be a number (log level).");
     const lua_Integer level = lua_tointeger(lua, 1);
-    return level < 0 || level > 3 ? raiseError(lua, "ERR Invalid debug level.") : 0;
+    return level < 0 || level > 3 ? raiseError(lua, "ERR Invalid log level.") : 0;
 }
 
 /// Has no effect: each change is replicated.

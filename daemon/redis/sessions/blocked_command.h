@@ -16,7 +16,7 @@ struct Blocking
     /// Tries once, and answers null if there is nothing. It is the command itself, as in MULTI.
     Args args = {};
     std::vector<QByteArray> sources = {}; ///< The names of the keys that it takes from.
-    qint64 timeoutMs = 0;                 ///< 0: for ever.
+    qint64 timeoutMs = 0;                 ///< With 0, it waits forever.
     QByteArray line = {};                 ///< See Waiters::Waiter.
     bool takesFromAny = true;             ///< A source that exists has an entry for it.
     /// Returns the command that puts the entries of a \a reply back. Null: it loses none.

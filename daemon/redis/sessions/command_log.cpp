@@ -20,7 +20,27 @@ QByteArray loggedResultOf(QByteArrayView reply)
     return "ERR";
 }
 
+/// Only a transaction tells whether it has waited for a lock.
+QByteArray causeOf(const CommandTrace &trace, qint64 tookUs, std::span<const ErrorNote> notes)
+{
+    if (tookUs == 0)
+        return "nothing";
+    if (2 * (trace.runsSinceUs - trace.waitsSinceUs) > tookUs)
+        return "earlier commands of its connection";
+    if (std::ranges::any_of(notes, &ErrorNote::isOfLongRun))
+        return "the thread for slow scripts and large values";
+    return trace.hasMetLocks ? "the locks of other transactions"
+                             : "the disks, other nodes, or other writes of its key";
+}
+
 } // namespace
+
+Context::Calls &CommandLog::callsOf(const Command *command) const
+{
+    return command != nullptr
+               ? m_context.calls[static_cast<std::size_t>(command - commands().data())]
+               : m_context.calls.back();
+}
 
 void CommandTrace::beginWaiting()
 {
@@ -40,15 +60,18 @@ CommandLog::CommandLog(Context &context, server::Activity &activity, server::Acc
 void CommandLog::arrived(const Command *command, const Args *keyed, const QByteArray &prefix,
                          CommandTrace &trace)
 {
-    const auto index = command ? command - commands().data() : std::ssize(m_context.calls) - 1;
-    m_context.calls[static_cast<std::size_t>(index)].fetch_add(1, std::memory_order_relaxed);
+    callsOf(command).count.fetch_add(1, std::memory_order_relaxed);
     trace.command = command;
     trace.isWrite = command != nullptr && command->has(Command::Writes);
     trace.waitsSinceUs = 0;
     trace.keys.count = 0;
+    trace.isAdmitted = keyed != nullptr;
+    trace.name = trace.script = QByteArray();
     qsizetype count = 0;
     if (keyed) {
         command->allKeys(*keyed, [&](const QByteArray &name) {
+            if (count == 0)
+                trace.name = name;
             if (m_activity.isSampled())
                 m_activity.addSample(m_caller, prefix + name);
             if (count++ == 0 && m_accessLog.isDetailed())
@@ -68,8 +91,23 @@ void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply,
     const qint64 tookUs = trace.waitsSinceUs == 0 ? 0 : base::monotonicUs() - trace.waitsSinceUs;
     const bool isError = reply.startsWith('-');
     m_activity.addResponse(server::Port::Second, tookUs, isError);
-    if (isError)
+    if (tookUs > 0)
+        callsOf(trace.command).us.fetch_add(tookUs, std::memory_order_relaxed);
+    if (isError) {
+        Context::Calls &calls = callsOf(trace.command);
+        ++(trace.isAdmitted ? calls.failed : calls.rejected);
         countError(notes);
+    }
+    if (SlowLog &slow = m_context.channels.slowLog; trace.isAdmitted && slow.wants(tookUs)) {
+        SlowLog::Entry entry{0,
+                             tookUs,
+                             trace.command->name.toByteArray(),
+                             trace.script,
+                             trace.name,
+                             causeOf(trace, tookUs, notes)};
+        describeClient(entry);
+        slow.add(std::move(entry));
+    }
     if (!notes.empty())
         countRefusals(notes,
                       {trace.command ? trace.command->name : QByteArrayView(), trace.isWrite});

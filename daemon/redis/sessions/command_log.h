@@ -16,8 +16,15 @@ struct CommandTrace
     qint64 waitsSinceUs = 0;
     server::AccessLog::Keys keys = {};
     bool isWrite = false; ///< For EXEC: one of its commands is.
+    bool isAdmitted = false;
+    // These are for the slow log.
+    bool hasMetLocks = false;
+    qint64 runsSinceUs = 0;
+    QByteArray name = {};   ///< That of its first key.
+    QByteArray script = {}; ///< Its SHA-1.
 
     void beginWaiting();
+    void beginRun(qint64 nowUs) { runsSinceUs = runsSinceUs == 0 ? nowUs : runsSinceUs; }
 };
 
 /// Reports the commands of one connection to the metrics and to the access log.
@@ -40,7 +47,11 @@ public:
     /// Returns the note of the last reply that was an error.
     [[nodiscard]] const ErrorNote &lastError() const { return m_lastError; }
 
+    /// Fills in the time and the client.
+    std::function<void(SlowLog::Entry &)> describeClient = {};
+
 private:
+    [[nodiscard]] Context::Calls &callsOf(const Command *command) const;
     void countError(std::span<const ErrorNote> notes);
 
     Context &m_context;

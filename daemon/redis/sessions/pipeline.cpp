@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/sessions/pipeline.h"
 
+#include "shared/base/monotonic_clock.h"
+
 /// The order of replies and messages. The runs are in pipeline_runs.cpp.
 namespace dynakv::redis {
 namespace {
@@ -14,7 +16,8 @@ qsizetype bytesOf(const Task &task)
     return task.program.key.size() +
            task.program.commands.size() *
                (task.program.isTransaction ? Task::kTransactionCopies : 1) +
-           redis::bytesOf(task.plainWrite) + std::max<qsizetype>(keys, 1) * Task::kBytes;
+           redis::bytesOf(task.plainWrite) + redis::bytesOf(task.program.script) +
+           std::max<qsizetype>(keys, 1) * Task::kBytes;
 }
 
 qsizetype bytesOf(const Publication &each)
@@ -109,6 +112,9 @@ void Pipeline::start()
         if (m_waitsForSpace)
             return;
         m_run = run;
+        const qint64 nowUs = base::monotonicUs();
+        for (std::size_t i = 0; i < run.tasks; ++i)
+            m_tasks[i].answer->trace->beginRun(nowUs);
         const auto &wide = m_tasks.front().wide;
         if (!mayRun)
             fail(m_isStopping ? kStopping : kNoSpace);

@@ -69,6 +69,9 @@ public:
     /// Returns the size of the replies that wait for earlier ones, and of those that are expected.
     [[nodiscard]] qsizetype replyBytes() const { return m_replyBytes + m_run.freeBytes; }
 
+    /// See LookupHandler.
+    std::function<void(const Lookup &, bool hasAsked, const Store::Then<Lookups> &)> lookUp = {};
+
 private:
     static constexpr std::size_t kAnswersMax = 256;
 
@@ -87,6 +90,7 @@ private:
         qsizetype bytes = 0;         ///< Its share of commandBytes().
         qsizetype neededBytes = 0;   ///< The space for the replies that an earlier run has lacked.
         bool sharesNoCommit = false; ///< It has been among plain writes that could not.
+        int lookupCount = 0;
         int longWaits = 0;           ///< See Store::isWorthRepeating().
     };
     /// The first tasks, which run together.
@@ -102,6 +106,7 @@ private:
     // pipeline_runs.cpp
     [[nodiscard]] Run nextRun() const;
     [[nodiscard]] qsizetype replyBytesOf(const Waiting &task) const;
+    [[nodiscard]] qsizetype returnedBytesOf(const Waiting &task) const;
     [[nodiscard]] Run runOnOneKey() const;
     [[nodiscard]] Run runOfPlainWrites() const;
     [[nodiscard]] Run runAsTransaction() const;
@@ -113,6 +118,7 @@ private:
     void finishOnKey(const std::optional<Replies> &got, const Fault &error);
     void repeatAsTransaction(const std::vector<QByteArray> &otherKeys);
     void repeatWith(qsizetype neededBytes);
+    void repeatWith(const Lookups &found, const Fault &error);
 
     // pipeline.cpp
     void fail(const Error &error);

@@ -15,6 +15,11 @@ constexpr qsizetype kHeavyReplyBytes = 512;
 /// Limit for the replies of reads that share a run.
 constexpr qsizetype kReadBytesMax = 256 * 1024;
 
+qsizetype plainReplyBytesOf(const Task &task)
+{
+    return task.isHeavy() ? kHeavyReplyBytes : kReplyBytes;
+}
+
 } // namespace
 
 /// Takes the way that ends the most tasks for its time. A transaction takes three times as long.
@@ -37,15 +42,20 @@ Pipeline::Run Pipeline::nextRun() const
 
 qsizetype Pipeline::replyBytesOf(const Waiting &task) const
 {
+    return std::max(plainReplyBytesOf(task) + returnedBytesOf(task), task.neededBytes);
+}
+
+/// Returns the size of the values that a reply may have.
+qsizetype Pipeline::returnedBytesOf(const Waiting &task) const
+{
     const bool mayReturnValue = task.isHeavy() || !task.isWrite;
-    qsizetype bytes = (task.isHeavy() ? kHeavyReplyBytes : kReplyBytes) +
-                      (mayReturnValue ? m_store.valueBytesHere(task.program.key) : 0);
+    qsizetype bytes = mayReturnValue ? m_store.valueBytesHere(task.program.key) : 0;
     // The second run of a transaction costs much more than that of an update.
     if (task.wide && task.wide->isTransaction && task.isWrite && mayReturnValue)
-        bytes += std::min(task.program.commands.size() + m_store.valueBytesHere(task.wide->keys) +
+        bytes += std::min(task.program.inputBytes() + m_store.valueBytesHere(task.wide->keys) +
                               m_store.valueBytesHere(task.wide->likelyKeys),
                           core::kGroupBytesMax);
-    return std::max(bytes, task.neededBytes);
+    return bytes;
 }
 
 /// Tasks share a program only while they and their replies are small.
@@ -104,8 +114,12 @@ Pipeline::Run Pipeline::runAsTransaction() const
     for (std::size_t count = 1; count <= std::min(m_tasks.size(), m_stepsMax); ++count) {
         const Waiting &task = m_tasks[count - 1];
         const QByteArray &key = task.program.key;
-        bytes += task.bytes;
-        freeBytes += replyBytesOf(task);
+        bytes += task.bytes - (task.program.script.empty() ? 0 : task.program.script[1].size());
+        // Few of the writes on one key return all its values. The others end the run early.
+        const bool isAgain = isWrite && task.wide && count > 1 &&
+                             key == m_tasks[count - 2].program.key && task.neededBytes == 0;
+        freeBytes +=
+            isAgain ? plainReplyBytesOf(task) + task.program.inputBytes() : replyBytesOf(task);
         scripts += task.program.effort == core::Effort::Light ? 0 : 1;
         if (task.prefix.isEmpty() || (task.isWrite && !isWrite) ||
             task.program.effort > core::Effort::Short || scripts > kScriptsMax ||
@@ -245,6 +259,31 @@ void Pipeline::repeatWith(qsizetype neededBytes)
         std::max(neededBytes, std::min(3 * neededBytes, base::limits::kValueBytesMax));
 }
 
+void Pipeline::repeatWith(const Lookups &found, const Fault &error)
+{
+    constexpr int kLookupsMax = 256;
+    if (m_isAbandoned)
+        return;
+    if (error)
+        return fail(*error);
+    Waiting &task = m_tasks.front();
+    if (!task.wide)
+        task.wide = std::make_shared<Task::Wide>();
+    Lookups all = task.wide->lookups ? *task.wide->lookups : Lookups();
+    all.insert(found.begin(), found.end());
+    task.wide->lookups = std::make_shared<const Lookups>(std::move(all));
+    task.wide->isTransaction = true;
+    for (const auto &[wanted, result] : found) {
+        const qsizetype bytes = bytesOf(wanted.second) + result.text.size();
+        task.bytes += bytes;
+        m_commandBytes += bytes;
+    }
+    if (task.lookupCount > kLookupsMax || task.bytes > 2 * base::limits::kValueBytesMax)
+        return fail(Error::unchanged(Error::Kind::TransactionLimit,
+                                     "ERR a transaction searches at most 256 times, for 32 MiB"));
+    endRun();
+}
+
 void Pipeline::transact()
 {
     const bool isWrite = m_tasks.front().isWrite;
@@ -261,6 +300,7 @@ void Pipeline::transact()
             continue;
         }
         step.watched = task.wide->watched;
+        step.lookups = task.wide->lookups;
         std::ranges::copy(task.wide->keys, std::back_inserter(request.keys));
         std::ranges::copy(task.wide->likelyKeys, std::back_inserter(request.likelyKeys));
     }
@@ -274,6 +314,8 @@ void Pipeline::transacted(const Store::Transacted &got, const Fault &error)
 {
     if (m_isAbandoned)
         return;
+    for (std::size_t i = 0; got.hasMetLocks && i < m_run.tasks; ++i)
+        m_tasks[i].answer->trace->hasMetLocks = true;
     qsizetype bytes = 0;
     for (const TransactionProgram::Done &step : got.steps)
         bytes += step.replies.size();
@@ -283,6 +325,10 @@ void Pipeline::transacted(const Store::Transacted &got, const Fault &error)
         m_stepsMax = m_run.tasks / 4; // So at last each task runs alone, and gets its own error.
     } else if (error) {
         return fail(*error);
+    } else if (got.missedLookup) {
+        m_run.tasks = 1;
+        return lookUp(*got.missedLookup, m_tasks.front().lookupCount++ > 0,
+                      [this](const Lookups &found, const Fault &why) { repeatWith(found, why); });
     } else if (got.steps.empty() || lacksSpace) {
         repeatWith(std::max(got.neededBytes, bytes));
     } else {

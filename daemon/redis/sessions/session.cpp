@@ -40,7 +40,7 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
     , host(connection)
     , store(shared, std::move(post))
     , id(++shared.lastClientId)
-    , m_log(log)
+    , m_log(std::move(log))
     , m_pipeline(store, output, connection, m_log)
     , m_memory(store.commandMemory())
 {
@@ -51,6 +51,15 @@ Session::Session(Context &shared, Store::Post post, SessionHost &connection, QBy
         if (watched != state.watches.end() && watched->second.state != Watch::kUnread &&
             watched->second.state != KeyContext::stateOf(live))
             watched->second = {Watch::kChanged};
+    };
+    m_pipeline.lookUp = [this](const Lookup &wanted, bool hasAsked, const auto &then) {
+        findCommand(wanted.second[0])->onLookup(wanted, hasAsked, *this, then);
+    };
+    m_log.describeClient = [this](SlowLog::Entry &entry) {
+        entry.wallMs = context.wallMs();
+        entry.address = facts.address;
+        entry.clientName = state.name;
+        entry.token = store.author.token;
     };
     store.notesReads = [this] { return !state.watches.empty(); };
     store.rights = [this]() -> auto &
@@ -341,6 +350,8 @@ Task Session::taskFor(const QByteArray &key, const Command &command, const Args 
         task.program.channelGrant = channelGrant();
     if (command.isPlainWrite(args)) {
         task.plainWrite = args;
+    } else if (command.has(Command::Script)) {
+        task.program.script = args;
     } else {
         task.program.commands.reserve(bytesOf(args));
         appendCommand(task.program.commands, args);

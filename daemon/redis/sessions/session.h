@@ -147,6 +147,8 @@ public:
     }
     /// Runs a command with Command::onKey. After MULTI it queues the command instead.
     void runOnKey(const Command &command, const Args &args);
+    /// Names the script of the current command in the slow log.
+    void noteScript(const QByteArray &sha) { m_trace.script = sha; }
     void run(Task task) { m_pipeline.add(std::move(task), m_trace); }
     void publish(const QByteArray &channel, const QByteArray &message)
     {

@@ -230,11 +230,11 @@ void Store::found(const QByteArray &key, std::optional<core::Record> record, qin
 
 void Store::update(const Program &program, Then<Replies> then)
 {
-    if (program.commands.size() + program.channelGrant.size() > base::limits::kValueBytesMax)
+    core::WriteRequest write = toUpdate(program);
+    if (write.value.size() > base::limits::kValueBytesMax)
         return later([then] {
             then({}, Error(Error::Kind::RequestSize, "ERR the command has more than 16 MiB"));
         });
-    core::WriteRequest write = toUpdate(program);
     write.author = author;
     write.client = m_client;
     submit(std::move(write), [this, then = std::move(then)](const core::WriteOutcome &outcome) {
@@ -274,17 +274,17 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
     }
     for (const TransactionProgram::Step &step : program.steps) {
         request.effort = std::max(request.effort, step.program.effort);
-        request.bytes += step.program.commands.size();
+        request.bytes += step.program.inputBytes();
     }
     request.author = author;
     request.client = m_client;
     request.memory = newReservation();
     request.function = [all = std::make_shared<const TransactionProgram>(std::move(program))](
                            const auto &input) { return (*all)(input); };
-    const auto give = [this, then](TransactionProgram::Run run) {
+    const auto give = [this, then](TransactionProgram::Run run, bool hasMetLocks = false) {
         for (const auto &[key, record] : run.read)
             onRead(key, record ? &*record : nullptr);
-        then({std::move(run)}, {});
+        then({std::move(run), false, hasMetLocks}, {});
     };
     const auto take = [this, then, give](core::TransactionOutcome &outcome) {
         using Status = core::WriteOutcome::Status;
@@ -292,8 +292,9 @@ void Store::transact(TransactionProgram program, core::TransactionRequest reques
         if (outcome.isBeyondLimit)
             return then({{}, true}, Error(Error::Kind::TransactionLimit, "ERR " + written.detail));
         if (written.status == Status::Done)
-            return give(std::any_cast<TransactionProgram::Run>(std::move(outcome.reply)));
-        then({{}, core::isRefusal(written.status)}, errorOf(written));
+            return give(std::any_cast<TransactionProgram::Run>(std::move(outcome.reply)),
+                        outcome.hasMetLocks);
+        then({{}, core::isRefusal(written.status), outcome.hasMetLocks}, errorOf(written));
     };
     const auto drop = [unheard = std::move(unheard)](const core::TransactionOutcome &outcome) {
         const auto *const run = std::any_cast<TransactionProgram::Run>(&outcome.reply);

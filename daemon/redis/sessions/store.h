@@ -36,6 +36,7 @@ public:
     struct Transacted : TransactionProgram::Run
     {
         bool isRefused = false; ///< There is an error, and nothing was changed.
+        bool hasMetLocks = false;
     };
 
     /// The client's token. It signs the writes, and pays for the memory.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/redis/programs/program.h"
+#include "daemon/redis/protocol/lookup.h"
 
 #include <map>
 #include <memory>
@@ -19,6 +20,7 @@ struct Task
         std::vector<QByteArray> likelyKeys = {};
         std::map<QByteArray, QByteArray> watched = {};
         bool isTransaction = false; ///< Otherwise it first tries the key of its program alone.
+        std::shared_ptr<const Lookups> lookups = {};
         std::size_t script = 0;     ///< See WideScripts. 0: it is none.
     };
     /// The memory that a task takes for itself and for each key, besides their bytes.

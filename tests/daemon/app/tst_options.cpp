@@ -70,7 +70,7 @@ void TestOptions::listenAddressIsEnough()
     QCOMPARE(options->writeConcern, core::kDefaultWriteConcern);
     QCOMPARE(options->readConcern, core::ReadConcern{});
     QCOMPARE(options->purgeAfterS, 300);
-    QCOMPARE(options->connectionsMax, 1024);
+    QCOMPARE(options->connectionsMax, 20'000);
     QVERIFY(options->join.empty());
     QVERIFY(!options->allowsRemote);
     // The name from the configuration file works too.

@@ -157,8 +157,8 @@ void TestRedisConnection::clientThatNeverReadsIsCutAndOthersGoOn()
     client.send(QByteArray("get a\r\n").repeated(5000));
     const auto &gets = fixture.node.context.calls.at(
         static_cast<std::size_t>(redis::findCommand("get") - redis::commands().data()));
-    QTRY_VERIFY_WITH_TIMEOUT(gets > 0 && fixture.node.context.clients == 1, kPatienceMs);
-    QVERIFY(gets < 100);
+    QTRY_VERIFY_WITH_TIMEOUT(gets.count > 0 && fixture.node.context.clients == 1, kPatienceMs);
+    QVERIFY(gets.count < 100);
     QCOMPARE(other.ask("ping"), "+PONG");
 }
 

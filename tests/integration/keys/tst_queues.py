@@ -2,6 +2,7 @@
 """Lets Redis clients wait for jobs on real nodes. tests/redis compares the replies with those of Redis."""
 
 import pathlib
+import resource
 import signal
 import ssl
 import sys
@@ -96,6 +97,11 @@ class Queues(real_nodes.NodeTest):
         wait_for(lambda: writer.call("CLIENT", "LIST").value.count(b"cmd=blpop"), 0)
         wait_for(lambda: sorted(map(int, plain(writer.call("LRANGE", "jobs", 0, -1)))), list(range(50)))
 
+    def test_thousands_of_clients_connect_by_default(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        self.begin(1)
+        self.assertEqual({self.connect().call("PING").value for _ in range(2000)}, {b"PONG"})
+
     def test_node_that_stops_sends_its_waiters_away(self):
         self.begin(3)
         waiter = self.wait_in(2, "BLPOP", "jobs", 0)
@@ -131,6 +137,34 @@ class Queues(real_nodes.NodeTest):
         self.assertEqual(asker.call("CLIENT", "KILL", "ID", own).value, 1)
         self.assertRaises(ConnectionError, waiter.read)
 
+    def test_script_searches_many_keys_and_sees_its_own_changes(self):
+        self.begin(4)
+        client = self.connect()
+        for first in range(0, 6000, 1000):
+            client.call("MSET", *(word for n in range(first, first + 1000) for word in (f"{n % 2}:{n}", 1)))
+        script = """redis.call('set', '1:new', 1)
+            local at, count = '0', 0
+            repeat
+              local page = redis.call('scan', at, 'match', '1:*')
+              at, count = page[1], count + (#page[2] > 0 and redis.call('del', unpack(page[2])) or 0)
+            until at == '0'
+            return {count, #redis.call('keys', '1:*'), redis.call('dbsize')}"""
+        self.assertEqual(plain(client.call("EVAL", script, 0)), [3001, 0, 3002])
+        endless = "for n = 1, 1e9 do redis.call('keys', 'x' .. n) end"
+        self.assertIn(b"searches at most", client.call("EVAL", endless, 0).value)
+
+    def test_slow_log_names_the_script_and_its_wait(self):
+        self.begin(3)
+        client, asker = self.connect(2), self.connect()
+        sha = client.call("SCRIPT", "LOAD", "while os.clock() < 0.02 do end return redis.call('incr', KEYS[1])").value
+        asker.call("SLOWLOG", "RESET")
+        client.pipeline([["CLIENT", "SETNAME", "worker"], ["EVALSHA", sha, 1, "count", "secret"]])
+        (entry,) = plain(asker.call("SLOWLOG", "GET"))
+        self.assertEqual(entry[3][:3], [b"evalsha", sha, b"count"])
+        self.assertEqual(entry[3][3:], [b"(waited for the thread for slow scripts and large values)"])
+        self.assertEqual(entry[5], b"worker")
+        self.assertRegex(client.call("INFO", "commandstats").value, rb"cmdstat_evalsha:calls=1,usec=\d{5}")
+
     def test_token_reaches_only_its_own_connections_and_keys(self):
         self.begin(1, secret="cluster.secret")
         clients = []
@@ -145,6 +179,11 @@ class Queues(real_nodes.NodeTest):
                         ["XINFO", "GROUPS", "a"], ["BITOP", "NOT", "b", "a"],
                         ["EVAL", "return redis.call('xread', 'streams', 'a', 0)", 0]):
             self.assertIn(b"NOPERM", bob.call(*command).value)
+        self.assertIn(b"NOPERM", bob.call("EVAL", "return redis.call('keys', '*')", 0).value)
+        self.assertIn(b"NOPERM", bob.call("CONFIG", "SET", "slowlog-log-slower-than", 0).value)
+        ada.call("EVAL", "while os.clock() < 0.02 do end", 1, "private")
+        bob.call("SLOWLOG", "RESET")
+        self.assertEqual([b"private" in repr(each.call("SLOWLOG", "GET")).encode() for each in clients], [True, False])
         script = "redis.call('select', 1) return redis.call('set', 'a', 1)"
         wait_for(lambda: b"NOPERM" in ada.call("EVAL", script, 1, "a").value)
         self.assertTrue(ada.pipeline([["MULTI"], ["SELECT", 1], ["GET", "a"], ["EXEC"]])[2].is_error(b"NOPERM"))

@@ -173,6 +173,10 @@ void Transactions::lock(const Shared &joint, const std::vector<Place> &keys, boo
     const auto take = [=, this](std::size_t i, WriteOutcome outcome) {
         const Place place = (*places)[i];
         Workspace::Key &key = place->second;
+        if (waits && (outcome.existed || outcome.isBehindLongLock)) {
+            for (const Transaction &open : joint->members)
+                open->hasWaitedAtHome = true;
+        }
         if (waits && outcome.isBehindLongLock)
             return; // Those that still have time wait again.
         if (outcome.status != Status::Done || outcome.records.size() != 1) {

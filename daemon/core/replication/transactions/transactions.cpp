@@ -80,6 +80,7 @@ void Transactions::end(const Transaction &open, TransactionOutcome outcome, cons
                          (open->stage == Stage::Sent ? Status::TooFewReplicas : Status::Done));
     if (outcome.written.status == Status::Done)
         outcome.reply = std::move(open->run.result.reply);
+    outcome.hasMetLocks = open->hasWaited || open->hasWaitedAtHome || !open->denied.empty();
     open->stage = Stage::Ended;
     if (m_waiting.erase(open->id) > 0)
         placeSoon();

@@ -76,7 +76,8 @@ private:
         qsizetype bytes = 0;                   ///< With the values of those keys at this node.
         std::set<QByteArray> denied = {};      ///< Keys that another attempt had.
         int leaves = 0;
-        bool hasWaited = false;
+        bool hasWaited = false;       ///< For an attempt of this node.
+        bool hasWaitedAtHome = false; ///< For a lock.
         bool isPaused = false; ///< It joins no attempt before the next tick.
         Workspace::Run run = {};
         bool hasSpace = false;           ///< The members have space for the changes of that run.

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/redis/channels/slow_log.h"
+
+#include "daemon/redis/protocol/command_reader.h"
+
+#include <algorithm>
+
+namespace dynakv::redis {
+
+QByteArray SlowLog::Entry::toText() const
+{
+    QByteArray text;
+    appendCommand(text, {QByteArray::number(id).rightJustified(19, '0'), QByteArray::number(wallMs),
+                         QByteArray::number(tookUs), command, script, key, cause, address,
+                         clientName, QByteArray::number(token)});
+    return text;
+}
+
+SlowLog::Entry SlowLog::Entry::fromText(const QByteArray &text)
+{
+    Args words = CommandReader(text).next().value_or(Args());
+    words.resize(10);
+    return {words[1].toLongLong(),
+            words[2].toLongLong(),
+            words[3],
+            words[4],
+            words[5],
+            words[6],
+            words[7],
+            words[8],
+            words[9].toULongLong(),
+            words[0].toLongLong()};
+}
+
+void SlowLog::add(Entry entry)
+{
+    const std::scoped_lock lock(m_mutex);
+    entry.id = m_lastId = std::max(m_lastId + 1, entry.wallMs * 1000);
+    m_entries.push_back(std::move(entry));
+    if (m_entries.size() > kEntriesMax)
+        m_entries.pop_front();
+}
+
+Args SlowLog::answer(std::span<const QByteArray> request)
+{
+    const std::scoped_lock lock(m_mutex);
+    Args texts;
+    if (request.size() == 2 && request[0] == "set") {
+        slowUs = request[1].toLongLong();
+    } else if (!request.empty() && request[0] == "reset") {
+        std::erase_if(m_entries, [request](const Entry &each) {
+            return request.size() == 1 || each.token == request[1].toULongLong();
+        });
+    } else {
+        std::ranges::transform(m_entries, std::back_inserter(texts), &Entry::toText);
+    }
+    return texts;
+}
+
+} // namespace dynakv::redis
