@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs clients on each host while one host at a time has a fault, and records their requests."""
 
+import functools
 import itertools
 import random
 import threading
@@ -81,10 +82,11 @@ class FaultyRun:
     """A subclass sends the requests, and knows what must hold for them."""
 
     fault_kinds = ()  # Methods of Server.
-    request_kinds = ()  # Each must succeed on each host.
+    request_kinds = ()  # Each must succeed on each host that has clients.
 
     def __init__(self, hosts):
         self.hosts = hosts
+        self.client_hosts = hosts
         self.history = []
         self.faults = []
         self.is_over = threading.Event()
@@ -97,6 +99,14 @@ class FaultyRun:
         """Returns the examples for each broken promise."""
         raise NotImplementedError
 
+    def clients(self):
+        """Returns a function for each client."""
+        return [functools.partial(self.send_requests, host, f"client{number}")
+                for number, host in enumerate(self.client_hosts * CLIENTS_PER_HOST)]
+
+    def next_victim(self):
+        return random.choice(self.hosts)
+
     def wait_for_round(self):
         return not self.is_over.wait(ROUND_S - time.monotonic() % ROUND_S)
 
@@ -107,7 +117,7 @@ class FaultyRun:
             time.sleep(random.uniform(0.5, 2))
             if time.monotonic() > end and len(self.faults) >= len(self.fault_kinds):
                 return
-            host, start = random.choice(self.hosts), time.monotonic()
+            host, start = self.next_victim(), time.monotonic()
             duration_s = random.choice(FAULT_SECONDS)
             with fault(host):
                 time.sleep(duration_s)
@@ -123,9 +133,9 @@ class FaultyRun:
                 (directory / name).write_text("".join(f"{line}\n" for line in lines))
 
     def strike_with_clients(self, seconds):
-        with ThreadPoolExecutor(len(self.hosts) * CLIENTS_PER_HOST) as pool:
-            tasks = [pool.submit(self.send_requests, host, f"client{number}")
-                     for number, host in enumerate(self.hosts * CLIENTS_PER_HOST)]
+        clients = self.clients()
+        with ThreadPoolExecutor(len(clients)) as pool:
+            tasks = [pool.submit(client) for client in clients]
             try:
                 self.strike(seconds)
             finally:
@@ -142,7 +152,8 @@ class FaultyRun:
             print(f"{kind}:", dict(Counter(request.outcome for request in requests)))
             # A cluster that refuses everything would lose nothing too.
             done = Counter(request.host for request in requests if request.outcome == "done")
-            problems += [f"too few {kind} on {host.name}" for host in self.hosts if done[host.name] < least_done]
+            problems += [f"too few {kind} on {host.name}" for host in self.client_hosts
+                         if done[host.name] < least_done]
         unexpected = [request for request in self.history if request.outcome == "unexpected"]
         for what, examples in {**self.violations(), "unexpected replies": unexpected}.items():
             print(f"{what}: {len(examples)}")
