@@ -6,6 +6,7 @@ The name of each row begins with its part:
 
 redis:    each family of commands on one node, against Redis and Valkey with `appendfsync always`
 collections: a million entries in one key against Redis, and a queue with that backlog against an empty one
+queues:   BullMQ and waiting workers on three nodes, against one Redis with `appendfsync always`
 rest:     the routes on three nodes, against etcd's gRPC
 transactions: MSET and a script on three and five nodes against etcd, and on one node against Redis
 node:     REST on one node against nginx and Redis, and the memory of a key
@@ -16,7 +17,7 @@ A ratio is DynaKV to the peer: above 1 is better for rates, and below 1 for time
 last. Left out are the watch stream, and whatever changes the members or the access of a cluster.
 
 Needs Linux, two cores, micromamba and `cmake/install-dependencies.sh width`. The disk is that of TMPDIR, and
-DYNAKV_BENCH_PORT is the first of about 100 ports.
+DYNAKV_BENCH_PORT is the first of about 100 ports. BullMQ is the one that tests/redis/run.sh installs.
 """
 
 import argparse
@@ -31,6 +32,7 @@ import width_channels
 import width_collections
 import width_libraries
 import width_node
+import width_queues
 import width_redis
 import width_rest
 import width_tasks
@@ -38,8 +40,8 @@ import width_transactions
 from width_report import full_table, publish
 from width_results import Bench
 
-PARTS = [width_redis, width_collections, width_channels, width_rest, width_transactions, width_node, width_tasks,
-         width_libraries]
+PARTS = [width_redis, width_collections, width_channels, width_queues, width_rest, width_transactions, width_node,
+         width_tasks, width_libraries]
 
 
 def main():

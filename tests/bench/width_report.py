@@ -5,6 +5,7 @@ import statistics
 import subprocess
 
 from publishing import DOCS, replace_block, table_head, table_line
+from width_queues import GOALS
 from width_results import RATE, Result
 
 
@@ -62,6 +63,15 @@ def redis_table(results):
             "", f"The median of all {len(scores)} rows is {figure(statistics.median(scores))} of Redis."]
 
 
+def queues_table(results):
+    lines = table_head("what", "against", "ratio", "DynaKV", "goal")
+    for result in results:
+        peer = next(iter(result.peers), "")
+        lines.append(table_line(label(result), peer, peer and ratio_with_range(result, peer),
+                                f"{ours(result)} {result.unit}", GOALS[label(result)]))
+    return lines
+
+
 def publish(results, pairs):
     def of(*parts):
         return [result for result in results if result.name.partition(":")[0] in parts]
@@ -72,6 +82,7 @@ def publish(results, pairs):
         "redis": redis_table(of("redis")),
         "collections": beside_peer(of("collections"), ["what", "against", "ratio", "DynaKV"], with_unit=True),
         "channels": beside_peer(of("channels"), ["one publisher to", *rates[1:]]),
+        "queues": queues_table(of("queues")),
         "transactions": beside_peer(of("transactions"), ["load", "against", "ratio", "DynaKV"], with_unit=True),
         "costs": beside_peer([result for result in of("rest", "node", "task") if result.unit != RATE],
                              ["what", "against", "ratio", "DynaKV"], with_unit=True),

@@ -8,7 +8,7 @@ import statistics
 import subprocess
 import sys
 
-RATE, TIME, SIZE = "a second", "ms", "bytes"
+RATE, TIME, SIZE, LOAD = "a second", "ms", "bytes", "% of a core"
 
 
 @dataclasses.dataclass
