@@ -25,6 +25,7 @@ check tests/redis/differential.py "$dynakvd" --page-bytes 64 --nodes 5 --command
 check python3 tests/redis/clients/tst_redis_clients.py
 check python3 tests/redis/tst_channels.py
 check python3 tests/redis/tst_import.py
+check python3 tests/redis/tst_queue_recipes.py
 check tests/redis/faults.py "$dynakvd" --seconds 30
 check tests/redis/transfers.py "$dynakvd" --seconds 30
 check tests/redis/failover.py "$dynakvd"
