@@ -29,6 +29,12 @@ def code_blocks(text):
     return re.findall(r"^```\w+\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
 
 
+def is_settled(host):
+    status = ["dynakv", "status", "--wait", "10s", "--node", f"{host}:{real_nodes.PORT}"]
+    return (ask(host, PORT, "SET", "ready", 1) == b"OK"
+            and subprocess.run(status, capture_output=True, check=False).returncode == 0)
+
+
 def has_waiting_worker(host):
     return re.search(rb"blocked_clients:[1-9]", ask(host, PORT, "INFO", "clients") or b"") is not None
 
@@ -50,10 +56,7 @@ class QueueRecipes(real_nodes.NodeTest):
 
     def wait_for_cluster(self):
         """Waits until each key has all its copies, so that any node may fail."""
-        for address, host in zip(ADDRESSES, HOSTS, strict=True):
-            wait_for(lambda: ask(host, PORT, "SET", "ready", 1), b"OK")
-            status = ["dynakv", "status", "--wait", "10s", "--node", address]
-            wait_for(lambda: subprocess.run(status, capture_output=True, check=False).returncode, 0)
+        wait_for(lambda: [host for host in HOSTS if not is_settled(host)], [])
 
     def kill_node(self, host):
         self.assertIsNone(self.nodes[host].poll(), "the node has ended by itself")
