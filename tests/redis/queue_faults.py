@@ -239,6 +239,8 @@ class BullMQRun(FaultyRun):
         gap = max((later.start - earlier.start for earlier, later in itertools.pairwise(added)), default=0)
         print(f"faults of their own node: {self.own_faults}, longest time without an added job: {gap:.1f} s")
         print(f"the end came {time.monotonic() - self.faults[-1][-1]:.0f} s after the last fault")
+        for error, times in Counter(each.reply[0].strip() for each in self.history if each.reply).most_common(3):
+            print(f"{times} adds failed with {error}")
         print(f"doubled jobs, which are allowed: {len(doubled(arrivals))} of {len(expected)}")
         return {"lost jobs": expected.difference(arrivals),
                 "backlogs that did not drain": [] if self.left == "0" else [f"{self.left} jobs"]}
