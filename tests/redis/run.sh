@@ -27,6 +27,8 @@ check python3 tests/redis/tst_channels.py
 check python3 tests/redis/tst_import.py
 check python3 tests/redis/tst_queue_recipes.py
 check tests/redis/faults.py "$dynakvd" --seconds 30
+check tests/redis/queue_faults.py "$dynakvd" --seconds 30
+check tests/redis/queue_faults.py "$dynakvd" --seconds 30 --bullmq --backlog 5000
 check tests/redis/transfers.py "$dynakvd" --seconds 30
 check tests/redis/failover.py "$dynakvd"
 check tests/redis/failover.py "$dynakvd" --protected

@@ -197,8 +197,7 @@ void lookUpInfo(const Lookup &wanted, bool, Session &session, const Store::Then<
 
 void infoInRun(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    if (const LookedUp *const found = keyContext.lookUp(args))
-        reply.verbatim(found->text);
+    reply.verbatim(keyContext.lookUp(args).text);
 }
 
 std::span<const Command> infoCommands()

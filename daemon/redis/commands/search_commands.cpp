@@ -246,19 +246,18 @@ void searchInRun(const Args &args, KeyContext &keyContext, Reply &reply)
     const auto sought = Sought::of(args);
     if (!sought)
         return reply.error(sought.error());
-    const LookedUp *const before = keyContext.lookUp(args);
-    if (before == nullptr || !keyContext.reserve(2 * before->text.size()))
+    const LookedUp &before = keyContext.lookUp(args);
+    if (keyContext.fault || !keyContext.reserve(2 * before.text.size()))
         return;
-    LookedUp found{before->error, {}, before->count, before->end};
+    LookedUp found{before.error, {}, before.count, before.end};
     std::set<QByteArray> used;
     qint64 added = 0;
     qint64 growth = 0;
-    keyContext.visitUsed([&](const QByteArray &key, bool existed) {
+    keyContext.visitUsed(sought->start, [&](const QByteArray &key, bool existed) {
         growth += int{keyContext.exists()} - int{existed};
         const QByteArrayView name = nameOf(key);
         const int partition = core::slotOf(key).partition;
         if (partition < sought->first || partition >= found.end ||
-            !name.startsWith(sought->start) ||
             !matchesGlob(sought->pattern, name.sliced(sought->start.size())))
             return;
         used.insert(name.toByteArray());
@@ -268,7 +267,7 @@ void searchInRun(const Args &args, KeyContext &keyContext, Reply &reply)
         }
     });
     for (const QByteArray &name :
-         stringsOf(QByteArray('*' + QByteArray::number(before->count) + "\r\n" + before->text))) {
+         stringsOf(QByteArray('*' + QByteArray::number(before.count) + "\r\n" + before.text))) {
         if (!used.contains(name)) {
             Reply(found.text, false).bulk(name);
             ++added;

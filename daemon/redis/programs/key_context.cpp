@@ -125,24 +125,30 @@ void KeyContext::selectStored(const QByteArray &key)
     }
 }
 
-const LookedUp *KeyContext::lookUp(const Args &args)
+const LookedUp &KeyContext::lookUp(const Args &args)
 {
+    static const LookedUp kNothing{.end = core::kPartitionCount};
     Lookup wanted{m_prefix, args};
     if (lookups != nullptr && lookups->contains(wanted))
-        return &lookups->at(wanted);
+        return lookups->at(wanted);
     if (m_input == nullptr)
         m_missedKey = m_missedKey.value_or(core::kPagePrefix.toByteArray());
-    m_missedLookup = m_missedLookup.value_or(std::move(wanted));
-    fault = kCrossSlot;
-    return nullptr;
+    addWork(bytesOf(args));
+    m_missedLookups.insert(std::move(wanted));
+    if (m_input == nullptr || m_missedLookups.size() > kLookupsMax)
+        fault = kCrossSlot;
+    return kNothing;
 }
 
-void KeyContext::visitUsed(const std::function<void(const QByteArray &, bool)> &visit)
+void KeyContext::visitUsed(const QByteArray &start,
+                           const std::function<void(const QByteArray &, bool)> &visit)
 {
-    for (auto &[key, held] : m_others) {
-        m_selected = &held;
-        if (key.startsWith(m_prefix))
-            visit(key, held.existed);
+    const QByteArray prefix = m_prefix + start;
+    for (auto at = m_others.lower_bound(prefix);
+         at != m_others.end() && at->first.startsWith(prefix); ++at) {
+        m_selected = &at->second;
+        addWork(at->first.size());
+        visit(at->first, at->second.existed);
     }
 }
 

@@ -13,6 +13,8 @@
 #include <QRandomGenerator>
 #include <QVarLengthArray>
 
+#include <set>
+
 namespace dynakv::redis {
 
 class Audience;
@@ -69,13 +71,15 @@ public:
     {
         return m_others.size() > m_others.count(key) || (m_paging && m_paging->workBytes > 0);
     }
-    /// Returns what the node has found for the command \a args. If that is null, it has set the
-    /// fault, and the commands run again when the node has it.
-    [[nodiscard]] const LookedUp *lookUp(const Args &args);
-    [[nodiscard]] const std::optional<Lookup> &missedLookup() const { return m_missedLookup; }
-    /// Selects each key of the database that the commands have used, and calls \a visit with the
-    /// key and with whether it existed before them.
-    void visitUsed(const std::function<void(const QByteArray &key, bool existed)> &visit);
+    /// Returns what the node has found for the command \a args. If it has not looked yet, this run
+    /// does not count. It goes on with an empty result, so that it learns of many lookups at a
+    /// time.
+    [[nodiscard]] const LookedUp &lookUp(const Args &args);
+    [[nodiscard]] const std::set<Lookup> &missedLookups() const { return m_missedLookups; }
+    /// Selects each key that the commands have used and whose name begins with \a start. Calls
+    /// \a visit with the key, and with whether it existed before them.
+    void visitUsed(const QByteArray &start,
+                   const std::function<void(const QByteArray &key, bool existed)> &visit);
     /// Returns the source of all random numbers. With a `seed`, each run draws the same.
     QRandomGenerator &random();
 
@@ -223,7 +227,7 @@ private:
     QVarLengthArray<Held *, 4> m_touched = {}; ///< Those that the current command has selected.
     qsizetype m_newBytes = 0;                  ///< The size of their new values.
     std::optional<QByteArray> m_missedKey = {};
-    std::optional<Lookup> m_missedLookup = {};
+    std::set<Lookup> m_missedLookups = {};
     std::unique_ptr<QRandomGenerator> m_random = {};
     qsizetype m_collectionWork = 0;
     qsizetype m_grownBytes = 0;

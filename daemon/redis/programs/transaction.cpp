@@ -52,13 +52,14 @@ core::TransactionResult TransactionProgram::operator()(const core::TransactionIn
         if (isTooLarge)
             replies = onlyError(kReplyTooLarge, keyContext.notes);
         replyBytes += replies.size();
+        const std::set<Lookup> &missed = keyContext.missedLookups();
         const bool needsMoreEffort = keyContext.needsMoreEffort ||
                                      (keyContext.needsSlowRun && input.effort < core::Effort::Slow);
         if (!run.steps.empty() &&
-            (needsMoreEffort || keyContext.missedLookup() || replyBytes > replyBytesMax))
+            (needsMoreEffort || !missed.empty() || replyBytes > replyBytesMax))
             break;
-        if (keyContext.missedLookup())
-            return {.reply = Run{.missedLookup = keyContext.missedLookup()}};
+        if (!missed.empty())
+            return {.reply = Run{.missedLookups = {missed.begin(), missed.end()}}};
         if (needsMoreEffort)
             return {.needsMoreEffort = true};
         if (run.steps.empty() && replies.size() > program.replyBytesMax)

@@ -34,7 +34,7 @@ struct TransactionProgram
     {
         std::vector<Done> steps = {}; ///< The first steps. The others have not run.
         qsizetype neededBytes = 0;    ///< If there are none: see Program::replyBytesMax.
-        std::optional<Lookup> missedLookup = {}; ///< Or the first step needs this.
+        std::vector<Lookup> missedLookups = {}; ///< Or the first step needs these.
         /// With `notesReads`: the value that each key had, without its bytes.
         std::map<QByteArray, std::optional<core::Record>> read = {};
     };

@@ -6,7 +6,7 @@
 #include <map>
 
 /// A transaction cannot lock all names, or ask the node about itself. So a command such as KEYS or
-/// INFO ends its run. The node *looks up* the result, and the next run uses that.
+/// INFO makes it run again. Before that, the node *looks up* the result.
 namespace dynakv::redis {
 
 /// The prefix of a database, and a command.
@@ -21,5 +21,8 @@ struct LookedUp
 };
 
 using Lookups = std::map<Lookup, LookedUp>;
+
+/// The limit for one script or MULTI.
+inline constexpr std::size_t kLookupsMax = 10'000;
 
 } // namespace dynakv::redis

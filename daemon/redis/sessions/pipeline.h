@@ -90,7 +90,7 @@ private:
         qsizetype bytes = 0;         ///< Its share of commandBytes().
         qsizetype neededBytes = 0;   ///< The space for the replies that an earlier run has lacked.
         bool sharesNoCommit = false; ///< It has been among plain writes that could not.
-        int lookupCount = 0;
+        int lookupRounds = 0;
         int longWaits = 0;           ///< See Store::isWorthRepeating().
     };
     /// The first tasks, which run together.
@@ -118,7 +118,7 @@ private:
     void finishOnKey(const std::optional<Replies> &got, const Fault &error);
     void repeatAsTransaction(const std::vector<QByteArray> &otherKeys);
     void repeatWith(qsizetype neededBytes);
-    void repeatWith(const Lookups &found, const Fault &error);
+    void lookUpNext(std::vector<Lookup> missed, const std::shared_ptr<Lookups> &found);
 
     // pipeline.cpp
     void fail(const Error &error);

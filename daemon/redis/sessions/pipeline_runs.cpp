@@ -259,29 +259,41 @@ void Pipeline::repeatWith(qsizetype neededBytes)
         std::max(neededBytes, std::min(3 * neededBytes, base::limits::kValueBytesMax));
 }
 
-void Pipeline::repeatWith(const Lookups &found, const Fault &error)
+/// Adds the results for the \a missed lookups of the first task to \a found, and then repeats it.
+void Pipeline::lookUpNext(std::vector<Lookup> missed, const std::shared_ptr<Lookups> &found)
 {
-    constexpr int kLookupsMax = 256;
+    constexpr int kRoundsMax = 256;
     if (m_isAbandoned)
         return;
-    if (error)
-        return fail(*error);
     Waiting &task = m_tasks.front();
-    if (!task.wide)
-        task.wide = std::make_shared<Task::Wide>();
-    Lookups all = task.wide->lookups ? *task.wide->lookups : Lookups();
-    all.insert(found.begin(), found.end());
-    task.wide->lookups = std::make_shared<const Lookups>(std::move(all));
-    task.wide->isTransaction = true;
-    for (const auto &[wanted, result] : found) {
-        const qsizetype bytes = bytesOf(wanted.second) + result.text.size();
-        task.bytes += bytes;
-        m_commandBytes += bytes;
-    }
-    if (task.lookupCount > kLookupsMax || task.bytes > 2 * base::limits::kValueBytesMax)
+    if (task.lookupRounds > kRoundsMax || found->size() + missed.size() > kLookupsMax ||
+        task.bytes > 2 * base::limits::kValueBytesMax)
         return fail(Error::unchanged(Error::Kind::TransactionLimit,
-                                     "ERR a transaction searches at most 256 times, for 32 MiB"));
-    endRun();
+                                     "ERR a transaction searches at most 10000 times, for 32 MiB"));
+    if (missed.empty()) {
+        if (!task.wide)
+            task.wide = std::make_shared<Task::Wide>();
+        task.wide->lookups = found;
+        task.wide->isTransaction = true;
+        return endRun();
+    }
+    const Lookup wanted = std::move(missed.back());
+    missed.pop_back();
+    const auto rest = std::make_shared<std::vector<Lookup>>(std::move(missed));
+    lookUp(wanted, task.lookupRounds > 1,
+           [this, rest, found](const Lookups &more, const Fault &error) {
+               if (m_isAbandoned)
+                   return;
+               if (error)
+                   return fail(*error);
+               for (const auto &[each, result] : more) {
+                   const qsizetype bytes = bytesOf(each.second) + result.text.size();
+                   m_tasks.front().bytes += bytes;
+                   m_commandBytes += bytes;
+                   found->emplace(each, result);
+               }
+               m_store.later([this, rest, found] { lookUpNext(std::move(*rest), found); });
+           });
 }
 
 void Pipeline::transact()
@@ -325,10 +337,13 @@ void Pipeline::transacted(const Store::Transacted &got, const Fault &error)
         m_stepsMax = m_run.tasks / 4; // So at last each task runs alone, and gets its own error.
     } else if (error) {
         return fail(*error);
-    } else if (got.missedLookup) {
+    } else if (!got.missedLookups.empty()) {
+        Waiting &task = m_tasks.front();
+        ++task.lookupRounds;
         m_run.tasks = 1;
-        return lookUp(*got.missedLookup, m_tasks.front().lookupCount++ > 0,
-                      [this](const Lookups &found, const Fault &why) { repeatWith(found, why); });
+        return lookUpNext(got.missedLookups,
+                          std::make_shared<Lookups>(
+                              task.wide && task.wide->lookups ? *task.wide->lookups : Lookups()));
     } else if (got.steps.empty() || lacksSpace) {
         repeatWith(std::max(got.neededBytes, bytes));
     } else {

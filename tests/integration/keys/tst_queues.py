@@ -150,6 +150,8 @@ class Queues(real_nodes.NodeTest):
             until at == '0'
             return {count, #redis.call('keys', '1:*'), redis.call('dbsize')}"""
         self.assertEqual(plain(client.call("EVAL", script, 0)), [3001, 0, 3002])
+        many = "for n = 0, 400 do redis.call('set', n, #redis.call('keys', n .. ':*')) end return redis.call('get', 0)"
+        self.assertEqual(client.call("EVAL", many, 0).value, b"3000")
         endless = "for n = 1, 1e9 do redis.call('keys', 'x' .. n) end"
         self.assertIn(b"searches at most", client.call("EVAL", endless, 0).value)
 
