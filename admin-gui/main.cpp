@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/options.h"
-#include "admin-gui/app/theme.h"
-#include "admin-gui/session/connections.h"
-#include "admin-gui/views/main_window.h"
+#include "admin-gui/connection/connections.h"
+#include "admin-gui/shell/main_window.h"
+#include "admin-gui/shell/options.h"
+#include "admin-gui/shell/theme.h"
 #include "shared/console/core_dumps.h"
 #include "shared/console/terminal.h"
 

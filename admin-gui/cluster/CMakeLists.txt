@@ -3,9 +3,11 @@ dynakv_library(dynakv_admin_cluster
     SOURCES
         add_node_dialog.h add_node_dialog.cpp
         busiest_panel.h busiest_panel.cpp
-        chart.h chart.cpp
         cluster_banner.h cluster_banner.cpp
+        cluster_history.h cluster_history.cpp
         cluster_page.h cluster_page.cpp
+        cluster_state.h cluster_state.cpp
+        cluster_verdict.cpp
         data_panel.h data_panel.cpp
         join_command.h join_command.cpp
         member_table.h member_table.cpp
@@ -15,5 +17,4 @@ dynakv_library(dynakv_admin_cluster
         node_picture.h node_picture.cpp
         partition_map.h partition_map.cpp
         totals_row.h totals_row.cpp
-    LINK dynakv_admin_dialogs dynakv_admin_widgets dynakv_admin_session dynakv_admin_models dynakv_console
-        Qt6::Widgets)
+    LINK dynakv_admin_bulk dynakv_console)

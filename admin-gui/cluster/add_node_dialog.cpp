@@ -2,10 +2,10 @@
 #include "admin-gui/cluster/add_node_dialog.h"
 
 #include "admin-gui/cluster/join_command.h"
-#include "admin-gui/dialogs/question_dialog.h"
-#include "admin-gui/models/display_text.h"
-#include "admin-gui/session/session.h"
+#include "admin-gui/connection/session.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/parts.h"
+#include "admin-gui/widgets/question_dialog.h"
 #include "shared/client/shared_options.h"
 
 #include <QCheckBox>

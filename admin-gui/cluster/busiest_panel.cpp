@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/busiest_panel.h"
 
-#include "admin-gui/models/display_text.h"
-#include "admin-gui/session/session.h"
+#include "admin-gui/connection/session.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/client/cluster_load.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/cluster_banner.h"
 
-#include "admin-gui/session/session.h"
+#include "admin-gui/connection/session.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 

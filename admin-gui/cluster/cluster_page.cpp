@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/cluster_page.h"
 
+#include "admin-gui/bulk/export_dialog.h"
 #include "admin-gui/cluster/add_node_dialog.h"
 #include "admin-gui/cluster/busiest_panel.h"
 #include "admin-gui/cluster/cluster_banner.h"
@@ -9,13 +10,12 @@
 #include "admin-gui/cluster/node_panel.h"
 #include "admin-gui/cluster/node_picture.h"
 #include "admin-gui/cluster/totals_row.h"
-#include "admin-gui/dialogs/export_dialog.h"
-#include "admin-gui/dialogs/question_dialog.h"
-#include "admin-gui/models/display_text.h"
-#include "admin-gui/session/sample_cluster.h"
-#include "admin-gui/session/session.h"
+#include "admin-gui/connection/sample_cluster.h"
+#include "admin-gui/connection/session.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
+#include "admin-gui/widgets/question_dialog.h"
 
 #include <QHeaderView>
 #include <QLabel>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/cluster/cluster_history.h"
 #include "admin-gui/cluster/node_card.h"
-#include "admin-gui/models/cluster_history.h"
 
 #include <QElapsedTimer>
 #include <QScrollArea>

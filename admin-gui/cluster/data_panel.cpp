@@ -2,8 +2,8 @@
 #include "admin-gui/cluster/data_panel.h"
 
 #include "admin-gui/cluster/partition_map.h"
-#include "admin-gui/models/display_text.h"
-#include "admin-gui/session/session.h"
+#include "admin-gui/connection/session.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/api/data_safety.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/models/member_model.h"
+#include "admin-gui/connection/member_model.h"
 
 #include <QFrame>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/node_card.h"
 
-#include "admin-gui/models/display_text.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/node_panel.h"
 
-#include "admin-gui/cluster/chart.h"
-#include "admin-gui/dialogs/question_dialog.h"
-#include "admin-gui/models/display_text.h"
-#include "admin-gui/session/session.h"
+#include "admin-gui/connection/session.h"
+#include "admin-gui/widgets/chart.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/parts.h"
+#include "admin-gui/widgets/question_dialog.h"
 #include "shared/client/api.h"
 #include "shared/client/node_job.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/models/cluster_state.h"
+#include "admin-gui/cluster/cluster_state.h"
 
 #include <QWidget>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/totals_row.h"
 
-#include "admin-gui/models/cluster_history.h"
-#include "admin-gui/models/display_text.h"
-#include "admin-gui/session/session.h"
+#include "admin-gui/cluster/cluster_history.h"
+#include "admin-gui/connection/session.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/parts.h"
 
 #include <QFrame>

@@ -7,4 +7,4 @@ dynakv_library(dynakv_admin_redis_console
         console_drawer.h console_drawer.cpp
         line_history.h
         reply_text.h reply_text.cpp
-    LINK dynakv_admin_dialogs dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)
+    LINK dynakv_admin_connection)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/console/console.h"
 
+#include "admin-gui/connection/session.h"
 #include "admin-gui/console/reply_text.h"
-#include "admin-gui/session/session.h"
 #include "shared/base/api/redis_databases.h"
 #include "shared/client/api.h"
 #include "shared/text/redis_words.h"

@@ -2,9 +2,9 @@
 #include "admin-gui/console/console_drawer.h"
 
 #include "admin-gui/console/command_field.h"
-#include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
+#include "admin-gui/widgets/question_dialog.h"
 #include "admin-gui/widgets/text_label.h"
 
 #include <QFontDatabase>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/console/reply_text.h"
 
-#include "admin-gui/models/display_text.h"
+#include "admin-gui/widgets/display_text.h"
 #include "shared/text/redis_words.h"
 
 namespace dynakv::admin {

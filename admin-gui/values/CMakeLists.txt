@@ -1,22 +1,51 @@
-# Whatever shows a value or edits it: recognizing formats, converting them to text, and the widgets.
+# The open keys. `display` shows a value, `tables` a collection, and `editing` stores what the user changes.
 dynakv_library(dynakv_admin_values
     SOURCES
-        cell_editor.h cell_editor.cpp
-        collection_table.h collection_table.cpp collection_table_cells.cpp
-        difference_view.h difference_view.cpp
-        json_folds.h json_folds.cpp
-        syntax.h syntax.cpp
-        syntax_colours.h syntax_colours.cpp
-        value_binary.h value_cbor.cpp value_message_pack.cpp
-        value_display.h value_display.cpp
-        value_editor.h value_editor.cpp value_editor_gutter.cpp value_editor_keys.cpp value_editor_spot.cpp
-        value_find_bar.h value_find_bar.cpp
-        value_image.h value_image.cpp
-        value_kind.h value_kind.cpp
-        value_kind_button.h value_kind_button.cpp
-        value_lines.h value_lines.cpp
-        value_search.h value_search.cpp
-        value_unpack.h value_unpack.cpp
-        value_view.h value_view.cpp
-        value_viewer.h value_viewer.cpp value_viewer_accessible.cpp
-    LINK dynakv_admin_widgets dynakv_admin_models dynakv_bulk dynakv_client dynakv_text Qt6::Widgets ZLIB::ZLIB)
+        display/difference_view.h display/difference_view.cpp
+        display/json_folds.h display/json_folds.cpp
+        display/syntax.h display/syntax.cpp
+        display/syntax_colours.h display/syntax_colours.cpp
+        display/value_binary.h
+        display/value_cbor.cpp
+        display/value_display.h display/value_display.cpp
+        display/value_editor.h display/value_editor.cpp
+        display/value_editor_gutter.cpp
+        display/value_editor_keys.cpp
+        display/value_editor_spot.cpp
+        display/value_find_bar.h display/value_find_bar.cpp
+        display/value_image.h display/value_image.cpp
+        display/value_kind.h display/value_kind.cpp
+        display/value_kind_button.h display/value_kind_button.cpp
+        display/value_lines.h display/value_lines.cpp
+        display/value_message_pack.cpp
+        display/value_search.h display/value_search.cpp
+        display/value_unpack.h display/value_unpack.cpp
+        display/value_view.h display/value_view.cpp
+        display/value_viewer.h display/value_viewer.cpp
+        display/value_viewer_accessible.cpp
+        editing/compare_dialog.h editing/compare_dialog.cpp
+        editing/comparison_model.h editing/comparison_model.cpp
+        editing/heap.h editing/heap.cpp
+        editing/key_document.h editing/key_document.cpp
+        editing/key_writer.h editing/key_writer.cpp
+        editing/last_change.h editing/last_change.cpp
+        editing/new_key_dialog.h editing/new_key_dialog.cpp
+        editing/value_conflicts.cpp
+        editing/value_edit.h editing/value_edit.cpp
+        editing/value_files.h editing/value_files.cpp
+        editing/value_panel.h editing/value_panel.cpp
+        editing/value_saver.h editing/value_saver.cpp
+        editing/value_tabs.h editing/value_tabs.cpp
+        editing/value_update.cpp
+        tables/cell_editor.h tables/cell_editor.cpp
+        tables/cell_text.h tables/cell_text.cpp
+        tables/collection_model.h tables/collection_model.cpp
+        tables/collection_table.h tables/collection_table.cpp
+        tables/collection_table_cells.cpp
+        tables/row_change.h tables/row_change.cpp
+        tables/row_condition.h tables/row_condition.cpp
+        tables/row_dialog.h tables/row_dialog.cpp
+        tables/row_editing.h tables/row_editing.cpp
+        tables/row_match.h tables/row_match.cpp
+        tables/row_writer.h tables/row_writer.cpp
+    LINK dynakv_admin_connection ZLIB::ZLIB)

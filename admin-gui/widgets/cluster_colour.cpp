@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/widgets/cluster_colour.h"
 
-#include "admin-gui/models/display_text.h"
+#include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/icon.h"
 
 #include <QPainter>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/key_model.h"
+#include "admin-gui/keys/key_model.h"
 #include "tests/gui/support/timed_application.h"
 #include "tests/gui/support/window_driver.h"
 #include "tests/shared/client/fake_cluster.h"

@@ -41,5 +41,5 @@ dynakv_fuzzer(fuzz_access_file LINK dynakv_client)
 dynakv_fuzzer(fuzz_value_format LINK dynakv_text)
 # Compiled again, because the fuzz preset does not build the desktop application.
 target_sources(fuzz_value_format PRIVATE
-    ../../admin-gui/values/value_cbor.cpp
-    ../../admin-gui/values/value_message_pack.cpp)
+    ../../admin-gui/values/display/value_cbor.cpp
+    ../../admin-gui/values/display/value_message_pack.cpp)

@@ -2,7 +2,7 @@
 
 // Fuzzes the readers of MessagePack and CBOR in the desktop application. No value may crash them,
 // and the text must stay in proportion.
-#include "admin-gui/values/value_binary.h"
+#include "admin-gui/values/display/value_binary.h"
 #include "tests/fuzz/require.h"
 
 #include <cstdint>

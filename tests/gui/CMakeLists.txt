@@ -5,7 +5,7 @@ dynakv_library(dynakv_window_driver
         support/timed_application.h support/timed_application.cpp
         support/window_driver.h support/window_driver.cpp
         support/window_test.h support/window_test.cpp
-    LINK dynakv_admin_app dynakv_fake_cluster dynakv_process_support)
+    LINK dynakv_admin_shell dynakv_fake_cluster dynakv_process_support)
 target_link_libraries(dynakv_window_driver PRIVATE dynakv_test_options)
 dynakv_optimize_less(-Og dynakv_window_driver)
 
@@ -17,7 +17,7 @@ dynakv_tests(admin_tests
         values/tst_value_lines values/tst_value_search values/tst_value_view
         window/tst_admin_options window/tst_display_text window/tst_session
     SOURCES support/fake_key_source.h support/fake_key_source.cpp
-    LINK dynakv_admin_app dynakv_fake_cluster
+    LINK dynakv_admin_shell dynakv_fake_cluster
     TIMEOUT 240)
 dynakv_tests(window_tests
     TESTS

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_kind_button.h"
-#include "admin-gui/app/theme.h"
+#include "admin-gui/shell/theme.h"
+#include "admin-gui/values/display/value_kind_button.h"
 #include "shared/base/file_system.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/support/window_test.h"

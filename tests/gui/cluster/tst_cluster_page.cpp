@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/cluster/chart.h"
 #include "admin-gui/cluster/cluster_banner.h"
 #include "admin-gui/cluster/node_picture.h"
 #include "admin-gui/cluster/partition_map.h"
+#include "admin-gui/widgets/chart.h"
 #include "admin-gui/widgets/pill.h"
 #include "tests/gui/support/window_test.h"
 

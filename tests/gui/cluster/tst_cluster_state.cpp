@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/cluster/cluster_history.h"
+#include "admin-gui/cluster/cluster_state.h"
 #include "admin-gui/cluster/node_layout.h"
-#include "admin-gui/models/cluster_history.h"
-#include "admin-gui/models/cluster_state.h"
 
 #include <QTest>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/member_model.h"
+#include "admin-gui/connection/member_model.h"
 
 #include <QAbstractItemModelTester>
 #include <QSignalSpy>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/folder_model.h"
-#include "admin-gui/models/key_model.h"
-#include "admin-gui/values/value_editor.h"
+#include "admin-gui/keys/folder_model.h"
+#include "admin-gui/keys/key_model.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/widgets/banner.h"
 #include "tests/gui/support/timed_application.h"
 #include "tests/gui/support/window_driver.h"

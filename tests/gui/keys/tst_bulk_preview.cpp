@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/session/connections.h"
-#include "admin-gui/values/value_editor.h"
+#include "admin-gui/connection/connections.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "tests/gui/support/window_test.h"
 
 #include <QAbstractButton>

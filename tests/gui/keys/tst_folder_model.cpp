@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/folder_model.h"
+#include "admin-gui/keys/folder_model.h"
 #include "tests/gui/support/fake_key_source.h"
 #include "tests/gui/support/soon.h"
 

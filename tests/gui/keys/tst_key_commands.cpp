@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/theme.h"
-#include "admin-gui/session/connections.h"
-#include "admin-gui/views/key_actions.h"
-#include "admin-gui/views/key_panel.h"
+#include "admin-gui/connection/connections.h"
+#include "admin-gui/keys/key_actions.h"
+#include "admin-gui/keys/key_panel.h"
+#include "admin-gui/shell/theme.h"
 #include "admin-gui/widgets/tokens.h"
 #include "tests/gui/support/window_test.h"
 #include "tests/support/file_bytes.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/key_finder.h"
+#include "admin-gui/keys/key_finder.h"
 #include "tests/gui/support/soon.h"
 #include "tests/shared/client/fake_listing.h"
 

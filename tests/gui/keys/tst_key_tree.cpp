@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/folder_model.h"
-#include "admin-gui/models/key_model.h"
+#include "admin-gui/keys/folder_model.h"
+#include "admin-gui/keys/key_model.h"
 #include "tests/gui/support/window_test.h"
 
 #include <QAbstractButton>

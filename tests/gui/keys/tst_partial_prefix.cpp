@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/dialogs/bulk_job.h"
-#include "admin-gui/views/key_actions.h"
+#include "admin-gui/bulk/bulk_job.h"
+#include "admin-gui/keys/key_actions.h"
 #include "tests/gui/support/window_test.h"
 
 #include <QAbstractButton>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/theme.h"
-#include "admin-gui/views/key_panel.h"
+#include "admin-gui/keys/key_panel.h"
+#include "admin-gui/shell/theme.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/text/collection.h"
 #include "tests/gui/support/access_file.h"

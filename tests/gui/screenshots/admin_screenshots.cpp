@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/theme.h"
-#include "admin-gui/session/connections.h"
-#include "admin-gui/values/value_editor.h"
-#include "admin-gui/views/connect_page.h"
+#include "admin-gui/connection/connect_page.h"
+#include "admin-gui/connection/connections.h"
+#include "admin-gui/shell/theme.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "tests/gui/support/window_driver.h"
 #include "tests/support/cluster_fixture.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/theme.h"
+#include "admin-gui/shell/theme.h"
 #include "tests/gui/support/window_driver.h"
 #include "tests/support/cluster_fixture.h"
 

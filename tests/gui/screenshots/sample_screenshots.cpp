@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/theme.h"
-#include "admin-gui/session/connections.h"
+#include "admin-gui/connection/connections.h"
+#include "admin-gui/shell/theme.h"
 #include "tests/gui/support/window_driver.h"
 #include "tests/support/cluster_fixture.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/models/key_rows.h"
+#include "admin-gui/connection/key_rows.h"
 #include "tests/shared/client/fake_listing.h"
 
 #include <map>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "admin-gui/cluster/node_card.h"
-#include "admin-gui/views/main_window.h"
+#include "admin-gui/shell/main_window.h"
 #include "shared/base/endpoint.h"
 #include "tests/gui/support/soon.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/collection_model.h"
+#include "admin-gui/values/tables/collection_model.h"
 
 #include <QAbstractItemModelTester>
 #include <QTest>

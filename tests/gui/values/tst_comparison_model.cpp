@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/comparison_model.h"
+#include "admin-gui/values/editing/comparison_model.h"
 #include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/syntax_colours.h"
+#include "admin-gui/values/display/syntax_colours.h"
 #include "admin-gui/widgets/tokens.h"
 
 #include <QTest>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/bulk/bulk_job.h"
 #include "admin-gui/console/console.h"
-#include "admin-gui/dialogs/bulk_job.h"
-#include "admin-gui/dialogs/history_dialogs.h"
-#include "admin-gui/values/collection_table.h"
-#include "admin-gui/views/browser_page.h"
-#include "admin-gui/views/key_actions.h"
-#include "admin-gui/views/value_panel.h"
+#include "admin-gui/history/history_dialogs.h"
+#include "admin-gui/keys/browser_page.h"
+#include "admin-gui/keys/key_actions.h"
+#include "admin-gui/values/editing/value_panel.h"
+#include "admin-gui/values/tables/collection_table.h"
 #include "tests/gui/support/window_test.h"
 #include "tests/support/file_bytes.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_editor.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "shared/text/json_text.h"
-#include "admin-gui/values/value_image.h"
-#include "admin-gui/values/value_kind_button.h"
-#include "admin-gui/values/value_viewer.h"
+#include "admin-gui/values/display/value_image.h"
+#include "admin-gui/values/display/value_kind_button.h"
+#include "admin-gui/values/display/value_viewer.h"
 #include "admin-gui/widgets/text_label.h"
 #include "tests/gui/support/window_test.h"
 

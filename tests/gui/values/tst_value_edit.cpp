@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/value_edit.h"
+#include "admin-gui/values/editing/value_edit.h"
 #include "shared/text/collection.h"
 
 #include <QTest>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_kind.h"
-#include "admin-gui/values/value_unpack.h"
+#include "admin-gui/values/display/value_kind.h"
+#include "admin-gui/values/display/value_unpack.h"
 
 #include <QCborMap>
 #include <QCborValue>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_lines.h"
+#include "admin-gui/values/display/value_lines.h"
 
 #include <QTest>
 

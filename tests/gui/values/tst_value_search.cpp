@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_search.h"
+#include "admin-gui/values/display/value_search.h"
 
 #include <QTest>
 

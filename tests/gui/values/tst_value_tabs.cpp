@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_editor.h"
-#include "admin-gui/views/browser_page.h"
-#include "admin-gui/views/value_tabs.h"
+#include "admin-gui/keys/browser_page.h"
+#include "admin-gui/values/display/value_editor.h"
+#include "admin-gui/values/editing/value_tabs.h"
 #include "tests/gui/support/window_test.h"
 
 #include <QApplication>

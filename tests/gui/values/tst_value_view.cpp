@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/text/json_text.h"
-#include "admin-gui/values/value_view.h"
+#include "admin-gui/values/display/value_view.h"
 
 #include <QTest>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_editor.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "shared/text/json_text.h"
-#include "admin-gui/values/value_viewer.h"
+#include "admin-gui/values/display/value_viewer.h"
 #include "tests/gui/support/window_test.h"
 
 #include <QAccessible>

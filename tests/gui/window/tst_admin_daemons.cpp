@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/key_model.h"
-#include "admin-gui/models/member_model.h"
-#include "admin-gui/values/value_editor.h"
+#include "admin-gui/connection/member_model.h"
+#include "admin-gui/keys/key_model.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/support/access_file.h"

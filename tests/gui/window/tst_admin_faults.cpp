@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/theme.h"
-#include "admin-gui/models/member_model.h"
-#include "admin-gui/values/value_editor.h"
-#include "admin-gui/views/value_panel.h"
+#include "admin-gui/connection/member_model.h"
+#include "admin-gui/shell/theme.h"
+#include "admin-gui/values/display/value_editor.h"
+#include "admin-gui/values/editing/value_panel.h"
 #include "admin-gui/widgets/pill.h"
 #include "admin-gui/widgets/text_label.h"
 #include "admin-gui/widgets/tokens.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/options.h"
+#include "admin-gui/shell/options.h"
 
 #include <QTest>
 

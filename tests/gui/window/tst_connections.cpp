@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/value_editor.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "tests/gui/support/window_test.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/display_text.h"
+#include "admin-gui/widgets/display_text.h"
 
 #include <QTest>
 

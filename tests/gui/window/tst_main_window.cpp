@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/app/theme.h"
 #include "admin-gui/cluster/partition_map.h"
-#include "admin-gui/models/key_model.h"
-#include "admin-gui/session/connections.h"
-#include "admin-gui/values/value_editor.h"
+#include "admin-gui/connection/connections.h"
+#include "admin-gui/keys/key_model.h"
+#include "admin-gui/shell/theme.h"
+#include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/icon.h"
 #include "tests/gui/support/window_test.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/session/connections.h"
-#include "admin-gui/session/key_document.h"
-#include "admin-gui/session/session.h"
+#include "admin-gui/connection/connections.h"
+#include "admin-gui/connection/session.h"
+#include "admin-gui/values/editing/key_document.h"
 #include "tests/gui/support/soon.h"
 #include "tests/shared/client/fake_cluster.h"
 
