@@ -2,6 +2,8 @@
 #include "daemon/redis/commands/handlers.h"
 #include "daemon/redis/programs/key_context.h"
 
+#include <QtEndian>
+
 #include <algorithm>
 #include <bit>
 
@@ -82,16 +84,25 @@ std::expected<BitRange, const char *> readBitRange(std::span<const QByteArray> w
     return BitRange{placed(*first) * unit, std::min(placed(*last) + 1, size) * unit};
 }
 
-/// Calls \a visit with each byte of \a range and the mask of its bits there, until it returns
-/// false.
-void visitBytes(const QByteArray &value, BitRange range, const auto &visit)
+/// Calls \a visit with each 64 bits of \a range, the first as the highest, and with the mask of
+/// those that belong to it, until it returns false.
+void visitWords(KeyContext &keyContext, BitRange range, const auto &visit)
 {
-    for (qint64 at = range.first / 8 * 8; range.first < range.end && at < range.end; at += 8) {
-        const int mask = (0xFF >> std::max<qint64>(range.first - at, 0)) &
-                         (0xFF << std::max<qint64>(at + 8 - range.end, 0));
-        if (!visit(at, static_cast<quint8>(value[at / 8]), static_cast<quint8>(mask)))
-            return;
+    const QByteArray &value = keyContext.value();
+    constexpr quint64 kAll = ~quint64{0};
+    qint64 at = range.first / 8 * 8;
+    for (bool goesOn = range.first < range.end; goesOn && at < range.end; at += 64) {
+        std::array<char, 8> last = {};
+        const char *bytes = value.constData() + at / 8;
+        if (value.size() - at / 8 < 8) {
+            std::copy(bytes, value.cend(), last.begin());
+            bytes = last.data();
+        }
+        goesOn = visit(at, qFromBigEndian<quint64>(bytes),
+                       (kAll >> std::max<qint64>(range.first - at, 0)) &
+                           (kAll << std::max<qint64>(at + 64 - range.end, 0)));
     }
+    keyContext.addWork(std::max<qint64>(at - range.first, 0) / 64);
 }
 
 /// In which sources of BITOP the bits of one byte are set.
@@ -245,9 +256,9 @@ void bitcount(const Args &args, KeyContext &keyContext, Reply &reply)
     const bool isReversed =
         args.size() > 3 && toInteger(args[2]) < 0 && toInteger(args[2]) > toInteger(args[3]);
     qint64 count = 0;
-    visitBytes(keyContext.value(), isReversed ? BitRange() : *range,
-               [&count](qint64, quint8 byte, quint8 mask) {
-                   count += std::popcount(static_cast<quint8>(byte & mask));
+    visitWords(keyContext, isReversed ? BitRange() : *range,
+               [&count](qint64, quint64 word, quint64 mask) {
+                   count += std::popcount(word & mask);
                    return true;
                });
     reply.integer(count);
@@ -267,8 +278,8 @@ void bitpos(const Args &args, KeyContext &keyContext, Reply &reply)
         return;
     // Without a last index, the string goes on with zeros.
     qint64 found = bit == 0 && args.size() < 5 && range->first < range->end ? range->end : -1;
-    visitBytes(keyContext.value(), *range, [&](qint64 at, quint8 byte, quint8 mask) {
-        const auto hits = static_cast<quint8>((bit == 1 ? byte : ~byte) & mask);
+    visitWords(keyContext, *range, [&](qint64 at, quint64 word, quint64 mask) {
+        const quint64 hits = (bit == 1 ? word : ~word) & mask;
         found = hits != 0 ? at + std::countl_zero(hits) : found;
         return hits == 0;
     });

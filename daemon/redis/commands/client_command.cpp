@@ -32,6 +32,10 @@ std::expected<Args, QByteArray> clientFiltersOf(std::span<const QByteArray> word
         const QByteArray value = words[i].left(kClientNameBytesMax);
         if ((name == "id" || name == "maxage") && toInteger(value) <= 0)
             return std::unexpected("ERR " + name + " should be greater than 0");
+        if (name == "type" &&
+            !QByteArrayList{"normal", "pubsub", "master", "replica", "slave"}.contains(
+                value.toLower()))
+            return std::unexpected("ERR Unknown client type '" + value + '\'');
         if (name == "skipme" && (isWord(value, "yes") || isWord(value, "no")))
             filters[1] = QByteArray::number(isWord(value, "yes") ? ownId : 0);
         else if (QByteArrayList{"id", "addr", "laddr", "type", "user", "maxage"}.contains(name))

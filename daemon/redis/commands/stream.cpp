@@ -17,19 +17,6 @@ std::optional<quint64> toUnsigned(QByteArrayView text)
     return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
 }
 
-Args wordsOfRow(QByteArrayView text, std::size_t countMax = SIZE_MAX)
-{
-    Args words;
-    for (qsizetype colon = 0; words.size() < countMax && (colon = text.indexOf(':')) > 0;) {
-        const auto size = static_cast<qsizetype>(toUnsigned(text.first(colon)).value_or(SIZE_MAX));
-        if (size < 0 || size > text.size() - colon - 2)
-            break;
-        words.push_back(text.sliced(colon + 1, size).toByteArray());
-        text = text.sliced(colon + size + 2);
-    }
-    return words;
-}
-
 /// No count or time of a stream is near the end of an integer, so sums of them do not overflow.
 qint64 countIn(const QByteArray &word)
 {
@@ -154,7 +141,9 @@ Span Stream::spanOf(Rows rows) const
 Args Stream::wordsAt(qint64 index, std::size_t countMax) const
 {
     const Span span = spanOf({index, index + 1});
-    return span.begin < span.end ? wordsOfRow(m_list.itemAt(span.begin).name(), countMax) : Args();
+    return span.begin < span.end
+               ? text::wordsOfStreamRow(m_list.itemAt(span.begin).name(), countMax)
+               : Args();
 }
 
 StreamId Stream::idAt(qint64 index) const
@@ -173,10 +162,17 @@ Stream::Rows Stream::entriesIn(StreamId first, StreamId last) const
     Rows rows = entries();
     if (first > head.lastId)
         return {rows.end, rows.end};
+    if (first == last && m_likelyEntry >= rows.first && m_likelyEntry < rows.end &&
+        idAt(m_likelyEntry) == first) {
+        ++m_likelyEntry;
+        return {m_likelyEntry - 1, m_likelyEntry};
+    }
     if (first > StreamId())
         rows.first = searchRows(rows, true, [&](qint64 at) { return idAt(at) < first; });
     if (last < head.lastId)
         rows.end = searchRows(rows, false, [&](qint64 at) { return idAt(at) <= last; });
+    if (first == last)
+        m_likelyEntry = rows.end;
     return rows;
 }
 
@@ -185,7 +181,7 @@ std::vector<StreamId> Stream::tell(Rows rows, Reply &reply, bool isReverse, bool
 {
     std::vector<StreamId> ids;
     visitSpan(m_list, spanOf(rows), isReverse, [&](const Item &item) {
-        Args words = wordsOfRow(item.name());
+        Args words = text::wordsOfStreamRow(item.name());
         words.resize(std::max<std::size_t>(words.size(), 1));
         reply.array(2 + std::ssize(numbers));
         reply.bulk(words.front());
@@ -264,7 +260,7 @@ void Stream::visitRows(Rows rows, const std::function<bool(const GroupRow &, qin
     for (Span rest = spanOf(rows); rest.begin < rest.end && !m_keyContext->fault;) {
         const Item item = m_list.itemAt(rest.begin);
         rest.begin = item.next;
-        if (!visit(groupRowOf(wordsOfRow(item.name(), kGroupRowWords)), rows.first++))
+        if (!visit(groupRowOf(text::wordsOfStreamRow(item.name(), kGroupRowWords)), rows.first++))
             return;
     }
 }
@@ -284,6 +280,32 @@ void Stream::meet(const QByteArray &group, const QByteArray &consumer, bool isSe
              isServed ? nowMs
              : known  ? known->count
                       : -1});
+}
+
+void Stream::putPending(const std::map<StreamId, GroupRow> &rows)
+{
+    constexpr std::size_t kUnchangedRowsMax = 64;
+    for (auto next = rows.begin(); next != rows.end() && !m_keyContext->fault;) {
+        const Rows later =
+            pendingIn(next->second.group, next->first, {StreamId::kMax, StreamId::kMax});
+        std::vector<GroupRow> batch;
+        std::size_t size = 0; // Up to the last row that changes.
+        visitRows(later, [&](const GroupRow &row, qint64) {
+            batch.push_back(row);
+            if (row.id == next->first) {
+                batch.back() = next->second;
+                size = batch.size();
+                ++next;
+            }
+            return next != rows.end() && batch.size() < size + kUnchangedRowsMax;
+        });
+        batch.resize(size);
+        if (size == 0) {
+            batch.push_back(next->second);
+            ++next;
+        }
+        replace({later.first, later.first + static_cast<qint64>(size)}, batch);
+    }
 }
 
 void Stream::replace(Rows old, std::span<const GroupRow> rows)

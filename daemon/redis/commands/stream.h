@@ -98,6 +98,9 @@ public:
     /// Calls \a visit for these \a rows and their indexes until it returns false.
     void visitRows(Rows rows, const std::function<bool(const GroupRow &, qint64)> &visit) const;
     void put(const GroupRow &row) { replace(placeOf(row), {&row, 1}); }
+    /// Does put() for pending \a rows of one group, with one edit for those that are close
+    /// together.
+    void putPending(const std::map<StreamId, GroupRow> &rows);
     /// Notes that a consumer is alive, and creates it if needed. \a isServed: it has got an entry.
     void meet(const QByteArray &group, const QByteArray &consumer, bool isServed);
     void replace(Rows old, std::span<const GroupRow> rows);
@@ -129,6 +132,7 @@ private:
     KeyContext *m_keyContext;
     CollectionView m_list;
     qint64 m_size = 0;
+    mutable qint64 m_likelyEntry = -1; ///< The index behind the last single entry that was found.
 };
 
 /// Returns the error for a key or a group that is missing.

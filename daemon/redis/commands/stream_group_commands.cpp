@@ -317,21 +317,27 @@ void xclaim(const Args &args, KeyContext &keyContext, Reply &reply)
         stream->put(*group);
     }
     const qsizetype start = reply.bytes();
+    std::map<StreamId, GroupRow> claimed;
+    std::map<qint64, Stream::Rows> deleted;
     for (const QByteArray &word : std::span(args.begin() + 5, options)) {
         const StreamId id = StreamId::read(word).value_or(StreamId());
         const GroupRow fresh{RowKind::Pending, args[2], {}, id, 0, 1};
-        auto row = stream->find(fresh);
+        auto row = claimed.contains(id) ? std::optional(claimed.at(id)) : stream->find(fresh);
         if (!row && claim.isForced)
             row = fresh;
-        if (const Stream::Rows entry = stream->entriesIn(id, id); entry.count() == 0)
-            stream->remove(std::array{stream->placeOf(fresh)});
-        else if (row && claim.apply(*row, entry, *stream, reply))
-            stream->put(*row);
+        if (const Stream::Rows entry = stream->entriesIn(id, id); entry.count() == 0) {
+            if (const Stream::Rows place = stream->placeOf(fresh); place.count() > 0)
+                deleted[place.first] = place;
+        } else if (row && claim.apply(*row, entry, *stream, reply)) {
+            claimed[id] = *row;
+        }
         if (reply.bytes() - start > base::limits::kValueBytesMax)
             keyContext.fault = kReplyTooLarge;
         if (keyContext.fault)
             return;
     }
+    stream->remove(deleted | std::views::values | std::ranges::to<std::vector>());
+    stream->putPending(claimed);
     reply.insertHead(start, '*', claim.claimed);
     stream->meet(args[2], args[3], claim.claimed > 0);
 }

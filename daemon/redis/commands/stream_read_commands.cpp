@@ -164,19 +164,21 @@ void deliverAgain(const StreamRead &read, const QByteArray &group, StreamId id, 
                          return std::ssize(own) < read.count;
                      });
     reply.array(std::ssize(own));
+    std::map<StreamId, GroupRow> delivered;
     for (GroupRow &row : own) {
         const Stream::Rows entry = stream.entriesIn(row.id, row.id);
         stream.tell(entry, reply);
         if (entry.count() > 0) {
             row.atMs = keyContext.wallMs();
             ++row.count;
-            stream.put(row);
+            delivered[row.id] = row;
         } else {
             reply.array(2);
             reply.bulk(row.id.toText());
             reply.nullArray();
         }
     }
+    stream.putPending(delivered);
 }
 
 /// Writes the name and the entries of the selected stream. Returns false if it has none to tell.
@@ -207,13 +209,15 @@ bool tellStream(const StreamRead &read, const QByteArray &key, const QByteArray 
         stream.tell(rows, reply);
         return count > 0;
     }
+    std::map<StreamId, GroupRow> claimed;
     for (GroupRow &row : idle) {
         const qint64 idleMs = keyContext.wallMs() - std::exchange(row.atMs, keyContext.wallMs());
         stream.tell(stream.entriesIn(row.id, row.id), reply, false, false,
                     std::array{std::max<qint64>(idleMs, 0), row.count++});
         row.consumer = read.consumer;
-        stream.put(row);
+        claimed[row.id] = row;
     }
+    stream.putPending(claimed);
     if (from)
         deliverAgain(read, group->group, *from, stream, keyContext, reply);
     else

@@ -126,14 +126,16 @@ bool Connection::hasBegunToLeave(const core::ClusterView &view) const
 }
 
 /// Many clients send a whole pipeline before they read. So input is still read when replies wait.
+/// So it is behind a command that blocks, because the node must notice if that client leaves.
 qsizetype Connection::aheadBytesMax() const
 {
     if (!m_hasInputSpace)
         return 0;
     if (m_needsInput && !isBackedUp() && m_session->canTake())
         return std::numeric_limits<qsizetype>::max(); // The reader limits each command.
-    return isAuthenticated() && isBackedUp() ? base::limits::kBatchBytesMax
-                                             : CommandReader::kUnauthenticatedBytesMax;
+    return isAuthenticated() && (isBackedUp() || m_session->isBlocked())
+               ? base::limits::kBatchBytesMax
+               : CommandReader::kUnauthenticatedBytesMax;
 }
 
 void Connection::readInput()

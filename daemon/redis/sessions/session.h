@@ -106,6 +106,7 @@ public:
     /// Ends the session now, because the node has lost its majority. See Pipeline::abandon().
     void abandon();
     [[nodiscard]] bool hasEnded() const { return m_hasEnded; }
+    [[nodiscard]] bool isBlocked() const { return m_blocked != nullptr; }
     /// Whether each command has its reply in the buffer.
     [[nodiscard]] bool isIdle() const
     {
