@@ -2,6 +2,7 @@
 #include "admin-gui/connection/key_filter.h"
 
 #include "admin-gui/widgets/display_text.h"
+#include "shared/text/search_text.h"
 
 #include <QStringList>
 
@@ -9,16 +10,6 @@
 
 namespace dynakv::admin {
 namespace {
-
-/// Ignores the case by the same rule as the search of a node.
-bool containsInAnyCase(const QByteArray &name, const QByteArray &text)
-{
-    const bool isUnicode =
-        text.isValidUtf8() && std::ranges::any_of(text, [](char c) { return (c & 0x80) != 0; });
-    return isUnicode
-               ? QString::fromUtf8(name).contains(QString::fromUtf8(text), Qt::CaseInsensitive)
-               : name.toLower().contains(text.toLower());
-}
 
 bool matchesPattern(const QByteArray &name, const QByteArrayList &parts)
 {
@@ -99,7 +90,7 @@ bool KeyFilter::matches(const QByteArray &key) const
         return false;
     const QByteArray name = m_place.nameOf(key);
     if (m_isAnywhere)
-        return containsInAnyCase(name, text());
+        return text::foldedForSearch(name).contains(text::foldedForSearch(text()));
     return isPattern() ? matchesPattern(name, m_parts) : name.startsWith(m_parts.first());
 }
 

@@ -18,6 +18,7 @@ dynakv_library(dynakv_cli
         session.h session.cpp
         target.h target.cpp
         without_glib.h
+        cluster/activity_commands.cpp
         cluster/cache_command.cpp
         cluster/cluster_commands.cpp
         cluster/cluster_report.h cluster/cluster_report.cpp

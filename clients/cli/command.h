@@ -63,6 +63,8 @@ Command membersCommand();  // cluster_commands.cpp
 Command replicasCommand(); // cluster_commands.cpp
 Command healthCommand();   // cluster_commands.cpp
 Command topCommand();      // top_command.cpp
+Command slowCommand();     // activity_commands.cpp
+Command clientsCommand();  // activity_commands.cpp
 Command usageCommand();    // usage_command.cpp
 
 Command backupCommand();   // export_command.cpp

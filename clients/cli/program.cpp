@@ -52,6 +52,8 @@ std::vector<Command> allCommands()
             replicasCommand(),
             healthCommand(),
             topCommand(),
+            slowCommand(),
+            clientsCommand(),
             waivable(usageCommand()),
             waivable(backupCommand()),
             waivable(restoreCommand()),

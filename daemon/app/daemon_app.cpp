@@ -561,6 +561,7 @@ void DaemonApp::reportStatus()
     if (const auto spare = spareMemoryBytes(); spare && *spare < base::MemoryBudget::kBytesMax)
         returnFreeMemory();
     measureLoad();
+    m_rest->sampleLoad(m_table->stats().memoryBytes);
     {
         const QByteArray warning = m_rest->tokenWarning();
         const QString doubtful = tools::doubtfulKeysPath(m_options.dataDir);

@@ -22,8 +22,8 @@ struct HttpConfig : server::ServerConfig
 {
     HeadLimits head = {};
     HostRule hosts = {};
-    std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
-    QByteArray eventsPath = {};             ///< The path that sends server-sent events.
+    std::vector<QByteArray> openPaths = {};   ///< Paths that need no token.
+    std::vector<QByteArray> eventsPaths = {}; ///< The paths that send server-sent events.
     BodyLimit body = {};
     std::vector<std::pair<QByteArray, BodyLimit>> bodyOf = {}; ///< Paths with another limit.
 };

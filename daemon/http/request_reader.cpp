@@ -211,8 +211,8 @@ std::optional<Refusal> RequestReader::begin(const RequestHead &head)
                   // Not if the body is already arriving.
                   head.expectsContinue && m_input.size() == head.size};
     m_exchange.allowedOrigin = allowedOriginOf(head, m_config.hosts);
-    m_exchange.isEventSource = head.path == m_config.eventsPath && head.method == Method::Get &&
-                               head.value("accept") == kEventsType;
+    m_exchange.isEventSource = std::ranges::contains(m_config.eventsPaths, head.path) &&
+                               head.method == Method::Get && head.value("accept") == kEventsType;
     // Browsers send no token with a preflight request.
     const bool isPreflight = head.method == Method::Options && !m_exchange.allowedOrigin.isEmpty();
     auto rights = rightsOf(head, m_config);

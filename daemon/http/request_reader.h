@@ -20,7 +20,7 @@ struct Response
     bool keepsAlive = true;
     bool expectsContinue = false; ///< The client waits for `100 Continue` before it sends the body.
     QByteArray allowedOrigin = {}; ///< Empty unless a page of an allowed origin sent the request.
-    bool isEventSource = false; ///< It asks for nothing but the events of HttpConfig::eventsPath.
+    bool isEventSource = false; ///< It asks for nothing but the events of HttpConfig::eventsPaths.
 };
 
 /// Returns the request without its body: method, target and the fields that handlers use. A list

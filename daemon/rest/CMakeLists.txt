@@ -21,6 +21,7 @@ dynakv_library(dynakv_rest
         keys/key_search.h keys/key_search.cpp
         keys/delete_keys_handler.cpp
         keys/keys_handler.cpp
+        keys/rows_handler.cpp
         keys/snapshot_handle.h keys/snapshot_handle.cpp
         keys/snapshot_handler.cpp
         keys/list_page.h keys/list_page.cpp
@@ -31,7 +32,9 @@ dynakv_library(dynakv_rest
         keys/restored_handler.cpp
         keys/usage_handler.cpp
         keys/whole_values.h keys/whole_values.cpp
+        metrics/activity_handler.cpp
         metrics/http_metrics.h metrics/http_metrics.cpp
+        metrics/load_history.h metrics/load_history.cpp
         metrics/metrics_handler.cpp
         metrics/metrics_text.h metrics/metrics_text.cpp
         metrics/request_log.h metrics/request_log.cpp
@@ -41,6 +44,7 @@ dynakv_library(dynakv_rest
         operations/cluster_handler.cpp
         operations/job_view.h operations/job_view.cpp
         operations/node_handler.cpp
+        watch/channel_stream.h watch/channel_stream.cpp
         watch/watch_event.h watch/watch_event.cpp
         watch/watch_hub.h watch/watch_hub.cpp
     LINK dynakv_http dynakv_redis dynakv_storage dynakv_table dynakv_updates)

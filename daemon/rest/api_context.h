@@ -6,6 +6,7 @@
 #include "daemon/redis/sessions/request.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/metrics/http_metrics.h"
+#include "daemon/rest/metrics/load_history.h"
 #include "daemon/rest/metrics/token_use.h"
 #include "daemon/rest/process_hooks.h"
 #include "shared/base/limits.h"
@@ -15,6 +16,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <set>
 #include <variant>
 #include <vector>
 
@@ -65,6 +67,7 @@ struct ApiContext
     AllMetrics allMetrics = {{metrics}};
     std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
     std::shared_ptr<TokenUse> tokens = std::make_shared<TokenUse>();
+    std::shared_ptr<const LoadHistory> load = std::make_shared<LoadHistory>();
 };
 
 /// A request for the node thread, and a function that converts its outcome to a response.
@@ -82,6 +85,13 @@ struct FileWork
 {
     using Outcome = std::shared_ptr<HandlerResult>;
     std::function<HandlerResult()> run = {};
+};
+
+/// A question that redis::Channels asks all nodes.
+struct QuestionToAll
+{
+    using Outcome = std::optional<std::set<QByteArray>>;
+    std::function<void(redis::Context &, std::function<void(Outcome)>)> ask = {};
 };
 
 /// A further step may follow these requests: for example, the writes of a batch after its gets.
@@ -109,8 +119,16 @@ struct PendingWatch
     qint64 sinceMs = 0;                   ///< No change before this Unix time is repeated.
 };
 
-using AnyHandlerResult = core::ForEachRequest<Pending, HttpResponse, PendingWatch,
-                                              Pending<FileWork>, Pending<redis::Request>>;
+/// An endless stream of messages.
+struct PendingChannels
+{
+    std::vector<QByteArray> patterns = {};
+    std::shared_ptr<const security::Rights> rights = {};
+};
+
+using AnyHandlerResult =
+    core::ForEachRequest<Pending, HttpResponse, PendingWatch, PendingChannels,
+                         Pending<QuestionToAll>, Pending<FileWork>, Pending<redis::Request>>;
 /// The result of a handler: the response itself, or what is needed to answer.
 struct HandlerResult : AnyHandlerResult
 {

@@ -4,6 +4,7 @@
 #include "daemon/core/data/request_memory.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/router.h"
+#include "daemon/rest/watch/channel_stream.h"
 #include "daemon/storage/file_keeper.h"
 #include "shared/base/request_scope.h"
 
@@ -27,6 +28,17 @@ void runOnThread(base::TaskThread &thread, const FileWork &work,
         refuse("unavailable", started.error().message);
     else if (!thread.post(task, kWaitingMax))
         refuse("overload", "Too many requests wait for the disk.");
+}
+
+HttpResponse eventsResponse(const ApiContext &context)
+{
+    // nginx would otherwise hold back events until they fill a buffer.
+    return {200,
+            http::kEventsType,
+            {},
+            {{"Cache-Control", "no-store"},
+             {"X-Accel-Buffering", "no"},
+             {"DynaKV-Node", core::toHex16(context.coordinator.clusterView()->self)}}};
 }
 
 } // namespace
@@ -86,16 +98,18 @@ void ApiService::carryOut(HandlerResult &&result, http::Connection *client,
         return answer(client, trace, unavailableResponse("overload", "The client has left."));
     if (auto *watch = std::get_if<PendingWatch>(&result)) {
         m_watches.watch(*watch, *client);
-        // nginx would otherwise hold back events until they fill a buffer.
-        answer(client, trace,
-               HttpResponse{
-                   200,
-                   http::kEventsType,
-                   {},
-                   {{"Cache-Control", "no-store"},
-                    {"X-Accel-Buffering", "no"},
-                    {"DynaKV-Node", core::toHex16(m_context.coordinator.clusterView()->self)}}});
-        return;
+        return answer(client, trace, eventsResponse(m_context));
+    }
+    if (const auto *channels = std::get_if<PendingChannels>(&result)) {
+        auto stream = std::make_unique<ChannelStream>(
+            m_context, *client, [path = m_returnPath](auto task) { path->post(std::move(task)); });
+        if (!stream->subscribe(*channels))
+            return answer(
+                client, trace,
+                problemResponse(413, "too_large",
+                                "The patterns of a token have at most 32 KiB at one node."));
+        client->setBodyStream(std::move(stream));
+        return answer(client, trace, eventsResponse(m_context));
     }
     const auto submitPending = [&](auto &pending) {
         if constexpr (requires { pending.toResponse; })
@@ -147,6 +161,8 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     };
     if constexpr (std::same_as<Request, FileWork>)
         runOnThread(m_fileThread, pending.request, std::move(done));
+    else if constexpr (std::same_as<Request, QuestionToAll>)
+        pending.request.ask(*m_context.settings.redis, std::move(done));
     else if constexpr (std::same_as<Request, redis::Request>)
         runRedis(std::move(pending.request), client, std::move(done));
     else
@@ -177,6 +193,8 @@ void ApiService::answer(http::Connection *client, const RequestTrace &trace, Htt
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
         server::AuditLog::operated(trace.audit, status);
     m_log.answered(trace, sent, m_worker.nowUs());
+    if (m_context.settings.redis != nullptr)
+        noteIfSlow(trace, m_worker.nowUs(), *m_context.settings.redis);
 }
 
 } // namespace dynakv::rest

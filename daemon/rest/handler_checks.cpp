@@ -170,4 +170,15 @@ QByteArray readinessDetail(const core::ClusterView &view)
     return view.detail.isEmpty() ? textOf(view.readiness).detail : view.detail;
 }
 
+std::optional<HttpResponse> refusedStream(const ApiContext &context)
+{
+    if (context.allMetrics.of(&HttpMetrics::watchers) >= context.settings.watchesMax) {
+        return unavailableResponse(
+            "overload", "This node serves " + QByteArray::number(context.settings.watchesMax) +
+                            " watches already. Ask another node, or raise "
+                            "--max-connections and the limit on open files.");
+    }
+    return std::nullopt;
+}
+
 } // namespace dynakv::rest

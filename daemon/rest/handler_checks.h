@@ -56,5 +56,7 @@ HttpResponse notReadyResponse(const core::ClusterView &view, const JsonMembers &
 /// Returns code and text for a readiness other than Ready.
 QByteArray readinessCode(core::Readiness readiness);
 QByteArray readinessDetail(const core::ClusterView &view);
+/// Returns 503 if this node serves too many event streams.
+std::optional<HttpResponse> refusedStream(const ApiContext &context);
 
 } // namespace dynakv::rest

@@ -18,6 +18,7 @@ Handler postKey;  ///< Adds to a counter.
 Handler deleteKey;
 Handler getKeyReplicas; ///< What each member holds for the key, or why that is unknown.
 Handler getPart;        ///< Some entries of a collection of any size.
+Handler getRows;        ///< Those of a collection that a table shows, or that have a text.
 Handler postPart;       ///< Adds some to an upload. The key gets all of them with the last part.
 /// Returns the key of a request: the rest of the path, percent-decoded once, or `k64`.
 base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query);
@@ -32,6 +33,7 @@ Handler getUsage;  ///< The size of the folders of a prefix, page by page.
 Handler postBatch; ///< Lines of puts, gets and deletes, answered line by line.
 Handler postRedis; ///< Redis commands, as one transaction.
 Handler getWatch;  ///< The changes of this node as server-sent events.
+Handler getChannels; ///< The messages of some channels, in the same form.
 
 // The end of a restore, which the caches of the clients wait for.
 Handler getRestored;  ///< Whether a restore that covers a prefix has ended in this cluster.
@@ -50,6 +52,8 @@ Handler deleteCache; ///< Ends that. The keys stay.
 // The cluster.
 Handler getMembership; ///< The API addresses of the alive and suspect members, sorted bytewise.
 Handler getCluster;    ///< Every known member as this node sees it.
+Handler getSlow;       ///< The slow requests of all nodes.
+Handler getClients;    ///< The connections to the Redis ports of all nodes.
 Handler postCopies;    ///< Sets how many members have each key.
 Handler postForget;    ///< 404 for an unknown node, 409 for one that is not down.
 Handler postLeave;     ///< Answers when other nodes hold all data of this node.
@@ -66,6 +70,7 @@ Handler getDocument; ///< The compiled-in resources/api/openapi.json.
 Handler getStats;    ///< Figures about this node's table, data file and requests.
 Handler getMetrics;  ///< All metrics in the Prometheus text format.
 Handler getTop;      ///< The load of the last seconds, with the busiest keys and clients.
+Handler getLoad;     ///< The load of the last hour.
 Handler postCompact; ///< 202 with the job that rewrites the file.
 Handler getJobs;
 Handler getJob;

@@ -37,7 +37,7 @@ http::HttpConfig serverConfigOf(const RestServerConfig &config,
     http::HttpConfig server = config.server;
     server.hosts.names.push_back(QSysInfo::machineHostName().toUtf8());
     server.openPaths = {"/livez", "/readyz"}; // For load balancers.
-    server.eventsPath = "/v1/watch";
+    server.eventsPaths = {"/v1/watch", "/v1/channels"};
     if (!config.secrets.empty()) {
         server.tls = std::make_shared<server::TlsIdentity>(
             config.secrets.front(), config.certificateNames, [] { return currentWallMs() / 1000; },
@@ -122,7 +122,8 @@ RestServer::RestServer(const RestServerConfig &config, const table::Table &table
                                  metrics,
                                  m_metrics,
                                  config.server.memory,
-                                 m_tokens};
+                                 m_tokens,
+                                 m_load};
         m_server.addThread(metrics->connections, [this, context](server::Worker &worker,
                                                                  auto path) {
             return http::Site::make(worker, m_config,
@@ -159,6 +160,17 @@ base::HistogramCounts RestServer::keyRequestsUs() const
             us += m_metrics.tookUs(endpointIndexOf(&route));
     }
     return us;
+}
+
+void RestServer::sampleLoad(qint64 memoryBytes)
+{
+    const qint64 errors = m_metrics.sum([](const HttpMetrics &thread) {
+        const server::Activity &activity = thread.connections.activity;
+        return activity.responses(server::Port::Http).errors +
+               activity.responses(server::Port::Second).errors;
+    });
+    m_load->add(base::monotonicMs(), clockOf(m_coordinator)(), {keyRequestsUs(), errors},
+                memoryBytes);
 }
 
 QByteArray RestServer::tokenWarning() const

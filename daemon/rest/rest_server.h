@@ -59,6 +59,8 @@ public:
     /// Returns the times of all requests for single keys, batches and Redis commands so far, in
     /// microseconds.
     [[nodiscard]] base::HistogramCounts keyRequestsUs() const;
+    /// Call it about every second, for `GET /v1/load`.
+    void sampleLoad(qint64 memoryBytes);
     /// Returns core::ApiState::tokenWarning.
     [[nodiscard]] QByteArray tokenWarning() const;
 
@@ -69,6 +71,7 @@ private:
     PrefixDeletions m_deletions;
     AllMetrics m_metrics;
     std::shared_ptr<TokenUse> m_tokens = std::make_shared<TokenUse>();
+    std::shared_ptr<LoadHistory> m_load = std::make_shared<LoadHistory>();
     const http::HttpConfig m_config;
     server::Server m_server;
 };

@@ -30,6 +30,7 @@ dynakv_library(dynakv_base
         api/timestamp.h api/timestamp.cpp
         api/cluster_status.h api/cluster_status.cpp
         api/key_page.h api/key_page.cpp
+        api/activity_report.h
         api/key_usage.h api/key_usage.cpp
         api/load_report.h api/load_report.cpp
         api/cache.h

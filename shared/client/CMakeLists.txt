@@ -3,6 +3,7 @@ dynakv_library(dynakv_client
     SOURCES
         result.h
         result_reader.h result_reader.cpp
+        activity.h activity.cpp
         api.h api.cpp
         call.h call.cpp
         cluster_load.h cluster_load.cpp
@@ -18,6 +19,7 @@ dynakv_library(dynakv_client
         page_reader.h page_reader.cpp
         redis_port.h redis_port.cpp
         redis_request.h redis_request.cpp
+        rows.h rows.cpp
         request.h request.cpp
         response_reader.h response_reader.cpp
         rest_client.h rest_client.cpp rest_client_keys.cpp

@@ -202,9 +202,11 @@ base::Result<KeyCount> readKeyCount(const Response &response)
     return fields.result(KeyCount{fields.number("count"), fields.optionalFlag("estimated")});
 }
 
-Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, const QByteArray &after)
+Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, const QByteArray &after,
+                     bool hasGroups)
 {
     Request request{.target = "/v1/usage", .responseBytesMax = kListResponseMax, .isShown = true};
+    addParameter(request.target, "groups", hasGroups ? "true" : "");
     addParameter(request.target, "prefix", prefix);
     addParameter(request.target, "delimiter", delimiter);
     addParameter(request.target, "after", after);

@@ -75,8 +75,8 @@ base::Result<KeyCount> readKeyCount(const Response &response);
 
 /// Counts one page of the keys that begin with \a prefix, by folder. \a after is the `next` of the
 /// page before, or empty.
-Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter,
-                     const QByteArray &after);
+Request usageRequest(const QByteArray &prefix, const QByteArray &delimiter, const QByteArray &after,
+                     bool hasGroups = false);
 base::Result<base::api::KeyUsage> readUsage(const Response &response);
 
 /// Notes that a restore of all keys of \a prefix has ended, for the caches of the clients.

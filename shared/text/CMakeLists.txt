@@ -10,6 +10,7 @@ dynakv_library(dynakv_text
         field_text.h field_text.cpp
         json_fault.h json_fault.cpp
         json_text.h json_text.cpp
+        search_text.h search_text.cpp
         line_diff.h line_diff.cpp
         member_reader.h member_reader.cpp
         merge_patch.h merge_patch.cpp

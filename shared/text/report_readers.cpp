@@ -141,6 +141,10 @@ base::Result<base::api::KeyUsage> keyUsageFromJson(QByteArrayView json)
                                  folder.number("bytes")});
     for (MemberReader &large : reader.objects("largest"))
         usage.largest.push_back({large.textOrBytes("key", "key_b64"), large.number("bytes")});
+    for (MemberReader &kind : reader.optionalObjects("kinds"))
+        usage.kinds[kind.text("name")] = {kind.number("keys"), kind.number("bytes")};
+    for (MemberReader &expiry : reader.optionalObjects("expiries"))
+        usage.expiries[expiry.text("name")] = {expiry.number("keys"), expiry.number("bytes")};
     return reader.result(std::move(usage));
 }
 

@@ -167,7 +167,7 @@ Command topCommand()
                         toggle("json", options->isJson, "print once, as a JSON object")},
             .examples = {{"top --once", "find out who causes the load"},
                          {"top --json --limit 20", "the same for a script"}},
-            .synonyms = {"hot", "hotkeys", "clients"},
+            .synonyms = {"hot", "hotkeys"},
             .run = [options](Session &session) { return runTop(session, *options); }};
 }
 

@@ -97,7 +97,10 @@ QByteArray Channels::answer(const QByteArray &body)
     } else if (kind == "clients" || kind == "kill") {
         words = clients.select(std::span(request).subspan(1), m_wallMs(), kind == "kill");
     } else if (kind == "slowlog") {
-        words = slowLog.answer(std::span(request).subspan(1));
+        const auto view = m_node.clusterView();
+        const auto self = std::ranges::find(view->members, true, &core::MemberView::isSelf);
+        words = slowLog.answer(std::span(request).subspan(1),
+                               self == view->members.end() ? QByteArray() : self->address);
     } else if (kind == SubscriberReports::kNote) {
         if (!audience->takeReport(std::span(request).subspan(1)))
             words = {SubscriberReports::kMissed};

@@ -4,6 +4,7 @@
 #include "daemon/redis/protocol/command_reader.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace dynakv::redis {
 
@@ -12,14 +13,14 @@ QByteArray SlowLog::Entry::toText() const
     QByteArray text;
     appendCommand(text, {QByteArray::number(id).rightJustified(19, '0'), QByteArray::number(wallMs),
                          QByteArray::number(tookUs), command, script, key, cause, address,
-                         clientName, QByteArray::number(token)});
+                         clientName, QByteArray::number(token), node});
     return text;
 }
 
 SlowLog::Entry SlowLog::Entry::fromText(const QByteArray &text)
 {
     Args words = CommandReader(text).next().value_or(Args());
-    words.resize(10);
+    words.resize(11);
     return {words[1].toLongLong(),
             words[2].toLongLong(),
             words[3],
@@ -29,7 +30,8 @@ SlowLog::Entry SlowLog::Entry::fromText(const QByteArray &text)
             words[7],
             words[8],
             words[9].toULongLong(),
-            words[0].toLongLong()};
+            words[0].toLongLong(),
+            words[10]};
 }
 
 void SlowLog::add(Entry entry)
@@ -41,7 +43,7 @@ void SlowLog::add(Entry entry)
         m_entries.pop_front();
 }
 
-Args SlowLog::answer(std::span<const QByteArray> request)
+Args SlowLog::answer(std::span<const QByteArray> request, const QByteArray &node)
 {
     const std::scoped_lock lock(m_mutex);
     Args texts;
@@ -52,9 +54,27 @@ Args SlowLog::answer(std::span<const QByteArray> request)
             return request.size() == 1 || each.token == request[1].toULongLong();
         });
     } else {
-        std::ranges::transform(m_entries, std::back_inserter(texts), &Entry::toText);
+        for (Entry &entry : m_entries) {
+            entry.node = node;
+            texts.push_back(entry.toText());
+        }
     }
     return texts;
+}
+
+std::vector<SlowLog::Entry> SlowLog::entriesFor(const security::Rights &rights,
+                                                const std::set<QByteArray> &texts)
+{
+    std::vector<Entry> entries;
+    for (const QByteArray &text : texts | std::views::reverse) {
+        Entry entry = Entry::fromText(text);
+        const bool isOwn = rights.isUnlimited || entry.token == rights.id;
+        if (!isOwn)
+            entry.key.clear();
+        if (isOwn || rights.canMonitor)
+            entries.push_back(std::move(entry));
+    }
+    return entries;
 }
 
 } // namespace dynakv::redis

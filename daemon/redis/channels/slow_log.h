@@ -2,15 +2,17 @@
 #pragma once
 
 #include "daemon/redis/protocol/resp.h"
+#include "shared/security/access_token.h"
 
 #include <atomic>
 #include <deque>
 #include <mutex>
+#include <set>
 #include <span>
 
 namespace dynakv::redis {
 
-/// The last slow commands of this node. It has no values.
+/// The last slow commands and REST requests of this node. It has no values.
 ///
 /// Thread: any.
 class SlowLog
@@ -30,6 +32,7 @@ public:
         QByteArray clientName = {};
         quint64 token = 0;
         qint64 id = 0; ///< It grows with the time, so the entries of several nodes can be sorted.
+        QByteArray node = {}; ///< Its API address.
 
         /// The texts have the order of the ids.
         [[nodiscard]] QByteArray toText() const;
@@ -44,7 +47,10 @@ public:
     void add(Entry entry);
     /// Follows a \a request: `get`, `reset` with an optional token, or `set` and microseconds.
     /// Returns the texts of the entries for `get`.
-    Args answer(std::span<const QByteArray> request);
+    Args answer(std::span<const QByteArray> request, const QByteArray &node);
+    /// Returns the newest first. A token sees its own, and one for monitoring all but their keys.
+    static std::vector<Entry> entriesFor(const security::Rights &rights,
+                                         const std::set<QByteArray> &texts);
 
     std::atomic<qint64> slowUs = 10'000; ///< Negative: no command is slow.
 

@@ -3,9 +3,11 @@
 
 #include "daemon/redis/channels/channel_names.h"
 #include "daemon/redis/protocol/glob.h"
+#include "shared/base/api/json_writer.h"
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace dynakv::redis {
 namespace {
@@ -19,10 +21,29 @@ qsizetype wildcardBytesOf(QByteArray pattern)
     return pattern.size() + 1;
 }
 
+QByteArray encodeEvents(const QByteArray &pattern, const QByteArray &channel,
+                        std::span<const QByteArray> messages)
+{
+    constexpr qsizetype kEventMessageBytesMax = qsizetype{64} * 1024;
+    QByteArray events;
+    for (const QByteArray &message : messages) {
+        base::api::JsonWriter json;
+        json.beginObject().bytes("pattern", pattern).bytes("channel", channel);
+        json.integer("size", message.size());
+        if (message.size() <= kEventMessageBytesMax)
+            json.bytes("message", message);
+        events += "event: message\ndata: " + json.endObject().take() + "\n\n";
+    }
+    return events;
+}
+
 /// \a pattern is null for the subscribers of the channel itself.
 QByteArray encodeMessages(const QByteArray *pattern, const QByteArray &channel,
-                          std::span<const QByteArray> messages, bool isResp3)
+                          std::span<const QByteArray> messages, MessageForm form)
 {
+    if (form == MessageForm::Events)
+        return encodeEvents(pattern ? *pattern : channel, channel, messages);
+    const bool isResp3 = form == MessageForm::Resp3;
     QByteArray head;
     Reply start(head, isResp3);
     start.push(pattern ? 4 : 3);
@@ -88,13 +109,13 @@ qint64 Subscriptions::publish(const QByteArray &channel, std::span<const QByteAr
         const auto found = all.find(pattern ? *pattern : channel);
         if (found == all.end())
             return;
-        std::array<Wire, 2> wires;
+        std::array<Wire, 3> wires;
         for (Subscriber *const subscriber : found->second) {
             if (subscriber->m_hasMissed || !subscriber->m_rights.mayRead(key))
                 continue;
-            Wire &wire = subscriber->m_isResp3 ? wires[1] : wires[0];
+            Wire &wire = wires.at(std::to_underlying(subscriber->m_form));
             if (!wire)
-                wire = counted(encodeMessages(pattern, channel, messages, subscriber->m_isResp3));
+                wire = counted(encodeMessages(pattern, channel, messages, subscriber->m_form));
             subscriber->give(wire);
             ++given;
         }
@@ -190,11 +211,11 @@ Subscriber::~Subscriber()
     m_all.m_subscribers.erase(this);
 }
 
-void Subscriber::follow(const security::Rights &rights, bool isResp3)
+void Subscriber::follow(const security::Rights &rights, MessageForm form)
 {
     const std::scoped_lock lock(m_all.m_mutex);
     m_rights = rights;
-    m_isResp3 = isResp3;
+    m_form = form;
     if (m_patterns.empty())
         m_token = rights.id;
 }
@@ -275,10 +296,10 @@ void Subscriber::tell(const QByteArray &channel, const QByteArray &message)
 {
     QByteArray wire;
     if (m_channels.contains(channel))
-        wire += encodeMessages(nullptr, channel, {&message, 1}, m_isResp3);
+        wire += encodeMessages(nullptr, channel, {&message, 1}, m_form);
     for (const QByteArray &pattern : m_patterns) {
         if (matchesGlob(pattern, channel))
-            wire += encodeMessages(&pattern, channel, {&message, 1}, m_isResp3);
+            wire += encodeMessages(&pattern, channel, {&message, 1}, m_form);
     }
     const std::scoped_lock lock(m_all.m_mutex);
     if (!wire.isEmpty())

@@ -17,6 +17,9 @@ namespace dynakv::redis {
 
 class Subscriber;
 
+/// How a subscriber gets its messages: as a Redis client, or as the events of `GET /v1/channels`.
+enum class MessageForm : quint8 { Resp2, Resp3, Events };
+
 /// Who listens to which channel at this node, and the messages that wait for them. A message is
 /// encoded once for all its subscribers. If too many bytes wait, the subscriber with the most of
 /// them loses all, and has to be closed. That memory is no part of the budget for requests.
@@ -94,7 +97,7 @@ public:
     Q_DISABLE_COPY_MOVE(Subscriber)
 
     /// Sets what later messages are checked against, and their form.
-    void follow(const security::Rights &rights, bool isResp3);
+    void follow(const security::Rights &rights, MessageForm form);
     /// Returns whether the token may have these \a patterns too.
     [[nodiscard]] bool hasSpaceFor(std::span<const QByteArray> patterns) const;
     void add(const QByteArray &name, bool isPattern);
@@ -137,7 +140,7 @@ private:
     // Shared with other threads.
     const std::function<void()> m_wake;
     security::Rights m_rights = {};
-    bool m_isResp3 = false;
+    MessageForm m_form = MessageForm::Resp2;
     std::deque<Subscriptions::Wire> m_waiting = {};
     qsizetype m_waitingBytes = 0;
     bool m_isWoken = false;

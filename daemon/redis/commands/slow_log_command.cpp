@@ -2,28 +2,11 @@
 #include "daemon/redis/commands/handlers.h"
 #include "daemon/redis/sessions/session.h"
 
-#include <ranges>
-
 /// SLOWLOG. It is about the whole cluster.
 namespace dynakv::redis {
 namespace {
 
 using SlowTexts = std::optional<std::set<QByteArray>>;
-
-/// Returns the newest first. A token sees its own, and one for monitoring all but their keys.
-std::vector<SlowLog::Entry> slowEntriesFor(const security::Rights &rights, const SlowTexts &texts)
-{
-    std::vector<SlowLog::Entry> entries;
-    for (const QByteArray &text : texts.value_or(SlowTexts::value_type()) | std::views::reverse) {
-        SlowLog::Entry entry = SlowLog::Entry::fromText(text);
-        const bool isOwn = rights.isUnlimited || entry.token == rights.id;
-        if (!isOwn)
-            entry.key.clear();
-        if (isOwn || rights.canMonitor)
-            entries.push_back(std::move(entry));
-    }
-    return entries;
-}
 
 void tellSlowEntry(const SlowLog::Entry &entry, Reply &reply)
 {
@@ -55,7 +38,8 @@ void slowlog(Args &args, Session &session)
         request.push_back(QByteArray::number(rights.id));
     const auto answer = [what, count, &session,
                          rights = *session.host.rights()](const SlowTexts &texts) {
-        std::vector<SlowLog::Entry> entries = slowEntriesFor(rights, texts);
+        std::vector<SlowLog::Entry> entries =
+            SlowLog::entriesFor(rights, texts.value_or(SlowTexts::value_type()));
         Reply reply = session.reply();
         if (what == "reset") {
             reply.ok();

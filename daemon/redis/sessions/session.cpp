@@ -132,7 +132,8 @@ Subscriber &Session::subscriber()
     if (!state.subscriber) {
         state.subscriber = std::make_unique<Subscriber>(
             context.channels.subscriptions, [this] { store.later([this] { takeMessages(); }); });
-        state.subscriber->follow(*host.rights(), state.isResp3);
+        state.subscriber->follow(*host.rights(),
+                                 state.isResp3 ? MessageForm::Resp3 : MessageForm::Resp2);
         state.switches = SwitchWatch(store.view());
     }
     return *state.subscriber;
@@ -537,7 +538,8 @@ void Session::sendReply()
     const bool isBehind = state.subscriber && !std::exchange(isReplyFirst, false) &&
                           !m_reply.isEmpty() && !m_hasEnded && m_pipeline.isIdle();
     if (isBehind)
-        state.subscriber->follow(*host.rights(), state.isResp3);
+        state.subscriber->follow(*host.rights(),
+                                 state.isResp3 ? MessageForm::Resp3 : MessageForm::Resp2);
     if (!isBehind || !state.subscriber->putBehindMessages(m_reply))
         m_pipeline.answer(m_reply);
     if (m_reply.capacity() > kKeptReplyBytes)

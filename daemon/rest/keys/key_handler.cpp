@@ -18,6 +18,7 @@ namespace {
 constexpr QByteArrayView kKeyPath = "/key/";
 constexpr QByteArrayView kReplicasPath = "/v1/key-replicas/";
 constexpr QByteArrayView kPartsPath = "/v1/parts/";
+constexpr QByteArrayView kRowsPath = "/v1/rows/";
 
 /// The checked options of a GET of one key.
 struct KeyRead
@@ -222,6 +223,7 @@ base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query)
     const qsizetype pathBytes = request.path.startsWith(kKeyPath)        ? kKeyPath.size()
                                 : request.path.startsWith(kReplicasPath) ? kReplicasPath.size()
                                 : request.path.startsWith(kPartsPath)    ? kPartsPath.size()
+                                : request.path.startsWith(kRowsPath)     ? kRowsPath.size()
                                                                          : 0;
     QByteArray key;
     if (pathBytes > 0) {

@@ -4,6 +4,7 @@
 #include "daemon/core/data/pages.h"
 #include "shared/text/collection.h"
 #include "shared/text/json_text.h"
+#include "shared/text/search_text.h"
 #include "shared/text/strict_json.h"
 
 #include <QString>
@@ -26,17 +27,21 @@ static QByteArray withoutEscapes(const QByteArray &json)
     return plain + json.sliced(end);
 }
 
-static bool hasKind(const QByteArray &contentType, const QByteArray &kind)
+QByteArray kindNameOf(const QByteArray &contentType)
 {
     if (const auto collection = text::collectionKindOf(contentType))
-        return QByteArrayView(kind) == text::redisTypeOf(*collection);
-    return kind == "string" || kind == (contentType.isEmpty() ? "json" : "raw");
+        return QByteArrayView(text::redisTypeOf(*collection)).toByteArray();
+    return contentType.isEmpty() ? "json" : "raw";
+}
+
+static bool hasKind(const QByteArray &contentType, const QByteArray &kind)
+{
+    return kind == "string" ? !text::collectionKindOf(contentType)
+                            : kind == kindNameOf(contentType);
 }
 
 SearchPattern::SearchPattern(const QByteArray &pattern)
-    : m_isUnicode(pattern.isValidUtf8() &&
-                  std::ranges::any_of(pattern, [](char c) { return (c & 0x80) != 0; }))
-    , m_parts(folded(pattern).split('*'))
+    : m_parts(text::foldedForSearch(pattern).split('*'))
 {
     m_parts.removeAll(QByteArray());
     // QByteArray::indexOf() can take seconds for a long pattern in a large, repetitive value.
@@ -44,14 +49,9 @@ SearchPattern::SearchPattern(const QByteArray &pattern)
         m_searchers.emplace_back(part.cbegin(), part.cend());
 }
 
-QByteArray SearchPattern::folded(const QByteArray &text) const
-{
-    return m_isUnicode ? QString::fromUtf8(text).toCaseFolded().toUtf8() : text.toLower();
-}
-
 bool SearchPattern::isIn(const QByteArray &text) const
 {
-    const QByteArray searched = folded(text);
+    const QByteArray searched = m_parts.isEmpty() ? text : text::foldedForSearch(text);
     const char *at = searched.cbegin();
     for (const auto &searcher : m_searchers) {
         const auto [begin, end] = searcher(at, searched.cend());
@@ -74,7 +74,8 @@ KeySearch::KeySearch(const QByteArray &inName, const QByteArray &inValue, QByteA
 
 bool KeySearch::isKind(const QByteArray &name)
 {
-    return QByteArrayList{"json", "raw", "string", "hash", "list", "set", "zset"}.contains(name);
+    return QByteArrayList{"json", "raw", "string", "hash", "list", "set", "zset", "stream"}
+        .contains(name);
 }
 
 bool KeySearch::matches(const QByteArray &key, const ReadLive &readLive)

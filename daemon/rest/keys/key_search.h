@@ -11,7 +11,10 @@
 
 namespace dynakv::rest {
 
-/// A text to look for, in any case. A `*` stands for any text.
+/// Returns the Redis type of a collection, or else `json` or `raw`.
+QByteArray kindNameOf(const QByteArray &contentType);
+
+/// A text to look for, in any case and with any accents. A `*` stands for any text.
 class SearchPattern
 {
 public:
@@ -22,9 +25,6 @@ public:
     [[nodiscard]] bool isIn(const QByteArray &text) const;
 
 private:
-    [[nodiscard]] QByteArray folded(const QByteArray &text) const;
-
-    bool m_isUnicode; ///< The pattern has characters outside of ASCII.
     QByteArrayList m_parts;
     std::vector<std::boyer_moore_searcher<const char *>> m_searchers; ///< They point into m_parts.
 };

@@ -425,12 +425,8 @@ HandlerResult getWatch(const HttpRequest &request, const Query &query, const Api
     if (missesChanges(*view))
         return unavailableResponse("catching_up",
                                    "This node cannot store changes; ask another node.");
-    if (context.allMetrics.of(&HttpMetrics::watchers) >= context.settings.watchesMax) {
-        return unavailableResponse(
-            "overload", "This node serves " + QByteArray::number(context.settings.watchesMax) +
-                            " watches already. Ask another node, or raise "
-                            "--max-connections and the limit on open files.");
-    }
+    if (auto refused = refusedStream(context))
+        return *std::move(refused);
     // After a reconnect Last-Event-ID is newer than the `after` of the address.
     std::optional<QByteArray> after =
         request.lastEventId ? request.lastEventId : query.value("after");

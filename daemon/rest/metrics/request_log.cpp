@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/metrics/request_log.h"
 
+#include "daemon/redis/sessions/context.h"
+#include "daemon/rest/handlers.h"
 #include "shared/base/request_scope.h"
 #include "shared/base/writes_beyond_limit.h"
 
@@ -35,6 +37,8 @@ RequestLog::RequestLog(HttpMetrics &metrics, server::AccessLog &accessLog)
 void RequestLog::arrived(const HttpRequest &request, std::span<const QByteArray> batchKeys,
                          RequestTrace &trace)
 {
+    trace.path = request.path;
+    trace.query = request.query;
     server::Activity &activity = m_metrics.connections.activity;
     for (const QByteArray &key : batchKeys) {
         if (activity.isSampled())
@@ -66,6 +70,24 @@ void RequestLog::answered(const RequestTrace &trace, int status, qint64 nowUs)
         toText(trace.method).toByteArray() + ' ' + (trace.route ? trace.route->path : "...");
     m_accessLog.add(*trace.caller, request, trace.keys, QByteArray::number(status), tookUs,
                     nowUs / 1000);
+}
+
+void noteIfSlow(const RequestTrace &trace, qint64 nowUs, redis::Context &redis)
+{
+    // Redis commands have their own entries, and those who ask for the log would fill it.
+    const qint64 tookUs = nowUs - trace.startUs;
+    if (!redis.channels.slowLog.wants(tookUs) || trace.route == nullptr ||
+        std::ranges::contains(std::array{postRedis, getSlow, getClients}, trace.route->handler))
+        return;
+    redis.channels.slowLog.add(
+        {.wallMs = redis.wallMs(),
+         .tookUs = tookUs,
+         .command = toText(trace.method).toByteArray() + ' ' + trace.route->path,
+         .key = singleKeyOf({.path = trace.path, .query = trace.query}, trace.route),
+         .cause = "the disks or other nodes",
+         .address = trace.caller->address,
+         .clientName = trace.caller->name,
+         .token = trace.token});
 }
 
 QByteArray auditLineFor(const QByteArray &path, const http::HttpRequest &request,

@@ -21,6 +21,8 @@ struct RequestTrace
     server::AccessLog::Keys keys = {};
     QByteArray audit = {}; ///< The line for server::AuditLog::operated(). Empty: not an operation.
     quint64 token = 0;     ///< The id of the token that pays for the memory of the request.
+    QByteArray path = {};  ///< These two name the key of a slow request.
+    QByteArray query = {};
 };
 
 /// Reports the requests of the REST API to the metrics and to the access log.
@@ -42,6 +44,9 @@ private:
     HttpMetrics &m_metrics;
     server::AccessLog &m_accessLog;
 };
+
+/// Adds a request to the slow log, if it has taken long enough.
+void noteIfSlow(const RequestTrace &trace, qint64 nowUs, redis::Context &redis);
 
 /// Returns the line of the audit log for \a request. \a path: as it may be logged.
 QByteArray auditLineFor(const QByteArray &path, const http::HttpRequest &request,

@@ -25,6 +25,10 @@ void KeyUsage::addPage(const KeyUsage &page)
         addToFolder(folder.prefix, folder.keys, folder.bytes);
     for (const LargeKey &large : page.largest)
         addIfLarge(large.key, large.bytes);
+    for (const auto &[name, amount] : page.kinds)
+        kinds[name].add(amount);
+    for (const auto &[name, amount] : page.expiries)
+        expiries[name].add(amount);
     totalEstimate = page.next.isEmpty() ? keys : page.totalEstimate;
     next = page.next;
 }
@@ -57,6 +61,19 @@ void writeMembers(JsonWriter &json, const KeyUsage &usage)
     for (const KeyUsage::LargeKey &large : usage.largest)
         json.beginObject().bytes("key", large.key).integer("bytes", large.bytes).endObject();
     json.endArray().integer("total_estimate", usage.totalEstimate);
+    for (const auto &[member, groups] :
+         {std::pair("kinds", &usage.kinds), std::pair("expiries", &usage.expiries)}) {
+        if (groups->empty())
+            continue;
+        json.beginArray(member);
+        for (const auto &[name, amount] : *groups)
+            json.beginObject()
+                .text("name", name)
+                .integer("keys", amount.keys)
+                .integer("bytes", amount.bytes)
+                .endObject();
+        json.endArray();
+    }
     if (!usage.next.isEmpty())
         json.text("next", usage.next);
 }

@@ -5,6 +5,7 @@
 
 #include <QByteArray>
 
+#include <map>
 #include <vector>
 
 namespace dynakv::base::api {
@@ -30,6 +31,14 @@ struct KeyUsage
         qint64 bytes = 0;
         bool operator==(const LargeKey &) const = default;
     };
+    struct Amount
+    {
+        qint64 keys = 0;
+        qint64 bytes = 0;
+        void add(const Amount &more) { *this = {keys + more.keys, bytes + more.bytes}; }
+        bool operator==(const Amount &) const = default;
+    };
+    using Groups = std::map<QByteArray, Amount>;
 
     qint64 keys = 0; ///< All keys, also those that are in no folder.
     qint64 bytes = 0;
@@ -37,6 +46,9 @@ struct KeyUsage
     std::vector<LargeKey> largest = {}; ///< At most kLargestMax, the largest first.
     qint64 totalEstimate = 0;           ///< The keys of all pages together.
     QByteArray next = {};               ///< The `after` of the next page. Empty on the last page.
+    // Only with `groups`.
+    Groups kinds = {};
+    Groups expiries = {}; ///< Within an `hour` or a `day`, `later` or `never`.
 
     /// Counts a key. Keys must come in byte order. Its first \a folderBytes are its folder.
     void addKey(const QByteArray &key, qsizetype folderBytes, qint64 valueBytes);

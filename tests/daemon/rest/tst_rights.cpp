@@ -55,6 +55,12 @@ const std::map<QByteArray, Row> kTable{
     {"DELETE /v1/jobs/{id}", {"rwm", "/v1/jobs/1"}},
     {"GET /v1/jobs", {"m", "/v1/jobs"}},
     {"GET /v1/stats", {"m", "/v1/stats"}},
+    {"GET /v1/rows/{key}", {"rw", "/v1/rows/a/1", {"/v1/rows/b", "/v1/rows/a"}}},
+    {"GET /v1/rows", {"rw", "/v1/rows?k64=YS8x", {"/v1/rows?k64=Yg"}}},
+    {"GET /v1/channels", {"rwm", "/v1/channels"}}, // These three show what the token may see.
+    {"GET /v1/slow", {"rwm", "/v1/slow"}},
+    {"GET /v1/clients", {"rwm", "/v1/clients"}},
+    {"GET /v1/load", {"m", "/v1/load"}},
     {"GET /v1/top", {"m", "/v1/top"}},
     {"GET /v1/usage", {"rw", "/v1/usage?prefix=a/", {"/v1/usage", "/v1/usage?prefix=a"}}},
     {"GET /v1/restored", {"rw", "/v1/restored?prefix=a/", {"/v1/restored"}}},

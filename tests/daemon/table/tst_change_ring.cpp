@@ -156,7 +156,7 @@ private Q_SLOTS:
         QVERIFY(20'000 - lastDropped > kSmall / 64);
     }
 
-    void cursorAfterTheLastChangeIsLost()
+    void cursorAfterTheUndoStackIsLost()
     {
         ChangeRing ring(kSmall);
         append(ring, 1, 5);

@@ -23,6 +23,7 @@ TEXT = "redis/0/text"
 # The routes whose arguments have no effect on their memory.
 PLAIN = """GET /membership,
 GET /v1/cluster, GET /v1/key-replicas/{key}, GET /v1/key-replicas, GET /v1/stats, GET /v1/top,
+GET /v1/load, GET /v1/slow, GET /v1/clients, GET /v1/channels,
 POST /v1/snapshots, DELETE /v1/snapshots/{id},
 GET /v1/restored, POST /v1/restored, GET /v1/jobs, GET /v1/jobs/{id}, DELETE /v1/jobs/{id}, POST /v1/admin/compact,
 POST /v1/admin/copies, POST /v1/admin/forget, POST /v1/admin/cache, DELETE /v1/admin/cache, GET /v1/admin/history,
@@ -95,7 +96,7 @@ def requests_of(method: str, path: str) -> list[Request]:
         "GET /v1/keys": ["limit=1000", "limit=1000&values", "limit=1000&majority", "limit=1000&value_search=absent",
                          "limit=1000&prefix=long/&delimiter=/"],
         "DELETE /v1/keys": ["prefix=long/"],
-        "GET /v1/usage": ["prefix=long/&delimiter=/"],
+        "GET /v1/usage": ["prefix=long/&delimiter=/", "groups"],
         "GET /v1/watch": ["values"],
         "GET /v1/history": ["prefix=&values&limit=1000"],
         "DELETE /v1/history": [f"key={DOCUMENT}"],

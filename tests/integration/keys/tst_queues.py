@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lets Redis clients wait for jobs on real nodes. tests/redis compares the replies with those of Redis."""
 
+import http.client
+import json
 import pathlib
 import resource
 import signal
@@ -97,6 +99,29 @@ class Queues(real_nodes.NodeTest):
         wait_for(lambda: writer.call("CLIENT", "LIST").value.count(b"cmd=blpop"), 0)
         wait_for(lambda: sorted(map(int, plain(writer.call("LRANGE", "jobs", 0, -1)))), list(range(50)))
 
+    def test_waiter_that_leaves_behind_much_input_takes_nothing(self):
+        self.begin(1)
+        gone, writer = self.wait_in(0, "BLPOP", "jobs", 0), self.connect()
+        gone.socket.sendall(encode(["SET", "later", "x" * 300_000]))
+        gone.close()
+        wait_for(lambda: self.waiting_at(0), 0)
+        writer.call("RPUSH", "jobs", "a")
+        self.assertEqual(plain(writer.call("LRANGE", "jobs", 0, -1)), [b"a"])
+
+    def test_thousands_of_pending_entries_are_read_again_and_claimed(self):
+        self.begin(1)
+        client = self.connect()
+        client.pipeline([["XADD", "log", number, "job", number] for number in range(1, 3001)])
+        client.call("XGROUP", "CREATE", "log", "g", 0)
+        client.call("XREADGROUP", "GROUP", "g", "old", "STREAMS", "log", ">")
+        chosen = [*range(1, 1000), 1500, 3000]
+        self.assertEqual(len(client.call("XCLAIM", "log", "g", "new", 0, *reversed(chosen)).value), len(chosen))
+        ((_, again),) = plain(client.call("XREADGROUP", "GROUP", "g", "new", "STREAMS", "log", 0))
+        self.assertEqual([int(fields[1]) for _, fields in again], chosen)
+        pending = plain(client.call("XPENDING", "log", "g", "-", "+", 3000))
+        self.assertEqual([(name, count) for _, name, _, count in pending],
+                         [(b"new", 3) if number in chosen else (b"old", 1) for number in range(1, 3001)])
+
     def test_thousands_of_clients_connect_by_default(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         self.begin(1)
@@ -189,6 +214,42 @@ class Queues(real_nodes.NodeTest):
         script = "redis.call('select', 1) return redis.call('set', 'a', 1)"
         wait_for(lambda: b"NOPERM" in ada.call("EVAL", script, 1, "a").value)
         self.assertTrue(ada.pipeline([["MULTI"], ["SELECT", 1], ["GET", "a"], ["EXEC"]])[2].is_error(b"NOPERM"))
+
+    def test_rest_shows_a_token_only_its_own_activity(self):
+        self.begin(3, secret="cluster.secret")
+        tokens, clients = {}, {}
+        for name, rights in ("ada", ["--write", "redis/0/ada."]), ("boss", ["--unlimited"]):
+            self.nodes[0].dynakv("token", f"{name}.access", *rights)
+            tokens[name] = pathlib.Path(f"{name}.access").read_text().split()[2]
+            tls = ssl.create_default_context(cafile=f"{name}.access")
+            clients[name] = self.connect(1, tls=tls)
+            clients[name].pipeline([["AUTH", tokens[name]], ["CLIENT", "SETNAME", name]])
+
+        def get(name, path):
+            link = http.client.HTTPSConnection(self.nodes[2].address[0], 6660, context=tls, timeout=60)
+            self.addCleanup(link.close)
+            link.request("GET", path, headers={"Authorization": "Bearer " + tokens[name]})
+            return link.getresponse()
+
+        wait_for(lambda: clients["boss"].call("CONFIG", "SET", "slowlog-log-slower-than", 0).value, b"OK")
+        for name, client in clients.items():
+            wait_for(lambda client=client, name=name: client.call("SET", f"{name}.key", 1).value, b"OK")
+        for name, seen in ("ada", {"ada"}), ("boss", {"ada", "boss"}):
+            self.assertEqual({each["name"] for each in json.load(get(name, "/v1/clients"))["clients"]}, seen)
+            slow = [each for each in json.load(get(name, "/v1/slow"))["requests"] if each["command"] == "set"]
+            self.assertEqual({(each["key"], each["node"].split(":")[0]) for each in slow},
+                             {(f"{each}.key", self.nodes[1].address[0]) for each in seen})
+        self.assertIn("ada.key", str(self.nodes[0].dynakv("slow", "--limit", "200")))
+        self.assertIn("boss", str(self.nodes[0].dynakv("clients", "--search", "name=boss")))
+
+        events = get("ada", "/v1/channels")
+        self.assertEqual(events.readline(), b"event: subscribed\n")
+        for channel, message in ("secret", "no"), ("ada.news", "x" * 70_000), ("ada.news", "a\n\nb"):
+            clients["boss"].call("PUBLISH", channel, message)
+        data = (json.loads(line[5:]) for line in events if line.startswith(b"data: {\""))
+        self.assertEqual([next(data), next(data)], [
+            {"pattern": "*", "channel": "ada.news", "size": 70_000},
+            {"pattern": "*", "channel": "ada.news", "size": 4, "message": "a\n\nb"}])
 
 
 if __name__ == "__main__":

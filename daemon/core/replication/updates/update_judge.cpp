@@ -34,16 +34,16 @@ void runSteps(UpdateRound round, const std::vector<WriteRequest> &writes,
               const UpdateFunctions &functions, bool keepsEachValue,
               const std::function<bool()> &hasTime, std::deque<UpdateRound::Step> &steps)
 {
-    UpdateRound::Step *lastChange = nullptr;
+    UpdateRound::Step *undoStack = nullptr;
     for (const WriteRequest &write : writes) {
         UpdateRound::Step &step = steps.emplace_back(round.run(write, functions));
         if (step.next) {
             round.apply(*step.next);
-            if (lastChange && !keepsEachValue && lastChange->next->value.size() > kLightBytesMax) {
-                lastChange->isSuperseded = true;
-                lastChange->next->value = {};
+            if (undoStack && !keepsEachValue && undoStack->next->value.size() > kLightBytesMax) {
+                undoStack->isSuperseded = true;
+                undoStack->next->value = {};
             }
-            lastChange = &step;
+            undoStack = &step;
         }
         if (step.needs || round.isFull(keepsEachValue) || !hasTime())
             break;
@@ -51,7 +51,7 @@ void runSteps(UpdateRound round, const std::vector<WriteRequest> &writes,
     // Whether there is space for a change then depends on the value that is stored.
     for (UpdateRound::Step &step : steps) {
         if (step.isSuperseded)
-            step.next->value = lastChange->next->value;
+            step.next->value = undoStack->next->value;
     }
 }
 
