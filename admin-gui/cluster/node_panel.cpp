@@ -39,9 +39,9 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
          tr("Rewrites its data file without deleted data.")},
         {Operation::Repair, "repair", tr("Repair"),
          tr("Compares its keys with the other nodes, and fixes differences.")},
-        {Operation::Leave, "leave", tr("Leave"),
+        {Operation::Leave, "leave", tr("Remove node"),
          tr("The node hands over its data and leaves permanently."), true},
-        {Operation::Forget, "forget", tr("Forget"),
+        {Operation::Forget, "forget", tr("Remove dead node"),
          tr("Removes a dead node permanently. Writes that only this node had are lost."), true}};
     auto *buttons = new QHBoxLayout;
     for (const Button &each : operations) {

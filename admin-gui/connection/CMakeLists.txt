@@ -9,6 +9,7 @@ dynakv_library(dynakv_admin_connection
         key_rows.h key_rows.cpp
         member_model.h member_model.cpp
         place.h place.cpp
+        private_file.h private_file.cpp
         readable_keys.h readable_keys.cpp
         sample_cluster.h sample_cluster.cpp
         sample_data.h sample_data.cpp

@@ -10,6 +10,7 @@
 #include "admin-gui/widgets/question_dialog.h"
 
 #include <QLabel>
+#include <QDir>
 #include <QFileInfo>
 #include <QLineEdit>
 #include <QPushButton>
@@ -19,6 +20,14 @@ namespace dynakv::admin {
 
 constexpr int kCardWidth = 460;
 constexpr int kMarkSize = 56;
+
+static QString accessPathOf(const QString &typed)
+{
+    const QString path = typed.trimmed();
+    return path.startsWith(QLatin1String("~/")) || path.startsWith(QLatin1String("~\\"))
+               ? QDir::homePath() + path.sliced(1)
+               : path;
+}
 
 ConnectPage::ConnectPage(QWidget *parent)
     : QScrollArea(parent)
@@ -104,8 +113,9 @@ void ConnectPage::setAccessFile(const QString &path)
 {
     if (path.isEmpty())
         return m_accessFile->clear();
-    m_accessFile->setText(QFileInfo(path).absoluteFilePath()); // It is saved for later starts.
-    const auto text = security::readPrivateFile(path);
+    m_accessFile->setText(
+        QFileInfo(accessPathOf(path)).absoluteFilePath()); // It is saved for later starts.
+    const auto text = security::readPrivateFile(m_accessFile->text());
     const std::vector<base::Endpoint> nodes =
         text ? client::nodesIn(*text) : std::vector<base::Endpoint>();
     if (!nodes.empty())
@@ -114,7 +124,7 @@ void ConnectPage::setAccessFile(const QString &path)
 
 base::Result<std::shared_ptr<const client::Credentials>> ConnectPage::credentials() const
 {
-    const QString path = m_accessFile->text().trimmed();
+    const QString path = accessPathOf(m_accessFile->text());
     if (path.isEmpty())
         return std::shared_ptr<const client::Credentials>();
     const auto file = client::readAccessFile(path);
@@ -126,7 +136,7 @@ base::Result<std::shared_ptr<const client::Credentials>> ConnectPage::credential
 Connection ConnectPage::connectionTo(const base::Endpoint &node) const
 {
     return {.address = QString::fromUtf8(node.toString()),
-            .accessFile = m_accessFile->text().trimmed()};
+            .accessFile = accessPathOf(m_accessFile->text())};
 }
 
 void ConnectPage::setBusy(bool isBusy)

@@ -20,13 +20,14 @@ struct KeyKindNames
 const KeyKindNames &namesOf(KeyKind kind)
 {
     // The order is the same as in KeyKind.
-    static constexpr std::array<KeyKindNames, 7> kNames{{{"json", "JSON", "JSON"},
+    static constexpr std::array<KeyKindNames, 8> kNames{{{"json", "JSON", "JSON"},
                                                          {"raw", "Raw", "RAW"},
                                                          {"string", "String", "STR"},
                                                          {"hash", "Hash", "HASH"},
                                                          {"list", "List", "LIST"},
                                                          {"set", "Set", "SET"},
-                                                         {"zset", "Sorted set", "ZSET"}}};
+                                                         {"zset", "Sorted set", "ZSET"},
+                                                         {"stream", "Stream", "STRM"}}};
     return kNames.at(static_cast<std::size_t>(kind));
 }
 
@@ -34,7 +35,7 @@ const KeyKindNames &namesOf(KeyKind kind)
 
 KeyKind keyKindOf(const Place &place, const QByteArray &contentType)
 {
-    if (const auto collection = text::tableKindOf(contentType))
+    if (const auto collection = text::collectionKindOf(contentType))
         for (const KeyKind kind : keyKindsIn(place))
             if (text::redisTypeOf(*collection) == QByteArrayView(namesOf(kind).parameter))
                 return kind;
@@ -46,8 +47,8 @@ KeyKind keyKindOf(const Place &place, const QByteArray &contentType)
 std::vector<KeyKind> keyKindsIn(const Place &place)
 {
     using enum KeyKind;
-    return place.isDatabase() ? std::vector{String, Hash, List, Set, SortedSet}
-                              : std::vector{Json, Raw, Hash, List, Set, SortedSet};
+    return place.isDatabase() ? std::vector{String, Hash, List, Set, SortedSet, Stream}
+                              : std::vector{Json, Raw, Hash, List, Set, SortedSet, Stream};
 }
 
 QByteArray parameterOf(KeyKind kind)

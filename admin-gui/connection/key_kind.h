@@ -12,7 +12,7 @@ class Place;
 
 /// The kind of a value, as the program of its place knows it. In a Redis database, JSON and raw
 /// bytes are both strings.
-enum class KeyKind : quint8 { Json, Raw, String, Hash, List, Set, SortedSet };
+enum class KeyKind : quint8 { Json, Raw, String, Hash, List, Set, SortedSet, Stream };
 
 /// Returns the kind of a value in \a place. The content type of JSON is empty.
 KeyKind keyKindOf(const Place &place, const QByteArray &contentType);

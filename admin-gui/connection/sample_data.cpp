@@ -3,8 +3,10 @@
 
 #include "admin-gui/connection/place.h"
 #include "shared/client/api.h"
+#include "shared/client/redis_request.h"
 #include "shared/text/collection.h"
 
+#include <QDateTime>
 #include <QRandomGenerator>
 
 #include <array>
@@ -14,7 +16,7 @@ namespace {
 
 constexpr int kProducts = 1200;
 constexpr int kOrders = 1800;
-constexpr int kMails = 40;
+constexpr int kMails = 120;
 constexpr int kSessions = 150;
 constexpr int kSessionSeconds = 1800;
 constexpr std::array kNames{"ada", "grace", "linus", "edsger", "barbara", "alan", "radia"};
@@ -63,6 +65,40 @@ client::Value sessionOf(int number, int items)
             .ttlSeconds = kSessionSeconds};
 }
 
+QByteArray mailOf(int number)
+{
+    return R"({"to":")" + wordFor(kNames, number) + R"(@example.org","order":)" +
+           QByteArray::number(20'000 + number) + '}';
+}
+
+/// The shop adds mails in waves. A worker takes them, logs them in a stream, and tells a channel.
+/// Now and then a mail fails.
+client::Request queueStep(int mail)
+{
+    constexpr qint64 kWaveMs = 60'000;
+    constexpr char kAdd[] =
+        "if redis.call('LLEN', KEYS[1]) < 500 then redis.call('RPUSH', KEYS[1], ARGV[1]) end";
+    constexpr char kWork[] = R"(
+        if redis.call('LLEN', KEYS[1]) < 2 then return end
+        local mail = redis.call('LPOP', KEYS[1])
+        if ARGV[1] == 'fails' and redis.call('LLEN', KEYS[2]) < 20 then return redis.call('RPUSH', KEYS[2], mail) end
+        local sent = cjson.decode(mail)
+        redis.pcall('XGROUP', 'CREATE', KEYS[3], 'billing', '0', 'MKSTREAM')
+        redis.call('XADD', KEYS[3], 'MAXLEN', 200, '*', 'to', sent.to, 'order', sent.order)
+        if sent.order % 2 == 0 then
+            for _, stream in ipairs(redis.call('XREADGROUP', 'GROUP', 'billing', 'worker-1', 'COUNT', 3, 'STREAMS', KEYS[3], '>') or {}) do
+                for _, entry in ipairs(stream[2]) do redis.call('XACK', KEYS[3], 'billing', entry[1]) end
+            end
+        end
+        redis.call('PUBLISH', 'mail.sent', mail))";
+    const bool isRush = QDateTime::currentMSecsSinceEpoch() % kWaveMs < kWaveMs / 3;
+    if (mail % 10 < (isRush ? 9 : 3))
+        return client::toRequest({0, {{"EVAL", kAdd, "1", "queue:mail", mailOf(mail / 10)}}});
+    return client::toRequest({0,
+                              {{"EVAL", kWork, "3", "queue:mail", "queue:failed", "log:mail",
+                                mail % 23 == 0 ? "fails" : "works"}}});
+}
+
 /// Returns the hashes, sets, sorted sets and lists of the shop, with their names.
 std::vector<std::pair<QByteArray, text::Collection>> sampleCollections()
 {
@@ -88,8 +124,7 @@ std::vector<std::pair<QByteArray, text::Collection>> sampleCollections()
         sales.entries.push_back({productKey(i), {}, double(i * 7919 % 1500)});
     text::Collection mails{List};
     for (int i = 0; i < kMails; ++i)
-        mails.entries.push_back({R"({"to":")" + wordFor(kNames, i) + R"(@example.org","order":)" +
-                                 QByteArray::number(20'000 + i) + '}'});
+        mails.entries.push_back({mailOf(i)});
     all.insert(all.end(),
                {{"ranking:points", points}, {"ranking:sales", sales}, {"queue:mail", mails}});
     return all;
@@ -130,8 +165,10 @@ client::Request randomSampleRequest()
         return client::getRequest(percent < 20 ? "flags/new-checkout" : "flags/dark-mode");
     if (percent < 42)
         return client::getRequest("config/app.yaml");
+    if (percent < 50)
+        return queueStep(below(10 * kOrders));
     if (percent < 90) // A few products are popular.
-        return client::getRequest(productKey(below(percent < 60 ? 3 : kProducts)));
+        return client::getRequest(productKey(below(percent < 65 ? 3 : kProducts)));
     if (percent < 97)
         return {client::Method::Post, client::keyTarget("counters/visits") + "?add=1"};
     const int session = below(kSessions);

@@ -2,7 +2,6 @@
 #include "admin-gui/connection/value_preview.h"
 
 #include "admin-gui/widgets/display_text.h"
-#include "shared/text/collection.h"
 #include "shared/text/strict_json.h"
 
 #include <algorithm>
@@ -20,9 +19,25 @@ static QString firstWordsOf(const QByteArray &utf8)
     return text.size() > lengthMax ? text.left(lengthMax) + u'…' : text;
 }
 
+ValuePreview previewOf(text::Collection::Kind kind, qint64 rows)
+{
+    using enum text::Collection::Kind;
+    return {kind == Hash ? "format" : "type-list",
+            kind == Hash     ? displayCount(rows, tr("1 field"), tr("%1 fields"))
+            : kind == List   ? displayCount(rows, tr("1 element"), tr("%1 elements"))
+            : kind == Stream ? displayCount(rows, tr("1 entry"), tr("%1 entries"))
+                             : displayCount(rows, tr("1 member"), tr("%1 members"))};
+}
+
 ValuePreview previewOf(const client::Value &value)
 {
-    if (value.isRaw && !text::tableKindOf(value.contentType)) {
+    if (const auto kind = text::tableKindOf(value.contentType)) {
+        if (const auto rows = text::Collection::fromJson(*kind, value.bytes))
+            return previewOf(*kind, std::ssize(rows->entries));
+    }
+    if (text::collectionKindOf(value.contentType))
+        return {"type-list", displaySize(value.bytes.size())};
+    if (value.isRaw) {
         const bool isImage = value.contentType.startsWith("image/");
         if (!isImage && value.bytes.isValidUtf8() && !value.bytes.contains('\0'))
             return {"text", firstWordsOf(value.bytes)};

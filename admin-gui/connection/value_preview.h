@@ -3,6 +3,7 @@
 
 #include "admin-gui/connection/key_kind.h"
 #include "shared/client/result.h"
+#include "shared/text/collection.h"
 
 #include <QString>
 
@@ -17,5 +18,7 @@ struct ValuePreview
 };
 
 ValuePreview previewOf(const client::Value &value);
+/// Returns a preview such as `5 fields`.
+ValuePreview previewOf(text::Collection::Kind kind, qint64 rows);
 
 } // namespace dynakv::admin

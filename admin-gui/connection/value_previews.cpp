@@ -4,6 +4,7 @@
 #include "admin-gui/connection/place.h"
 #include "admin-gui/widgets/display_text.h"
 #include "shared/client/rest_client.h"
+#include "shared/client/rows.h"
 
 #include <algorithm>
 
@@ -26,7 +27,7 @@ ValuePreview ValuePreviews::of(const base::api::KeyEntry &entry)
         m_wanted = m_wanted.mid(m_wanted.size() - kWantedMax) << entry;
         QMetaObject::invokeMethod(this, &ValuePreviews::loadNext, Qt::QueuedConnection);
     }
-    if (entry.size > kValueBytesMax)
+    if (entry.size > kValueBytesMax && (!known || known->preview.text.isEmpty()))
         return {.text = displaySize(entry.size),
                 .kind = known ? known->preview.kind : std::nullopt};
     return known ? known->preview : ValuePreview();
@@ -39,22 +40,34 @@ void ValuePreviews::loadNext()
     const base::api::KeyEntry entry = m_wanted.takeLast();
     m_loading += entry.key;
     const Place place = Place::of(entry.key);
-    if (entry.size > kValueBytesMax) {
-        std::vector<KeyKind> kinds = keyKindsIn(place);
-        if (const Known *const known = m_known.object(entry.key)) // A kind rarely changes.
-            std::ranges::partition(kinds,
-                                   [known](KeyKind each) { return each == known->preview.kind; });
-        return findKind(entry, std::move(kinds));
-    }
+    if (entry.size > kValueBytesMax)
+        return countRows(entry);
     m_client.get(entry.key, this,
                  [this, entry, place](const client::Result<client::Value> &answer) {
                      if (!answer.ok())
                          return finish(entry, answer.hasStatus(404) ? std::optional(ValuePreview())
                                                                     : std::nullopt);
+                     if (text::collectionKindOf(answer.value->contentType) ==
+                         text::Collection::Kind::Stream)
+                         return countRows(entry);
                      ValuePreview preview = previewOf(*answer.value);
                      preview.kind = keyKindOf(place, answer.value->contentType);
                      finish(entry, preview);
                  });
+}
+
+void ValuePreviews::countRows(const base::api::KeyEntry &entry)
+{
+    m_client.send(client::rowsRequest(entry.key, 0, 0), client::readRows, this,
+                  [this, entry](const auto &answer) {
+                      const Place place = Place::of(entry.key);
+                      if (!answer.value)
+                          return findKind(entry, keyKindsIn(place));
+                      ValuePreview preview =
+                          previewOf(answer.value->rows.kind, answer.value->count);
+                      preview.kind = keyKindOf(place, text::contentTypeOf(answer.value->rows.kind));
+                      finish(entry, preview);
+                  });
 }
 
 /// Asks for one of \a kinds after the other, so that a large value stays on the nodes.

@@ -39,6 +39,7 @@ private:
     };
 
     void loadNext();
+    void countRows(const base::api::KeyEntry &entry);
     void findKind(const base::api::KeyEntry &entry, std::vector<KeyKind> kinds);
     void finish(const base::api::KeyEntry &entry, const std::optional<ValuePreview> &preview);
 

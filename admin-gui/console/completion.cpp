@@ -25,7 +25,7 @@ QByteArray typedForm(const QByteArray &word)
 std::optional<OpenWord> OpenWord::of(const QString &line)
 {
     const QByteArray bytes = line.toUtf8();
-    const qsizetype start = bytes.lastIndexOf(' ') + 1;
+    const qsizetype start = std::max(bytes.lastIndexOf(' '), bytes.lastIndexOf('\n')) + 1;
     const OpenWord word{bytes.first(start), bytes.sliced(start)};
     if (!text::splitRedisWords(word.before) || word.begun.contains('"') ||
         word.begun.contains('\''))

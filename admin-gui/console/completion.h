@@ -23,7 +23,10 @@ struct OpenWord
 
     /// Returns nothing if the line ends in a word with quotes.
     static std::optional<OpenWord> of(const QString &line);
-    [[nodiscard]] bool isCommand() const { return before.trimmed().isEmpty(); }
+    [[nodiscard]] bool isCommand() const
+    {
+        return before.mid(before.lastIndexOf('\n') + 1).trimmed().isEmpty();
+    }
     /// Extends the word as far as the \a candidates that begin with it agree. If they are not
     /// \a areAll that exist, it only names them.
     [[nodiscard]] Completion completedBy(QByteArrayList candidates, bool areAll = true) const;

@@ -2,7 +2,9 @@
 #include "admin-gui/console/console.h"
 
 #include "admin-gui/connection/session.h"
+#include "admin-gui/console/command_hints.h"
 #include "admin-gui/console/reply_text.h"
+#include "admin-gui/widgets/display_text.h"
 #include "shared/base/api/redis_databases.h"
 #include "shared/client/api.h"
 #include "shared/text/redis_words.h"
@@ -10,6 +12,7 @@
 #include <QPointer>
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::admin {
 namespace {
@@ -27,11 +30,28 @@ bool hasRedisCommand(const client::RedisRequest &request, const char *name)
 bool mayChangeKeys(const QByteArrayList &words)
 {
     const QByteArray reads =
+        "BITCOUNT BITPOS GETBIT MEMORY PFCOUNT PUBLISH PUBSUB SLOWLOG XINFO XLEN XPENDING XRANGE "
+        "XREAD XREVRANGE "
         "DBSIZE ECHO EXISTS EXPIRETIME GET GETRANGE HEXISTS HGET HGETALL HKEYS HLEN HMGET HSCAN "
         "HSTRLEN HVALS INFO KEYS LINDEX LLEN LPOS LRANGE MGET PEXPIRETIME PING PTTL SCAN SCARD "
         "SDIFF SINTER SISMEMBER SMEMBERS SMISMEMBER SSCAN STRLEN SUNION TIME TTL TYPE ZCARD ZCOUNT "
         "ZMSCORE ZRANGE ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE";
     return !reads.split(' ').contains(words.first().toUpper());
+}
+
+/// Returns the commands of \a input, or nothing if a quote stays open.
+std::optional<QByteArrayList> commandLinesOf(const QByteArray &input)
+{
+    QByteArrayList commands;
+    QByteArray open;
+    for (const QByteArray &line : input.split('\n')) {
+        const bool mayEnd = open.isEmpty() || line.contains('"') || line.contains('\'');
+        open += line + '\n';
+        if (mayEnd && text::splitRedisWords(open))
+            commands += std::exchange(open, {}).trimmed();
+    }
+    commands.removeAll(QByteArray());
+    return open.isEmpty() ? std::optional(commands) : std::nullopt;
 }
 
 } // namespace
@@ -57,25 +77,38 @@ QString Console::prompt() const
     return (m_transaction ? QStringLiteral("db%1(TX)>") : QStringLiteral("db%1>")).arg(database());
 }
 
-bool Console::enter(const QString &line)
+bool Console::enter(const QString &input)
 {
     if (m_isBusy || !m_session.isOpen())
         return false;
-    const QByteArray bytes = line.toUtf8().trimmed();
-    if (bytes.isEmpty())
-        return true;
-    Q_EMIT printed(prompt() + u' ' + line.trimmed().left(kShownReplyBytes), Tone::Accent);
-    const auto words = text::splitRedisWords(bytes);
-    // The words of a second pasted line would become keys of a DEL in the first one.
-    if (bytes.contains('\n') || bytes.contains('\r'))
-        printError(
-            tr("Enter one line at a time. Write a line break in a value as \"\\n\".").toUtf8());
-    else if (!words)
+    const auto lines = commandLinesOf(input.toUtf8().replace("\r\n", "\n").replace('\r', '\n'));
+    m_lines = lines.value_or(QByteArrayList());
+    if (!lines) {
+        Q_EMIT printed(prompt() + u' ' + input.trimmed().left(kShownReplyBytes), Tone::Accent);
         printError(tr("A closing quote is missing, or no space follows it.").toUtf8());
-    else
-        run({words->begin(), words->end()});
-    Q_EMIT changed();
+    }
+    runLines();
     return true;
+}
+
+void Console::runLines()
+{
+    while (!m_isBusy && !m_lines.isEmpty()) {
+        const QByteArray line = m_lines.takeFirst();
+        Q_EMIT printed(prompt() + u' ' + QString::fromUtf8(line.left(kShownReplyBytes)),
+                       Tone::Accent);
+        if (const auto words = text::splitRedisWords(line); words && !words->empty())
+            run({words->begin(), words->end()});
+    }
+    Q_EMIT changed();
+}
+
+void Console::dropLines()
+{
+    if (const qsizetype count = std::exchange(m_lines, {}).size(); count > 0)
+        Q_EMIT printed(displayCount(count, tr("1 further line was not run."),
+                                    tr("%1 further lines were not run.")),
+                       Tone::Warning);
 }
 
 void Console::run(const QByteArrayList &words)
@@ -124,9 +157,12 @@ void Console::sendIfConfirmed(const client::RedisRequest &request, bool isTransa
     if (!m_session.mayWrite() || (!isForAll && !hasRedisCommand(request, "FLUSHDB")))
         return send(request, isTransaction);
     Q_EMIT flushRequested(isForAll ? std::nullopt : std::optional(request.database),
-                          [this, request, isTransaction, cluster = QPointer(m_requests.get())] {
-                              if (cluster)
-                                  send(request, isTransaction);
+                          [this, request, isTransaction, cluster = QPointer(m_requests.get()),
+                           later = std::exchange(m_lines, {})] {
+                              if (!cluster)
+                                  return;
+                              m_lines = later;
+                              send(request, isTransaction);
                           });
 }
 
@@ -142,14 +178,18 @@ void Console::send(client::RedisRequest request, bool isTransaction)
     Q_EMIT changed();
     const bool isWrite = std::ranges::any_of(request.commands, mayChangeKeys);
     const UserWrites::Ticket ticket = isWrite ? m_session.writes().begin() : nullptr;
-    const auto print = [this, isTransaction, ticket, isInfo = hasRedisCommand(request, "INFO")](
+    const auto print = [this, isTransaction, ticket,
+                        layout = isTransaction ? ReplyLayout::Plain
+                                               : layoutFor(request.commands.front())](
                            const client::Result<client::RedisReplies> &result) {
         m_isBusy = false;
         if (result.value) {
             const RedisReply reply = isTransaction
                                          ? RedisReply{RedisReply::Type::Array, {}, 0, *result.value}
                                          : result.value->front();
-            Q_EMIT printed(displayReply(reply, isInfo), reply.isError() ? Tone::Bad : Tone::Text);
+            Q_EMIT printed(displayReply(reply, layout), reply.isError() ? Tone::Bad : Tone::Text);
+            if (reply.isError())
+                dropLines();
         } else if (result.failure.problem.code == "read_only") {
             printError(tr("This connection is read only.").toUtf8());
         } else {
@@ -157,7 +197,7 @@ void Console::send(client::RedisRequest request, bool isTransaction)
             if (result.failure.outcomeUnknown)
                 Q_EMIT printed(tr("The command may have run all the same."), Tone::Warning);
         }
-        Q_EMIT changed();
+        runLines();
     };
     client::runRedis(*m_session.client(), request, m_requests.get(), print);
 }
@@ -165,10 +205,13 @@ void Console::send(client::RedisRequest request, bool isTransaction)
 void Console::printError(const QByteArray &error)
 {
     Q_EMIT printed(displayReply({client::RedisReply::Type::Error, error}), Tone::Bad);
+    dropLines();
 }
 
 void Console::followPlace()
 {
+    if (m_isBusy) // The user has chosen another database, for which the lines were not meant.
+        dropLines();
     if (m_transaction && m_transaction->database != database()) {
         m_transaction.reset();
         Q_EMIT printed(tr("The transaction was discarded, because the database has changed."),
@@ -182,6 +225,7 @@ void Console::reset()
     m_requests = std::make_unique<QObject>();
     m_transaction.reset();
     m_commands.clear();
+    m_lines.clear();
     m_isBusy = false;
     Q_EMIT cleared();
     Q_EMIT changed();
@@ -200,12 +244,12 @@ void Console::loadCommands()
                              });
 }
 
-QString Console::commandsFor(const QString &line) const
+QString Console::hintFor(const QString &line) const
 {
     const auto word = OpenWord::of(line);
-    return word && word->isCommand() && !word->begun.isEmpty()
-               ? word->completedBy(m_commands).choices
-               : QString();
+    if (word && word->isCommand())
+        return word->begun.isEmpty() ? QString() : word->completedBy(m_commands).choices;
+    return syntaxOf(line.trimmed().section(u' ', 0, 0).toUtf8());
 }
 
 void Console::complete(const QString &line, const std::function<void(const Completion &)> &done)

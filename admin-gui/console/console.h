@@ -28,13 +28,14 @@ public:
     /// Returns a text such as `db0>`, or `db0(TX)>` after MULTI.
     [[nodiscard]] QString prompt() const;
     [[nodiscard]] bool isBusy() const { return m_isBusy; }
-    /// Runs \a line, and prints it with its reply. Returns false, and does nothing, while isBusy().
-    bool enter(const QString &line);
+    /// Runs each line of \a input until one fails, and prints it with its reply. A word in quotes
+    /// can have several lines. Returns false, and does nothing, while isBusy().
+    bool enter(const QString &input);
 
     /// Asks the node which commands it has, unless that is known.
     void loadCommands();
-    /// Returns the commands that fit \a line, while it has only one word.
-    [[nodiscard]] QString commandsFor(const QString &line) const;
+    /// Returns the commands that fit \a line, while it has only one word, and then its arguments.
+    [[nodiscard]] QString hintFor(const QString &line) const;
     /// Completes the command or the key at the end of \a line. May call \a done later, or never.
     void complete(const QString &line, const std::function<void(const Completion &)> &done);
 
@@ -49,6 +50,8 @@ Q_SIGNALS:
 
 private:
     [[nodiscard]] int database() const;
+    void runLines();
+    void dropLines();
     void run(const QByteArrayList &words);
     void select(const QByteArrayList &words);
     void sendIfConfirmed(const client::RedisRequest &request, bool isTransaction);
@@ -61,6 +64,7 @@ private:
     /// The context of all requests to one cluster. A new one drops their responses.
     std::unique_ptr<QObject> m_requests = std::make_unique<QObject>();
     std::optional<client::RedisRequest> m_transaction; ///< The commands since MULTI.
+    QByteArrayList m_lines; ///< The commands of the input that have not run yet.
     QByteArrayList m_commands;                         ///< In upper case.
     bool m_isBusy = false;
 };

@@ -72,18 +72,23 @@ ConsoleDrawer::ConsoleDrawer(Session &session, QWidget *parent)
 
     connect(clearTool, &QToolButton::clicked, m_output, &QPlainTextEdit::clear);
     connect(closeTool, &QToolButton::clicked, this, &ConsoleDrawer::toggle);
-    connect(m_field, &QLineEdit::textChanged, this, &ConsoleDrawer::refresh);
+    connect(m_field, &QPlainTextEdit::textChanged, this, &ConsoleDrawer::refresh);
     connect(m_field, &CommandField::choicesFound, m_hint, &TextLabel::setFullText);
     connect(&m_console, &Console::printed, this, &ConsoleDrawer::print);
     connect(&m_console, &Console::cleared, m_output, &QPlainTextEdit::clear);
     connect(&m_console, &Console::changed, this, &ConsoleDrawer::refresh);
     connect(&m_console, &Console::flushRequested, this, &ConsoleDrawer::askToFlush);
-    connect(m_field, &QLineEdit::textEdited, this, [this](const QString &line) {
-        if (line.size() == 1) // The window may have connected to another cluster.
+    connect(m_field, &QPlainTextEdit::textChanged, this, [this] {
+        if (m_field->text().size() == 1) // The window may have connected to another cluster.
             m_console.loadCommands();
     });
     refresh();
     hide();
+}
+
+void ConsoleDrawer::setHistoryFile(const QString &path)
+{
+    m_field->history().setFile(path);
 }
 
 QSize ConsoleDrawer::sizeHint() const
@@ -126,7 +131,7 @@ void ConsoleDrawer::refresh()
 {
     m_prompt->setText(m_console.prompt());
     m_hint->setFullText(m_console.isBusy() ? tr("Waiting for the reply…")
-                                           : m_console.commandsFor(m_field->text()));
+                                           : m_console.hintFor(m_field->text().section(u'\n', -1)));
 }
 
 void ConsoleDrawer::askToFlush(std::optional<int> database, const std::function<void()> &proceed)

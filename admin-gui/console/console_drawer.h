@@ -23,6 +23,8 @@ public:
 
     /// Sets the name of the cluster, for the question before a flush.
     void setClusterName(const QString &name) { m_clusterName = name; }
+    /// See LineHistory::setFile().
+    void setHistoryFile(const QString &path);
     /// Opens the drawer and gives it the focus, or closes it.
     void toggle();
     [[nodiscard]] QSize sizeHint() const override;

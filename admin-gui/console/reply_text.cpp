@@ -2,7 +2,9 @@
 #include "admin-gui/console/reply_text.h"
 
 #include "admin-gui/widgets/display_text.h"
+#include "shared/text/json_text.h"
 #include "shared/text/redis_words.h"
+#include "shared/text/strict_json.h"
 
 namespace dynakv::admin {
 namespace {
@@ -20,7 +22,11 @@ void appendReply(QByteArray &lines, const client::RedisReply &reply, qsizetype i
         lines += "(integer) " + QByteArray::number(reply.integer);
         return;
     case String:
-        lines += text::quoteRedisWord(bytes);
+        if ((bytes.startsWith('{') || bytes.startsWith('[')) && !text::findJsonFault(bytes))
+            lines += text::prettyJson(bytes).trimmed().replace(
+                '\n', QByteArray(indent, ' ').prepend('\n'));
+        else
+            lines += text::quoteRedisWord(bytes);
         return;
     case Status:
         lines += bytes;
@@ -42,13 +48,44 @@ void appendReply(QByteArray &lines, const client::RedisReply &reply, qsizetype i
     }
 }
 
+/// The values stand below each other, unless a name is very long.
+void appendPairs(QByteArray &lines, const std::vector<client::RedisReply> &elements)
+{
+    constexpr qsizetype kAlignedNameMax = 32;
+    qsizetype width = 0;
+    for (std::size_t i = 0; i < elements.size(); i += 2)
+        width = std::max(width, std::min(elements[i].bytes.size() + 2, kAlignedNameMax));
+    for (std::size_t i = 0; i + 1 < elements.size() && lines.size() <= kShownReplyBytes; i += 2) {
+        lines +=
+            (i > 0 ? "\n" : "") +
+            text::quoteRedisWord(elements[i].bytes.left(kShownReplyBytes)).leftJustified(width) +
+            " => ";
+        appendReply(lines, elements[i + 1], width + 4);
+    }
+}
+
 } // namespace
 
-QString displayReply(const client::RedisReply &reply, bool isVerbatim)
+ReplyLayout layoutFor(const QByteArrayList &command)
+{
+    const QByteArray name = command.first().toUpper();
+    const QByteArray second = command.value(1).toUpper();
+    const QByteArray last = command.last().toUpper();
+    if (name == "INFO")
+        return ReplyLayout::Verbatim;
+    const bool hasPairs = name == "HGETALL" || (name == "CONFIG" && second == "GET") ||
+                          (name == "XINFO" && second == "STREAM") ||
+                          (name.startsWith('Z') && command.size() > 3 && last == "WITHSCORES");
+    return hasPairs ? ReplyLayout::Pairs : ReplyLayout::Plain;
+}
+
+QString displayReply(const client::RedisReply &reply, ReplyLayout layout)
 {
     QByteArray lines;
-    if (isVerbatim && reply.type == client::RedisReply::Type::String)
+    if (layout == ReplyLayout::Verbatim && reply.type == client::RedisReply::Type::String)
         lines = reply.bytes.trimmed().replace("\r\n", "\n");
+    else if (layout == ReplyLayout::Pairs && !reply.elements.empty())
+        appendPairs(lines, reply.elements);
     else
         appendReply(lines, reply, 0);
     if (lines.size() <= kShownReplyBytes)

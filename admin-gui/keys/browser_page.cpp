@@ -14,7 +14,6 @@
 #include "admin-gui/values/editing/new_key_dialog.h"
 #include "admin-gui/values/editing/value_panel.h"
 #include "admin-gui/values/editing/value_tabs.h"
-#include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/question_dialog.h"
@@ -30,11 +29,11 @@ constexpr int kPreconditionFailed = 412;
 BrowserPage::BrowserPage(Session &session, QWidget *parent)
     : QWidget(parent)
     , m_session(session)
-    , m_lastChange(session)
+    , m_undoStack(session)
     , m_keys(new KeyPanel(session, this))
     , m_tabs(new ValueTabs(session, this))
     , m_folder(new FolderPanel(session, this))
-    , m_middle(new QStackedWidget(this))
+    , m_memory(session, *m_tabs)
     , m_history(new HistoryPanel(session, this))
     , m_actions(new KeyActions(session, this))
     , m_menu(named(new QMenu(tr("&Selection"), this), "selectionMenu"))
@@ -43,30 +42,18 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setChildrenCollapsible(false);
     splitter->setHandleWidth(1);
     splitter->addWidget(m_keys);
-    m_middle->addWidget(m_tabs);
-    m_middle->addWidget(m_folder);
-    splitter->addWidget(m_middle);
+    m_tabs->setCover(m_folder);
+    m_tabs->setCover(nullptr);
+    splitter->addWidget(m_tabs);
     splitter->addWidget(m_history);
     splitter->setSizes({580, 700, 600});
-    m_history->setMinimumWidth(300);
+    m_history->setMinimumWidth(280);
     m_history->hide();
-    m_keys->setMinimumWidth(300);
-    m_middle->setMinimumWidth(420);
-    auto *stale = named(new Banner(this), "staleNotice");
-    stale->hide();
-    fillBox(new QVBoxLayout(this), {}, 0, {BoxPart(splitter, 1), stale});
+    m_keys->setMinimumWidth(280);
+    m_tabs->setMinimumWidth(400);
+    fillBox(new QVBoxLayout(this), {}, 0, {splitter});
 
-    connect(&m_session, &Session::keysRead, stale, [this, stale](bool isStale) {
-        m_keys->setStale(isStale);
-        if (!isStale)
-            stale->hide();
-        else if (stale->isHidden())
-            stale->showMessage(
-                Tone::Warning,
-                tr("Too few nodes are reachable, so keys and values may be out of date."),
-                {tr("Reload"), [this] { refresh(); }});
-    });
-
+    connect(&m_session, &Session::keysRead, m_keys, &KeyPanel::setStale);
     connect(&m_session, &Session::rightsChanged, m_keys, [this] {
         m_keys->setCanCreate(m_session.mayWrite());
         const QByteArrayList readable = readablePrefixesOf(m_session.rights());
@@ -74,8 +61,12 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
             m_keys->restart();
     });
     connect(&m_session, &Session::previewLoaded, m_keys, &KeyPanel::updatePreviews);
-    connect(&m_lastChange, &LastChange::restored, this, &BrowserPage::showRestored);
-    connect(&m_lastChange, &LastChange::failed, this, &BrowserPage::statusMessage);
+    connect(&m_undoStack, &UndoStack::restored, this, &BrowserPage::showRestored);
+    connect(&m_undoStack, &UndoStack::removed, this, [this](const QByteArray &key) {
+        Q_EMIT statusMessage(tr("Deleted “%1”").arg(displayNameAndPlace(key)));
+        refresh();
+    });
+    connect(&m_undoStack, &UndoStack::failed, this, &BrowserPage::statusMessage);
     // Queued, because a click makes the row the current one before it selects the row.
     connect(m_keys, &KeyPanel::keyChosen, this, &BrowserPage::openKey, Qt::QueuedConnection);
     connect(m_keys, &KeyPanel::editRequested, this, &BrowserPage::edit, Qt::QueuedConnection);
@@ -91,6 +82,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     connectFolders();
     connect(m_tabs, &ValueTabs::statusMessage, this, &BrowserPage::statusMessage);
     connect(m_tabs, &ValueTabs::currentChanged, this, &BrowserPage::followCurrentTab);
+    connect(m_tabs, &ValueTabs::keyRequested, this, &BrowserPage::showKey);
     connect(m_tabs, &ValueTabs::panelAdded, this, &BrowserPage::connectTab);
     connectTab(&value());
 }
@@ -133,7 +125,7 @@ void BrowserPage::connectTab(ValuePanel *panel)
     });
     connect(document, &KeyDocument::removed, this, refreshRow);
     connect(document, &KeyDocument::expiryChanged, this, refreshRow);
-    connect(document, &KeyDocument::changed, &m_lastChange, &LastChange::set);
+    connect(document, &KeyDocument::changed, &m_undoStack, &UndoStack::add);
     connect(document, &KeyDocument::changed, m_history, &HistoryPanel::reload);
     connect(document, &KeyDocument::outdated, m_history, [=, this] {
         if (isCurrent())
@@ -155,7 +147,7 @@ void BrowserPage::setShowsValue(bool showsValue)
 {
     if (std::exchange(m_showsValue, showsValue) == showsValue)
         return;
-    m_middle->setCurrentWidget(showsValue ? static_cast<QWidget *>(m_tabs) : m_folder);
+    m_tabs->setCover(showsValue ? nullptr : m_folder);
     Q_EMIT m_tabs->stateChanged();
 }
 
@@ -212,6 +204,7 @@ void BrowserPage::connectFolders()
         setShowsValue(!showsFolder);
     });
     connect(m_tabs, &ValueTabs::currentChanged, this, [this] { setShowsValue(true); });
+    connect(m_tabs, &ValueTabs::tabClicked, this, [this] { setShowsValue(true); });
     connect(m_tabs, &ValueTabs::stateChanged, this, [this] {
         if (value().isModified())
             setShowsValue(true);
@@ -254,16 +247,20 @@ void BrowserPage::toggleHistory()
     m_history->setVisible(m_history->isHidden());
 }
 
-void BrowserPage::start(const QString &accessFile)
+void BrowserPage::start(const QString &accessFile, bool isLasting)
 {
     m_accessFile = accessFile;
     m_keys->start(m_session.status().clusterId);
     m_history->showAll();
+    if (isLasting)
+        m_memory.start();
 }
 
 void BrowserPage::stop()
 {
     m_session.writes().forget();
+    m_memory.stop();
+    m_tabs->setFavourites({});
     m_tabs->clear();
     setShowsValue(true);
     m_keys->stop();
@@ -298,7 +295,7 @@ void BrowserPage::restore(const QByteArray &key, const client::Value &value)
                  text,
                  {{tr("Restore"), Question::Kind::Destructive}},
                  difference},
-                [=, this] { m_lastChange.restore(key, value, now.value); });
+                [=, this] { m_undoStack.restore(key, value, now.value); });
     });
 }
 
@@ -349,7 +346,8 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
     if (!m_session.client())
         return dialog->showFailure(tr("The connection was closed."));
     const UserWrites::Ticket ticket = m_session.writes().begin();
-    const auto done = [this, key, dialog, ticket](const client::Result<client::Receipt> &answer) {
+    const auto done = [this, key, value, dialog,
+                       ticket](const client::Result<client::Receipt> &answer) {
         if (answer.hasStatus(kPreconditionFailed) && !answer.failure.outcomeUnknown)
             return dialog->showFailure(
                 tr("“%1” already exists. Choose another name, or edit that key.")
@@ -362,6 +360,12 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
             return;
         }
         dialog->finish();
+        client::Value created = value;
+        created.version = answer.value->version;
+        m_undoStack.add({.key = key,
+                         .kind = KeyDocument::Change::Kind::Creation,
+                         .after = created,
+                         .write = *ticket});
         Q_EMIT statusMessage(tr("Created “%1”").arg(displayName(key)));
         showNewKey(key);
     };

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "admin-gui/keys/key_view.h"
-#include "admin-gui/values/editing/last_change.h"
+#include "admin-gui/values/editing/tab_memory.h"
+#include "admin-gui/values/editing/undo_stack.h"
 
 #include <QWidget>
 
 class QMenu;
-class QStackedWidget;
 
 namespace dynakv::admin {
 
@@ -37,7 +37,10 @@ public:
     [[nodiscard]] bool showsValue() const { return m_showsValue; }
     /// Returns the menu with the commands for the selected keys.
     [[nodiscard]] QMenu *menu() const { return m_menu; }
-    void start(const QString &accessFile);
+    /// With \a isLasting, the tabs of the last time come back, and are remembered.
+    void start(const QString &accessFile, bool isLasting);
+    /// Returns whether the next start will bring back all unsaved text.
+    bool keepDrafts() { return m_memory.save(); }
     void stop();
     /// Opens the dialog for a new key that begins with \a prefix.
     void newKey(const QByteArray &prefix);
@@ -54,7 +57,7 @@ public:
     void showKey(const QByteArray &key);
     /// Shows the present value of \a key beside \a value, and stores that if the user agrees.
     void restore(const QByteArray &key, const client::Value &value);
-    [[nodiscard]] LastChange &lastChange() { return m_lastChange; }
+    [[nodiscard]] UndoStack &undoStack() { return m_undoStack; }
 
 Q_SIGNALS:
     /// \a text is for the status bar.
@@ -85,12 +88,12 @@ private:
     void create(const QByteArray &key, const client::Value &value, class NewKeyDialog *dialog);
 
     Session &m_session;
-    LastChange m_lastChange;
+    UndoStack m_undoStack;
     bool m_showsValue = true;
     KeyPanel *m_keys;
     ValueTabs *m_tabs;
     FolderPanel *m_folder;
-    QStackedWidget *m_middle; ///< Shows the value or the folder.
+    TabMemory m_memory;
     HistoryPanel *m_history;
     KeyActions *m_actions;
     QMenu *m_menu;

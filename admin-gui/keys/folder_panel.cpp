@@ -119,12 +119,13 @@ void FolderPanel::showUsage()
                          ? tr("%1  ·  %2").arg(displayKeyCount(m_usage.keys), size)
                          : tr("%1 in the first %2 of %3")
                                .arg(size, displayCount(m_usage.keys),
-                                    displayKeyCount(roundedEstimate(m_usage.totalEstimate), true)));
+                                    displayKeyCount(m_usage.totalEstimate, true)));
     m_largest->clear();
     for (const auto &[key, bytes] : m_usage.largest) {
         const QString name =
             key == m_prefix ? displayName(key) : displayKey(key.mid(m_prefix.size()));
-        auto *row = new QTreeWidgetItem(m_largest, {name, displaySize(bytes)});
+        // Everywhere else, the size of a key is that of its value.
+        auto *row = new QTreeWidgetItem(m_largest, {name, displaySize(bytes - key.size())});
         row->setData(0, Qt::UserRole, key);
         row->setTextAlignment(1, Qt::AlignRight | Qt::AlignVCenter);
     }

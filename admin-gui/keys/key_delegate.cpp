@@ -32,6 +32,7 @@ static Tone toneOfKind(KeyKind kind)
     case KeyKind::Hash:
         return Tone::Purple;
     case KeyKind::List:
+    case KeyKind::Stream:
         return Tone::Good;
     case KeyKind::Set:
         return Tone::Warning;

@@ -36,6 +36,7 @@ void KeyFinder::stop()
 {
     m_isConnected = false;
     m_kind.reset();
+    m_looking.reset();
     m_source.reset();
     m_rows->clear();
 }
@@ -44,6 +45,8 @@ void KeyFinder::use(Form form, KeyRows &rows)
 {
     m_failure.clear();
     m_deletedKey.clear();
+    m_looking.reset();
+    m_otherPlaces.clear();
     m_hasAskedHistory = m_maySearch = false;
     m_form = form;
     std::exchange(m_rows, &rows)->clear();
@@ -131,7 +134,44 @@ void KeyFinder::handleProgress()
     if (hasFoundNothing() && m_selector.names.isAnywhere() && m_selector.isByNameOnly() &&
         !std::exchange(m_hasAskedHistory, true))
         Q_EMIT nothingFound(m_typed.typedKey());
+    if (hasFoundNothing() && !m_typed.isEmpty() && m_selector.isByNameOnly() && !m_looking)
+        lookElsewhere();
     Q_EMIT changed();
+}
+
+void KeyFinder::lookElsewhere()
+{
+    constexpr int kPagesMax = 10;
+    m_looking = std::make_unique<QObject>();
+    for (const Place &place : Place::all()) {
+        const auto filter = KeyFilter::parse(place, m_typed.typed());
+        if (!filter || place == m_typed.place() ||
+            (place.isDatabase() && !m_source.databases().contains(place)))
+            continue;
+        lookIn(*filter, {}, kPagesMax);
+        if (filter->anywhere() != *filter)
+            lookIn(filter->anywhere(), {}, kPagesMax);
+    }
+}
+
+void KeyFinder::lookIn(const KeyFilter &filter, const QByteArray &after, int pagesLeft)
+{
+    client::ListQuery query = filter.query();
+    query.after = after;
+    query.isShown = true;
+    m_source.fetchKeys(query, m_looking.get(),
+                       [=, this](const client::Result<base::api::KeyPage> &page) {
+                           if (!page.value)
+                               return;
+                           if (std::ranges::any_of(page.value->keys, [&filter](const auto &entry) {
+                                   return filter.matches(entry.key);
+                               })) {
+                               m_otherPlaces.insert(filter.place());
+                               Q_EMIT changed();
+                           } else if (!page.value->next.isEmpty() && pagesLeft > 1) {
+                               lookIn(filter, page.value->next, pagesLeft - 1);
+                           }
+                       });
 }
 
 void KeyFinder::setDeletedKey(const QByteArray &typedKey, const QByteArray &key,
@@ -187,6 +227,13 @@ KeyFinder::Notice KeyFinder::noticeWithoutMatches() const
                     .arg(displayName(m_deletedKey), m_deletedWhen),
                 History};
     const QString text = tr("No key%2 matches “%1”.").arg(typedText, where);
+    QStringList others;
+    for (const Place &place : m_otherPlaces)
+        others += tr("“%1”").arg(place.title());
+    if (!others.isEmpty())
+        return {"search", tr("Not here"),
+                tr("%1 There are matches in %2.").arg(text, others.join(QLatin1String(", "))),
+                Elsewhere};
     if (m_typed.isPattern())
         return {"search", tr("No such key"),
                 tr("%1 A pattern must match the whole name, in the same case.").arg(text)};

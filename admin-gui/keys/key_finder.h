@@ -6,6 +6,8 @@
 #include "admin-gui/keys/place_keys.h"
 #include "admin-gui/keys/sorted_keys.h"
 
+#include <set>
+
 namespace dynakv::admin {
 
 /// The state of the list of keys: what the user looks for, which of three models has the rows, and
@@ -18,7 +20,7 @@ public:
     /// What to show in place of the rows.
     struct Notice
     {
-        enum class Action : quint8 { None, Retry, Create, History };
+        enum class Action : quint8 { None, Retry, Create, History, Elsewhere };
 
         const char *icon = nullptr;
         QString title = {};
@@ -67,6 +69,8 @@ public:
     /// Returns why the last request has failed. Empty if it has not.
     [[nodiscard]] const QString &failure() const { return m_failure; }
     [[nodiscard]] const QByteArray &deletedKey() const { return m_deletedKey; }
+    /// Returns where the typed name was found, if this place does not have it.
+    [[nodiscard]] const std::set<Place> &otherPlaces() const { return m_otherPlaces; }
     /// Returns whether it is known that there are no rows.
     [[nodiscard]] bool hasFoundNothing() const;
     /// Returns nothing if there are rows, or if they may still come.
@@ -81,6 +85,8 @@ private:
     void show(const KeySelector &selector);
     void use(Form form, KeyRows &rows);
     void handleProgress();
+    void lookElsewhere();
+    void lookIn(const KeyFilter &filter, const QByteArray &after, int pagesLeft);
     [[nodiscard]] Notice noticeWithoutMatches() const;
 
     PlaceKeys m_source;
@@ -96,6 +102,8 @@ private:
     QString m_failure;
     QByteArray m_deletedKey; ///< A key of the history that matches the filter.
     QString m_deletedWhen;
+    std::unique_ptr<QObject> m_looking; ///< The context of the requests for other places.
+    std::set<Place> m_otherPlaces;
     bool m_isConnected = false;
     bool m_isStale = false;
     bool m_maySearch = false; ///< Search for the typed text if no name begins with it.

@@ -415,7 +415,8 @@ QString KeyModel::summary() const
             .arg(displayCount(shown), displayCount(m_searched),
                  displayKeyCount(m_totalEstimate, true));
     return tr("%1 of about %2 keys")
-        .arg(displayCount(shown), displayCount(std::max<qint64>(m_totalEstimate, shown)));
+        .arg(displayCount(shown),
+             displayCount(std::max<qint64>(roundedEstimate(m_totalEstimate), shown)));
 }
 
 bool KeyModel::isPlaceholder(const QModelIndex &index) const

@@ -132,6 +132,8 @@ void KeyPanel::followNotice()
         reload();
     else if (action == History)
         Q_EMIT historyRequested(m_finder.deletedKey());
+    else if (action == Elsewhere)
+        m_session.setPlace(Place(*m_finder.otherPlaces().begin()));
     else if (action == Create)
         Q_EMIT newKeyRequested(prefix());
 }

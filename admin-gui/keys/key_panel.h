@@ -17,7 +17,6 @@ class QStackedWidget;
 
 namespace dynakv::admin {
 
-class Banner;
 class EmptyState;
 class FolderChoice;
 class KeyTree;
@@ -71,6 +70,8 @@ public:
     [[nodiscard]] KeyRows &rows() const { return m_finder.rows(); }
 
 Q_SIGNALS:
+    /// The list lacks the keys of so many partitions, or of none.
+    void partitionsMissed(qint64 count);
     void keyChosen(const QByteArray &key);
     void editRequested(const QByteArray &key, dynakv::admin::KeyView::Part part);
     void selectionChanged();
@@ -119,7 +120,6 @@ private:
     QPushButton *m_endSort;
     QPushButton *m_deleteMatches;
     QBoxLayout *m_links = nullptr;
-    Banner *m_outage;
     KeyTree *m_tree;
     KeyView *m_listView = nullptr;
     KeyView *m_treeView = nullptr;

@@ -6,7 +6,6 @@
 #include "admin-gui/keys/key_delegate.h"
 #include "admin-gui/keys/key_tree.h"
 #include "admin-gui/keys/place_bar.h"
-#include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/empty_state.h"
 #include "admin-gui/widgets/icon.h"
@@ -43,7 +42,6 @@ KeyPanel::KeyPanel(Session &session, QWidget *parent)
     , m_endSort(named(new QPushButton(tr("S&top sorting"), this), "endSort", "link"))
     , m_deleteMatches(
           named(new QPushButton(tr("Delete all &matches…"), this), "deleteMatches", "link"))
-    , m_outage(named(new Banner(this), "outageNotice"))
     , m_tree(named(new KeyTree(m_finder.folders(), kKeyRowHeight, this), "keyTree"))
     , m_empty(new EmptyState(this))
     , m_stack(new QStackedWidget(this))
@@ -115,7 +113,6 @@ void KeyPanel::buildLayout()
             -1, {BoxPart(m_footer, 1), m_choice->delimiterField()});
     // The footer keeps its height when the field is hidden.
     footer->setMinimumHeight(m_choice->delimiterField()->sizeHint().height() + 2 * space::kTiny);
-    m_outage->setClosable(false);
     m_links = fillBox(new QHBoxLayout, {space::kTiny, 0, space::kTiny, 0}, 0,
                       {fillBox(new QHBoxLayout, {}, space::kTiny,
                                {m_searchAll, m_searchValues, m_endSort, spring(1)}),
@@ -125,7 +122,7 @@ void KeyPanel::buildLayout()
             {fillBox(new QVBoxLayout, QMargins() + space::kMedium, space::kSmall,
                      {m_places, fillBox(new QHBoxLayout, {}, space::kSmall,
                                         {BoxPart(m_filter, 1), m_choice->modeSwitch(), m_add})}),
-             m_outage, BoxPart(m_stack, 1), m_links, footer});
+             BoxPart(m_stack, 1), m_links, footer});
     QWidget *before = m_add;
     for (QWidget *next : std::initializer_list<QWidget *>{
              m_listView->widget(), m_tree, m_sortedView->widget(), m_searchAll, m_searchValues,
@@ -163,6 +160,8 @@ void KeyPanel::updateNotice()
         action = tr("Try again");
     else if (notice->action == History)
         action = tr("Show its history");
+    else if (notice->action == Elsewhere)
+        action = tr("Go to %1").arg(m_finder.otherPlaces().begin()->title());
     else if (notice->action == Create && m_canCreate)
         action = m_finder.typed().isEmpty() ? tr("Create a key") : tr("Create this key");
     m_empty->setContent(notice->icon, notice->title, notice->text, action);
@@ -189,14 +188,8 @@ void KeyPanel::updateState()
 {
     updateNotice();
     updateLinks();
-    if (const qint64 unread = rows().partitionsUnread(); unread > 0)
-        m_outage->showMessage(
-            Tone::Bad,
-            tr("About %1 of the keys are missing here, because all their nodes are down.")
-                .arg(displayShare((1000 * unread + base::api::kPartitions - 1) /
-                                  base::api::kPartitions)));
-    else if (rows().hasAnswer())
-        m_outage->hide();
+    if (rows().partitionsUnread() > 0 || rows().hasAnswer())
+        Q_EMIT partitionsMissed(rows().partitionsUnread());
     const bool isOld = rows().hasAnswer() && rows().isOutdated();
     m_footer->setText(rows().isLoading() && !rows().hasAnswer() ? tr("Loading…")
                       : isOld ? tr("Cannot refresh. %1").arg(shown().summary())

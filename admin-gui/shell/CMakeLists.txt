@@ -6,8 +6,11 @@ dynakv_library(dynakv_admin_shell
         main_menus.cpp
         main_window.h main_window.cpp
         options.h options.cpp
+        outage_banner.h outage_banner.cpp
+        status_bar.h status_bar.cpp
         theme.h theme.cpp
-    LINK dynakv_admin_keys dynakv_admin_cluster dynakv_admin_redis_console dynakv_commit)
+    LINK dynakv_admin_keys dynakv_admin_cluster dynakv_admin_redis_console dynakv_commit
+        dynakv_admin_activity)
 
 set(resources "${CMAKE_CURRENT_SOURCE_DIR}/../../resources")
 file(GLOB icons CONFIGURE_DEPENDS "${resources}/icons/*.svg")

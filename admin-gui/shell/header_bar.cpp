@@ -42,6 +42,7 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     connect(m_cluster->menu(), &QMenu::aboutToShow, this, &HeaderBar::fillClusterMenu);
     m_readOnly->setContent(Tone::Warning, tr("Read only"), "lock");
     m_node->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
+    m_node->setText(tr("Node "));
     m_node->setIcon(icon("connect", Tone::Muted));
     m_node->setPopupMode(QToolButton::InstantPopup);
     m_node->setMenu(m_nodeMenu);
@@ -50,6 +51,9 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
         addPage(ClusterPage, "cluster", tr("Cluster"), tr("Members of the cluster (Ctrl+2)"));
     QPushButton *changes =
         addPage(ChangesPage, "history", tr("Changes"), tr("Live changes (Ctrl+3)"));
+    QPushButton *activity =
+        addPage(ActivityPage, "activity", tr("Activity"),
+                tr("Load, slow requests, clients, channels and memory (Ctrl+4)"));
     m_refresh->setAccessibleName(tr("Refresh"));
     m_refresh->setText(tr("Refresh"));
     // The label must not keep the window from getting narrower.
@@ -57,8 +61,8 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     m_refresh->setMinimumWidth(m_refresh->sizeHint().width());
     fillBox(new QHBoxLayout(this), {space::kMedium, space::kSmall, space::kMedium, space::kSmall},
             space::kSmall,
-            {m_cluster, keys, cluster, changes, m_access, m_readOnly, spring(1), m_health, m_node,
-             m_refresh});
+            {m_cluster, keys, cluster, changes, activity, m_access, m_readOnly, spring(1), m_health,
+             m_node, m_refresh});
 
     connect(m_refresh, &QToolButton::clicked, this, &HeaderBar::refreshRequested);
     connect(m_health, &Pill::clicked, cluster, &QPushButton::click);
@@ -95,7 +99,7 @@ void HeaderBar::setConnection(const Connection &connection)
 {
     m_colour = clusterColour(connection.colour);
     m_connection = connection;
-    QString name = connection.name.isEmpty() ? tr("Unnamed cluster") : connection.name;
+    QString name = connection.title();
     m_cluster->setAccessibleName(tr("Cluster: %1").arg(name));
     m_cluster->setText(name.replace(u'&', QLatin1String("&&")));
     m_cluster->setIcon(clusterIcon(connection.colour));
@@ -152,8 +156,7 @@ void HeaderBar::refresh()
                          toneIcon(tone));
     m_health->setToolTip(toolTipOf((QStringList(verdict.headline) + verdict.causes).join(u'\n')));
     const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
-    m_node->setText(node + QLatin1Char(' '));
-    m_node->setToolTip(tr("The node in use. Click to choose another one."));
+    m_node->setToolTip(tr("The node in use is %1. Click to choose another one.").arg(node));
     m_node->setAccessibleName(tr("Node in use: %1").arg(node));
 }
 

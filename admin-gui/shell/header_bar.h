@@ -22,7 +22,7 @@ class HeaderBar final : public QFrame
 {
     Q_OBJECT
 public:
-    enum Page { KeysPage, ClusterPage, ChangesPage };
+    enum Page { KeysPage, ClusterPage, ChangesPage, ActivityPage };
 
     /// Borrows the session, which must outlive the bar.
     explicit HeaderBar(Session &session, QWidget *parent = nullptr);

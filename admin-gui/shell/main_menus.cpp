@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/activity/activity_page.h"
 #include "admin-gui/shell/main_window.h"
 
 #include "admin-gui/cluster/cluster_page.h"
@@ -11,6 +12,7 @@
 #include "admin-gui/keys/key_panel.h"
 #include "admin-gui/shell/command_palette.h"
 #include "admin-gui/shell/header_bar.h"
+#include "admin-gui/shell/status_bar.h"
 #include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/values/editing/value_panel.h"
 #include "admin-gui/values/editing/value_tabs.h"
@@ -24,8 +26,6 @@
 #include <QMenuBar>
 #include <QPushButton>
 #include <QStackedWidget>
-#include <QStatusBar>
-#include <QToolButton>
 
 /// The menus of the main window. They contain every action, so that the keyboard is enough.
 namespace dynakv::admin {
@@ -46,8 +46,8 @@ void MainWindow::updateActions()
     for (const auto &[action, needs] : m_actions)
         action->setEnabled(!needs || needs());
     setWindowModified(m_browser->tabs().isModified());
-    m_undo->setVisible(m_browser->lastChange().canUndo());
-    m_undo->defaultAction()->setText(m_browser->lastChange().undoText());
+    m_undo->setText(m_browser->undoStack().undoText());
+    m_redo->setText(m_browser->undoStack().redoText());
 }
 
 void MainWindow::buildMenus()
@@ -119,10 +119,17 @@ void MainWindow::buildMenus()
     addAction(key, "copy", tr("&Compare with or copy to another cluster…"), {}, cluster,
               [this] { m_browser->copyToCluster(); });
     key->addSeparator();
-    m_undo->setDefaultAction(addAction(
-        key, "discard", m_browser->lastChange().undoText(), QKeySequence(tr("Ctrl+Alt+Z")),
-        [=, this] { return rights() && m_browser->lastChange().canUndo(); },
-        [this] { m_browser->lastChange().undo(); }));
+    m_undo = addAction(
+        key, "discard", m_browser->undoStack().undoText(), QKeySequence(tr("Ctrl+Alt+Z")),
+        [=, this] { return rights() && m_browser->undoStack().canUndo(); },
+        [this] { m_browser->undoStack().undo(); });
+    m_redo = addAction(
+        key, "redo", m_browser->undoStack().redoText(), QKeySequence(tr("Ctrl+Alt+Shift+Z")),
+        [=, this] { return rights() && m_browser->undoStack().canRedo(); },
+        [this] { m_browser->undoStack().redo(); });
+    m_redo->setIconText(tr("Redo"));
+    m_status->addButton(m_undo, "undoButton");
+    m_status->addButton(m_redo, "redoButton");
     addAction(key, "delete", tr("D&elete key…"), QKeySequence(tr("Ctrl+Shift+Del")), ownKey,
               [value] { value().saver().askToDelete(); });
 
@@ -143,12 +150,11 @@ void MainWindow::buildMenus()
               [this] { showPage(HeaderBar::ClusterPage); });
     addAction(view, "history", tr("C&hanges"), QKeySequence(tr("Ctrl+3")), cluster,
               [this] { showPage(HeaderBar::ChangesPage); });
-    auto *console = new QToolButton(this);
-    console->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
-    console->setDefaultAction(addAction(view, "console", tr("R&edis console"),
-                                        QKeySequence(tr("Ctrl+J")), cluster,
-                                        [this] { m_console->toggle(); }));
-    statusBar()->addPermanentWidget(console);
+    addAction(view, "activity", tr("Activit&y"), QKeySequence(tr("Ctrl+4")), cluster,
+              [this] { showPage(HeaderBar::ActivityPage); });
+    m_status->addButton(addAction(view, "console", tr("R&edis console"), QKeySequence(tr("Ctrl+J")),
+                                  cluster, [this] { m_console->toggle(); }),
+                        "consoleButton");
     addAction(view, nullptr, tr("Pause or resume chan&ges"), {}, cluster, [this] {
         showPage(HeaderBar::ChangesPage);
         m_changes->findChild<QPushButton *>()->click();
@@ -174,6 +180,7 @@ void MainWindow::buildMenus()
         addAction(view, "refresh", tr("&Refresh"), QKeySequence::Refresh, cluster, [this] {
             m_session.pollNow();
             m_browser->refresh();
+            m_activity->refresh();
         });
     connect(m_header, &HeaderBar::refreshRequested, refresh, &QAction::trigger);
     view->addSeparator();

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/shell/main_window.h"
 
+#include "admin-gui/activity/activity_page.h"
 #include "admin-gui/cluster/cluster_page.h"
 #include "admin-gui/connection/connect_page.h"
+#include "admin-gui/connection/private_file.h"
 #include "admin-gui/console/console_drawer.h"
 #include "admin-gui/history/changes_page.h"
 #include "admin-gui/keys/browser_page.h"
 #include "admin-gui/keys/key_panel.h"
 #include "admin-gui/shell/header_bar.h"
+#include "admin-gui/shell/outage_banner.h"
+#include "admin-gui/shell/status_bar.h"
 #include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/values/editing/value_panel.h"
 #include "admin-gui/values/editing/value_tabs.h"
-#include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
@@ -19,20 +22,16 @@
 
 #include <QCloseEvent>
 #include <QGuiApplication>
-#include <QLabel>
 #include <QScreen>
 #include <QSettings>
 #include <QSplitter>
 #include <QStackedWidget>
-#include <QStatusBar>
-#include <QToolButton>
+#include <QAbstractButton>
 
 #include <algorithm>
 
 namespace dynakv::admin {
 
-constexpr int kStatusMessageMs = 5000;
-constexpr int kNodeChangeSeconds = 30;
 constexpr int kSampleAddressesSeconds = 20;
 const QString kGeometry = QStringLiteral("window/geometry");
 
@@ -42,20 +41,21 @@ MainWindow::MainWindow(QWidget *parent)
     , m_connectPage(new ConnectPage(this))
     , m_clusterArea(new QWidget(this))
     , m_header(new HeaderBar(m_session, this))
-    , m_banner(new Banner(this))
+    , m_banner(new OutageBanner(m_session, this))
     , m_pages(new QStackedWidget(this))
     , m_browser(new BrowserPage(m_session, this))
     , m_clusterPage(new ClusterPage(m_session, m_sample, this))
     , m_changes(new ChangesPage(m_session, this))
+    , m_activity(new ActivityPage(m_session, this))
     , m_console(new ConsoleDrawer(m_session, this))
-    , m_statusNode(named(newHelpLabel({}, this), "statusNode", "muted"))
-    , m_undo(named(new QToolButton(this), "undoButton"))
+    , m_status(new StatusBar(m_session, this))
 {
     setObjectName(QStringLiteral("mainWindow"));
     setWindowIcon(applicationIcon());
     m_pages->addWidget(m_browser);
     m_pages->addWidget(m_clusterPage);
     m_pages->addWidget(m_changes);
+    m_pages->addWidget(m_activity);
     auto *split = new QSplitter(Qt::Vertical, this);
     split->setChildrenCollapsible(false);
     split->setHandleWidth(1);
@@ -67,14 +67,8 @@ MainWindow::MainWindow(QWidget *parent)
     m_stack->addWidget(m_connectPage);
     m_stack->addWidget(m_clusterArea);
     setCentralWidget(m_stack);
+    setStatusBar(m_status);
     buildMenus();
-    m_statusNode->setWordWrap(false);
-    m_undo->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
-    statusBar()->addPermanentWidget(m_undo);
-    statusBar()->addPermanentWidget(m_statusNode);
-    statusBar()->setSizeGripEnabled(false);
-    statusBar()->setFixedHeight(
-        std::max(34, m_undo->sizeHint().height())); // Also without that button.
     connectSession();
     connectSample();
     connectPages();
@@ -96,9 +90,11 @@ void MainWindow::connectPages()
                 connectTo(*node);
         });
     });
-    connect(m_browser, &BrowserPage::statusMessage, this,
-            [this](const QString &what) { statusBar()->showMessage(what, kStatusMessageMs); });
-    connect(&m_browser->lastChange(), &LastChange::changed, this, &MainWindow::updateActions);
+    connect(m_browser, &BrowserPage::statusMessage, m_status, &StatusBar::showBriefly);
+    connect(&m_browser->keys(), &KeyPanel::partitionsMissed, m_banner,
+            &OutageBanner::setPartitionsMissing);
+    connect(m_banner, &OutageBanner::reloadRequested, m_browser, &BrowserPage::refresh);
+    connect(&m_browser->undoStack(), &UndoStack::changed, this, &MainWindow::updateActions);
     connect(&m_browser->tabs(), &ValueTabs::stateChanged, this, &MainWindow::updateActions);
     connect(m_browser, &BrowserPage::locateRequested, this, [this](const QByteArray &key) {
         showPage(HeaderBar::ClusterPage);
@@ -162,39 +158,22 @@ void MainWindow::restoreLayout()
 void MainWindow::connectSession()
 {
     connect(&m_session, &Session::stateChanged, this, &MainWindow::showState);
-    connect(&m_session, &Session::overdue, this, &MainWindow::updateStatusBar);
-    connect(&m_session, &Session::clusterUpdated, this, &MainWindow::updateStatusBar);
-    connect(&m_session, &Session::clusterUpdated, this, &MainWindow::hideOutdatedWarning);
     connect(&m_session, &Session::clusterUpdated, this, [this] {
         if (m_session.status().clusterId != m_connection.clusterId)
             recogniseCluster();
     });
-    connect(&m_session, &Session::nodeChanged, this, &MainWindow::showNodeChange);
+    connect(&m_session, &Session::nodeChanged, this, &MainWindow::updateTitle);
     connect(&m_session, &Session::connectFailed, m_connectPage,
             [this](const QString &why) { m_connectPage->showFailure(why); });
-    connect(&m_session, &Session::stillUnreachable, this, &MainWindow::showUnreachable);
+    connect(&m_session, &Session::stillUnreachable, this, &MainWindow::renewAccess);
 }
 
-void MainWindow::showUnreachable(const QString &why, int status)
+/// The access file may have a new token or secret by now.
+void MainWindow::renewAccess()
 {
-    m_wasUnreachable = true;
-    // The access file may have a new token or secret by now.
     if (const auto renewed = m_connectPage->credentials();
         renewed && m_session.renewAccess(*renewed))
-        return m_session.pollNow();
-    const QString text =
-        status == client::kOtherCluster ? tr("Another cluster runs at this address now, perhaps a "
-                                             "restored one. Connect again to use it.")
-        : status == 401 ? tr("Your access file has expired or was revoked. Save a new one as "
-                             "%1. Your edits are kept.")
-                              .arg(m_connection.accessFile)
-        : m_session.isRefused()
-            ? tr("Your access file does not match the nodes. If their secret has changed, save a "
-                 "new file as %1. Your edits are kept.")
-                  .arg(m_connection.accessFile)
-            : tr("No node of the cluster answers. Reconnecting. Your edits are kept.");
-    m_banner->showMessage(Tone::Bad, text, {tr("Try now"), [this] { m_session.pollNow(); }}, 0,
-                          why);
+        m_session.pollNow();
 }
 
 void MainWindow::setAccessFile(const QString &path)
@@ -226,28 +205,21 @@ void MainWindow::showState(Session::State state)
 {
     const bool isOpen = state == Session::State::Connected || state == Session::State::Unreachable;
     updateActions();
-    statusBar()->setVisible(isOpen);
+    m_status->setVisible(isOpen);
     m_header->setVisible(isOpen);
     if (!isOpen) {
-        m_banner->hide();
-        m_wasUnreachable = false;
         m_stack->setCurrentWidget(m_connectPage);
     } else if (m_stack->currentWidget() != m_clusterArea) {
         recogniseCluster();
         m_connectPage->showFailure({});
         m_stack->setCurrentWidget(m_clusterArea);
-        m_browser->start(m_connection.accessFile);
+        const bool isLasting = !m_sample.hasNode(m_session.status().self().address);
+        m_browser->start(m_connection.accessFile, isLasting);
+        m_console->setHistoryFile(isLasting ? privatePathOf(m_session.status().clusterId, "console")
+                                            : QString());
         focusPage();
         showSampleAddresses();
-    } else if (state == Session::State::Connected && m_wasUnreachable) {
-        m_wasUnreachable = false;
-        m_banner->showMessage(Tone::Good,
-                              tr("Connected again, through %1.")
-                                  .arg(QString::fromUtf8(m_session.nodeInUse().toString())),
-                              {}, 5);
-        m_browser->refresh();
     }
-    updateStatusBar();
     updateTitle();
 }
 
@@ -263,6 +235,7 @@ void MainWindow::applyConnection(const Connection &connection)
         m_connection.name = tr("Sample cluster");
     m_connectPage->refreshList();
     m_header->setConnection(m_connection);
+    m_banner->setAccessFile(m_connection.accessFile);
     m_browser->setClusterName(m_connection.title());
     m_console->setClusterName(m_connection.title());
     m_session.setReadOnly(m_connection.isReadOnly);
@@ -278,33 +251,10 @@ void MainWindow::recogniseCluster()
                                             .clusterId = m_session.status().clusterId}));
 }
 
-void MainWindow::showNodeChange(const base::Endpoint &from, const base::Endpoint &to,
-                                const QString &reason)
-{
-    m_wasUnreachable = false;
-    m_banner->showMessage(
-        Tone::Warning,
-        tr("Using %3 instead of %1: %2.")
-            .arg(QString::fromUtf8(from.toString()), reason, QString::fromUtf8(to.toString())),
-        {}, kNodeChangeSeconds);
-    updateStatusBar();
-    updateTitle();
-}
-
-/// Hides the message about a failed node once all nodes are up again.
-void MainWindow::hideOutdatedWarning()
-{
-    const auto &members = m_session.status().members;
-    const bool isAnyDown =
-        std::ranges::any_of(members, [](const auto &member) { return member.state == "down"; });
-    if (m_wasAnyDown && !isAnyDown && m_banner->tone() == Tone::Warning)
-        m_banner->hide();
-    m_wasAnyDown = isAnyDown;
-}
-
 void MainWindow::showPage(int page)
 {
     m_pages->setCurrentIndex(page);
+    m_banner->setQuiet(page == HeaderBar::ClusterPage);
     m_header->setPage(static_cast<HeaderBar::Page>(page));
     // Qt gives the focus to the widget that had it last on this page.
     if (qobject_cast<QAbstractButton *>(focusWidget()) && m_pages->isAncestorOf(focusWidget()))
@@ -333,14 +283,6 @@ bool MainWindow::focusNextPrevChild(bool isNext)
     return focusWidget() != from;
 }
 
-void MainWindow::updateStatusBar()
-{
-    const bool isLost = m_session.state() == Session::State::Unreachable || m_session.isOverdue();
-    const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
-    m_statusNode->setText(isLost ? tr("%1  ·  no answer").arg(node)
-                                 : tr("%1  ·  %2 ms").arg(node).arg(m_session.latencyMs()));
-}
-
 void MainWindow::updateTitle()
 {
     const bool isOpen = m_session.isOpen();
@@ -360,7 +302,7 @@ void MainWindow::closeEvent(QCloseEvent *event)
             return event->ignore();
         }
     }
-    if (!m_mayClose && m_browser->tabs().isModified()) {
+    if (!m_mayClose && m_browser->tabs().isModified() && !m_browser->keepDrafts()) {
         event->ignore();
         m_browser->tabs().finishEditing([this] {
             m_mayClose = true;

@@ -11,19 +11,19 @@
 #include <utility>
 #include <vector>
 
-class QLabel;
 class QStackedWidget;
-class QToolButton;
 
 namespace dynakv::admin {
 
-class Banner;
+class ActivityPage;
 class BrowserPage;
 class ChangesPage;
 class ClusterPage;
 class ConnectPage;
 class ConsoleDrawer;
 class HeaderBar;
+class OutageBanner;
+class StatusBar;
 
 /// The main window. Shows the connect page, or the pages of the cluster with menus and status bar.
 class MainWindow final : public QMainWindow
@@ -59,15 +59,11 @@ private:
     void connectSample();
     void showSampleAddresses();
     void connectPages();
-    void showUnreachable(const QString &why, int status);
+    void renewAccess();
     void showState(Session::State state);
-    void showNodeChange(const base::Endpoint &from, const base::Endpoint &to,
-                        const QString &reason);
-    void hideOutdatedWarning();
     void showPage(int page);
     /// Moves the focus to a place on the current page where no key press writes.
     void focusPage();
-    void updateStatusBar();
     void updateTitle();
     void recogniseCluster();
     /// Shows the name, colour and read-only mode of a connection, and saves the connection.
@@ -80,19 +76,19 @@ private:
     ConnectPage *m_connectPage;
     QWidget *m_clusterArea;
     HeaderBar *m_header;
-    Banner *m_banner;
+    OutageBanner *m_banner;
     QStackedWidget *m_pages;
     BrowserPage *m_browser;
     ClusterPage *m_clusterPage;
     ChangesPage *m_changes;
+    ActivityPage *m_activity;
     ConsoleDrawer *m_console;
     Connection m_connection;
-    QLabel *m_statusNode;
-    QToolButton *m_undo;
+    StatusBar *m_status;
+    QAction *m_undo = nullptr;
+    QAction *m_redo = nullptr;
     std::vector<std::pair<QAction *, Needs>> m_actions;
     QList<QAction *> m_themeActions;
-    bool m_wasUnreachable = false;
-    bool m_wasAnyDown = false;
     bool m_mayClose = false;
 };
 

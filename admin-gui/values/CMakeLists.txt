@@ -25,14 +25,19 @@ dynakv_library(dynakv_admin_values
         display/value_viewer_accessible.cpp
         editing/compare_dialog.h editing/compare_dialog.cpp
         editing/comparison_model.h editing/comparison_model.cpp
+        editing/edit_writer.h
+        editing/edit_writer_rows.cpp
         editing/heap.h editing/heap.cpp
         editing/key_document.h editing/key_document.cpp
         editing/key_writer.h editing/key_writer.cpp
-        editing/last_change.h editing/last_change.cpp
         editing/new_key_dialog.h editing/new_key_dialog.cpp
+        editing/tab_memory.h editing/tab_memory.cpp
+        editing/undo_stack.h editing/undo_stack.cpp
         editing/value_conflicts.cpp
         editing/value_edit.h editing/value_edit.cpp
         editing/value_files.h editing/value_files.cpp
+        editing/value_footer.h editing/value_footer.cpp
+        editing/value_header.h editing/value_header.cpp
         editing/value_panel.h editing/value_panel.cpp
         editing/value_saver.h editing/value_saver.cpp
         editing/value_tabs.h editing/value_tabs.cpp
@@ -42,10 +47,13 @@ dynakv_library(dynakv_admin_values
         tables/collection_model.h tables/collection_model.cpp
         tables/collection_table.h tables/collection_table.cpp
         tables/collection_table_cells.cpp
+        tables/length_chart.h tables/length_chart.cpp
         tables/row_change.h tables/row_change.cpp
         tables/row_condition.h tables/row_condition.cpp
         tables/row_dialog.h tables/row_dialog.cpp
         tables/row_editing.h tables/row_editing.cpp
+        tables/row_inspector.h tables/row_inspector.cpp
         tables/row_match.h tables/row_match.cpp
-        tables/row_writer.h tables/row_writer.cpp
+        tables/row_reader.h tables/row_reader.cpp
+        tables/stream_groups.h tables/stream_groups.cpp
     LINK dynakv_admin_connection ZLIB::ZLIB)

@@ -21,7 +21,7 @@ struct BannerAction
 };
 
 /// A message across the window in the colour of its tone, with at most one button.
-class Banner final : public QFrame
+class Banner : public QFrame
 {
     Q_OBJECT
 public:

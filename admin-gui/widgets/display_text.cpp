@@ -119,7 +119,8 @@ QString displayCount(qint64 count, const QString &one, const QString &many)
 
 QString displayKeyCount(qint64 count, bool isEstimated)
 {
-    return displayCount(count, tr("1 key"), isEstimated ? tr("about %1 keys") : tr("%1 keys"));
+    return displayCount(isEstimated ? roundedEstimate(count) : count, tr("1 key"),
+                        isEstimated ? tr("about %1 keys") : tr("%1 keys"));
 }
 
 QString displaySentence(const QByteArray &message)

@@ -12,7 +12,7 @@
 
 namespace dynakv::admin {
 
-constexpr int kIconSize = 48;
+constexpr int kEmptyStateIconSize = 48;
 constexpr int kTextWidthMax = 380;
 
 EmptyState::EmptyState(QWidget *parent)
@@ -24,9 +24,9 @@ EmptyState::EmptyState(QWidget *parent)
     for (QLabel *label : {m_title, m_help})
         label->setAlignment(Qt::AlignCenter);
     fillBox(new QVBoxLayout(this), QMargins() + space::kHuge, space::kSmall,
-            {spring(2), gap(kIconSize + space::kSmall), BoxPart(m_title, 0, Qt::AlignHCenter),
-             BoxPart(m_help, 0, Qt::AlignHCenter), gap(space::kSmall),
-             BoxPart(m_action, 0, Qt::AlignHCenter), spring(3)});
+            {spring(2), gap(kEmptyStateIconSize + space::kSmall),
+             BoxPart(m_title, 0, Qt::AlignHCenter), BoxPart(m_help, 0, Qt::AlignHCenter),
+             gap(space::kSmall), BoxPart(m_action, 0, Qt::AlignHCenter), spring(3)});
     m_action->setAutoDefault(true); // Enter presses the focused button.
     connect(m_action, &QPushButton::clicked, this, &EmptyState::actionTriggered);
 }
@@ -59,8 +59,9 @@ void EmptyState::paintEvent(QPaintEvent *)
 {
     QPainter painter(this);
     icon(m_iconName.constData(), Tone::Muted)
-        .paint(&painter, (width() - kIconSize) / 2, m_title->y() - kIconSize - space::kSmall,
-               kIconSize, kIconSize);
+        .paint(&painter, (width() - kEmptyStateIconSize) / 2,
+               m_title->y() - kEmptyStateIconSize - space::kSmall, kEmptyStateIconSize,
+               kEmptyStateIconSize);
 }
 
 } // namespace dynakv::admin

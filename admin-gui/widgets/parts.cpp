@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/widgets/parts.h"
 
+#include "admin-gui/widgets/display_text.h"
+
 #include <QHeaderView>
 #include <QIcon>
 #include <QLabel>
@@ -68,6 +70,21 @@ QLabel *newFieldLabel(const QString &text, QWidget *field)
     return setRole(label, "field");
 }
 
+void setRows(QTreeWidget &list, const QList<QStringList> &rows)
+{
+    while (list.topLevelItemCount() > rows.size())
+        delete list.takeTopLevelItem(list.topLevelItemCount() - 1);
+    for (int row = 0; const QStringList &texts : rows) {
+        QTreeWidgetItem *const item =
+            row < list.topLevelItemCount() ? list.topLevelItem(row) : new QTreeWidgetItem(&list);
+        for (int column = 0; column < texts.size(); ++column) {
+            item->setText(column, texts[column]);
+            item->setToolTip(column, toolTipOf(texts[column]));
+        }
+        ++row;
+    }
+}
+
 QToolButton *newTool(const char *objectName, const QIcon &icon, const QString &help,
                      QWidget *parent)
 {
@@ -93,6 +110,12 @@ QLineEdit *newField(const char *objectName, const QString &help, QWidget *parent
     field->setPlaceholderText(help);
     field->setAccessibleName(help);
     return field;
+}
+
+void setColumnWidths(QTreeWidget &list, std::initializer_list<int> widths)
+{
+    for (int column = 1; const int width : widths)
+        list.setColumnWidth(column++, width);
 }
 
 QTreeWidget *newList(const char *objectName, const QStringList &titles, QWidget *parent)

@@ -75,6 +75,10 @@ QPushButton *newSmallButton(const char *objectName, const QString &text, bool is
 QLineEdit *newField(const char *objectName, const QString &help, QWidget *parent);
 /// Returns a flat list whose first column takes the free space.
 QTreeWidget *newList(const char *objectName, const QStringList &titles, QWidget *parent);
+/// Sets the widths of the columns after the first.
+void setColumnWidths(QTreeWidget &list, std::initializer_list<int> widths);
+/// Gives \a list these \a rows. Its items stay, and so do the selection and the place in sight.
+void setRows(QTreeWidget &list, const QList<QStringList> &rows);
 /// Returns a flat button with an icon. \a help is its tool tip and accessible name.
 QToolButton *newTool(const char *objectName, const QIcon &icon, const QString &help,
                      QWidget *parent);

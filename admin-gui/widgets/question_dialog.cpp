@@ -16,8 +16,27 @@ namespace dynakv::admin {
 constexpr int kIconSize = 32;
 constexpr int kTextWidth = 400;
 
-void ask(QWidget *parent, const Question &question)
+/// A long name is no headline. It moves from the title into the text.
+static Question withShortTitle(Question question)
 {
+    constexpr qsizetype kTitleNameMax = 40;
+    constexpr qsizetype kTextNameMax = 300;
+    const qsizetype start = question.title.indexOf(u'“') + 1;
+    const qsizetype length = question.title.lastIndexOf(u'”') - start;
+    if (start == 0 || length <= kTitleNameMax)
+        return question;
+    const QString name = question.title.sliced(start, length);
+    question.title.remove(start + kTitleNameMax / 2, length - kTitleNameMax)
+        .insert(start + kTitleNameMax / 2, u'…');
+    question.text.prepend(name.left(kTextNameMax) + (length > kTextNameMax
+                                                         ? QStringLiteral("…\n\n")
+                                                         : QStringLiteral("\n\n")));
+    return question;
+}
+
+void ask(QWidget *parent, const Question &asked)
+{
+    const Question question = withShortTitle(asked);
     auto *dialog = named(new QDialog(parent), "questionDialog");
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     dialog->setWindowTitle(question.title);

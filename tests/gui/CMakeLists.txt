@@ -40,6 +40,12 @@ dynakv_tests(window_part_tests
     LINK dynakv_window_driver
     LABELS gui
     TIMEOUT 240)
+dynakv_tests(window_activity_tests
+    TESTS activity/tst_activity_page tables/tst_queue_tables window/tst_remembering
+    SOURCES support/redis_window_test.h support/redis_window_test.cpp
+    LINK dynakv_window_driver
+    LABELS gui
+    TIMEOUT 240)
 # These take longest, so ctest starts them first.
 set_tests_properties(tst_admin_daemons tst_admin_faults tst_admin_jobs tst_admin_memory PROPERTIES COST 1500)
 dynakv_slow_tests(SANITIZED tst_admin_memory tst_folder_model tst_key_model)

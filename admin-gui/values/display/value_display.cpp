@@ -5,6 +5,7 @@
 #include "admin-gui/values/display/value_find_bar.h"
 #include "admin-gui/values/display/value_image.h"
 #include "admin-gui/values/display/value_viewer.h"
+#include "admin-gui/values/editing/value_edit.h"
 #include "admin-gui/values/tables/collection_table.h"
 #include "admin-gui/widgets/parts.h"
 
@@ -25,6 +26,13 @@ SharedCollection collectionIn(const client::Value &value)
         return {};
     auto collection = text::Collection::fromJson(*kind, value.bytes);
     return collection ? std::make_shared<text::Collection>(*std::move(collection)) : nullptr;
+}
+
+/// Returns the kind of \a value if a table reads its rows by itself.
+std::optional<text::Collection::Kind> pagedKindOf(const client::Value &value)
+{
+    const auto kind = text::collectionKindOf(value.contentType);
+    return kind == text::Collection::Kind::Stream || isPaged(value) ? kind : std::nullopt;
 }
 
 } // namespace
@@ -89,6 +97,13 @@ void ValueDisplay::showValue(const QByteArray &key, const client::Value &value, 
     clear();
     m_key = key;
     m_choice = choice;
+    if (const auto kind = pagedKindOf(value)) {
+        m_view = {.isCollection = true, .isTable = true};
+        m_table->showPaged(key, *kind);
+        m_views->setCurrentWidget(m_table);
+        m_isShown = true;
+        return Q_EMIT shown();
+    }
     const int columns = m_viewer->columns();
     const bool isShortJson = isStoredJson(value, choice) && value.bytes.size() <= kAutoEditBytesMax;
     if (isShortJson || isForEditing || !m_thread.start())
@@ -104,6 +119,10 @@ void ValueDisplay::showValue(const QByteArray &key, const client::Value &value, 
 
 void ValueDisplay::showUpdate(const client::Value &value)
 {
+    // A table stays paged while its collection shrinks, so that it keeps its place and its filter.
+    if (m_table->isPaged() &&
+        text::collectionKindOf(value.contentType) == m_table->collection()->kind)
+        return m_table->outdate();
     if (const auto rows = m_view.isTable ? collectionIn(value) : nullptr;
         rows && rows->kind == m_table->collection()->kind) {
         m_table->showUpdate(rows);

@@ -58,11 +58,9 @@ void KeyDocument::close()
     setState(State::Empty);
 }
 
-void KeyDocument::open(const QByteArray &key)
+void KeyDocument::follow(const QByteArray &key)
 {
-    if (!m_session.client())
-        return;
-    const quint64 generation = ++m_generation;
+    ++m_generation;
     m_key = key;
     m_decided.clear();
     m_isChecking = false;
@@ -70,7 +68,33 @@ void KeyDocument::open(const QByteArray &key)
                                               [this](const auto &event) { handleEvent(event); });
     m_value = {};
     setState(State::Loading);
-    m_session.client()->get(key, this, [this, generation](const Result<Value> &answer) {
+}
+
+void KeyDocument::read(QObject *context, const client::Callback<Value> &done,
+                       const QByteArray &knownVersion)
+{
+    const auto pass = [=, this, key = m_key](const Result<Value> &answer) {
+        passValue(m_session, key, answer, context, done);
+    };
+    m_session.client()->get(m_key, context, pass, knownVersion);
+}
+
+void KeyDocument::openWith(const QByteArray &key, const Value &value)
+{
+    follow(key);
+    m_value = value;
+    startExpiry(0);
+    setState(State::Ready);
+    Q_EMIT loaded();
+    refresh();
+}
+
+void KeyDocument::open(const QByteArray &key)
+{
+    if (!m_session.client())
+        return;
+    follow(key);
+    read(this, [this, generation = m_generation](const Result<Value> &answer) {
         if (generation != m_generation)
             return;
         if (answer.ok()) {
@@ -136,7 +160,7 @@ void KeyDocument::checkNow()
         else if (isCurrent || (found.hasStatus(kNotFound) && m_state == State::Ready))
             Q_EMIT outdated(found.value);
     };
-    m_session.client()->get(m_key, m_watch.get(), done, wantsAll ? QByteArray() : m_value.version);
+    read(m_watch.get(), done, wantsAll ? QByteArray() : m_value.version);
 }
 
 void KeyDocument::startExpiry(qint64 ttlSeconds)
@@ -226,7 +250,10 @@ void KeyDocument::finishSave(const ValueEdit &edit, const EditOutcome &outcome)
     setState(State::Ready);
     Q_EMIT changed(
         before ? Change{.key = m_key, .before = *before, .after = outcome.after, .write = m_write}
-               : Change());
+               : Change{.key = m_key,
+                        .kind = Change::Kind::Creation,
+                        .after = outcome.after,
+                        .write = m_write});
     Q_EMIT saved(QByteArray(m_key), isMerged); // A receiver may close the key.
 }
 
@@ -247,8 +274,11 @@ void KeyDocument::changeExpiry(qint64 seconds)
                                            answer.failure.outcomeUnknown);
             if (key == m_key)
                 startExpiry(seconds);
-            Q_EMIT changed(
-                {.key = key, .kind = Change::Kind::Expiry, .expiry = before, .write = *ticket});
+            Q_EMIT changed({.key = key,
+                            .kind = Change::Kind::Expiry,
+                            .expiry = before,
+                            .write = *ticket,
+                            .newExpiry = expiryOf(seconds)});
             Q_EMIT expiryChanged(key);
         });
     });
@@ -321,7 +351,7 @@ void KeyDocument::finishRemove(State before, const std::optional<Value> &value,
     }
     const QByteArray key = m_key;
     close();
-    if (value && (answer.ok() || failure.outcomeUnknown))
+    if (value && !isPaged(*value) && (answer.ok() || failure.outcomeUnknown))
         Q_EMIT changed(
             {key, Change::Kind::Deletion, *value, {}, expiryOf(value->ttlSeconds), m_write});
     Q_EMIT removed(key);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/values/editing/key_writer.h"
+#include "admin-gui/values/tables/row_change.h"
 #include "shared/client/watch.h"
 
 #include <QDeadlineTimer>
@@ -35,23 +36,28 @@ public:
         Whole,
     };
 
-    /// A change by the user, with what the key had before. See LastChange.
+    /// A change by the user, with what the key had before. See UndoStack.
     struct Change
     {
-        enum class Kind : quint8 { Save, Deletion, Expiry };
+        enum class Kind : quint8 { Save, Deletion, Expiry, Creation, Row };
 
         QByteArray key = {};
         Kind kind = Kind::Save;
         client::Value before = {};
-        client::Value after = {};                       ///< Only for a save.
+        client::Value after = {};                       ///< For a save or a creation.
         QDeadlineTimer expiry{QDeadlineTimer::Forever}; ///< The expiry before the change.
         quint64 write = 0;                              ///< Its number, see UserWrites.
+        QDeadlineTimer newExpiry{QDeadlineTimer::Forever};
+        std::optional<RowChange> reversal = {}; ///< For a row.
     };
 
     /// Borrows the session, which must outlive the document.
     explicit KeyDocument(Session &session, QObject *parent = nullptr);
 
     void open(const QByteArray &key);
+    /// Opens \a key with a \a value that was read earlier, and then compares it with the stored
+    /// one.
+    void openWith(const QByteArray &key, const client::Value &value);
     void close();
     void reload() { open(m_key); }
     /// Saves \a value. Emits conflictFound() if another client has changed the same place, and with
@@ -126,6 +132,9 @@ Q_SIGNALS:
 
 private:
     void setState(State state);
+    void follow(const QByteArray &key);
+    void read(QObject *context, const client::Callback<client::Value> &done,
+              const QByteArray &knownVersion = {});
     void handleEvent(const client::Event &event);
     void checkNow();
     void startExpiry(qint64 ttlSeconds);

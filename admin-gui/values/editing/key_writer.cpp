@@ -4,9 +4,11 @@
 #include "admin-gui/connection/member_model.h"
 #include "admin-gui/connection/place.h"
 #include "admin-gui/connection/session.h"
+#include "admin-gui/values/editing/edit_writer.h"
 #include "shared/client/api.h"
 #include "shared/client/redis_request.h"
 #include "shared/client/result_reader.h"
+#include "shared/client/rows.h"
 
 #include <QPointer>
 #include <QTimer>
@@ -14,69 +16,6 @@
 #include <algorithm>
 
 namespace dynakv::admin {
-namespace {
-
-/// One run of writeEdit(). It deletes itself at the end.
-class EditWriter final : public QObject
-{
-public:
-    using Done = std::function<void(const EditOutcome &)>;
-
-    EditWriter(Session &session, EditRequest request, Done done, QObject *parent)
-        : QObject(parent)
-        , m_session(session)
-        , m_client(session.client())
-        , m_request(std::move(request))
-        , m_done(std::move(done))
-        , m_patience(m_request.patienceMs)
-        , m_value(m_request.edit.mine)
-    {
-        if (!m_request.edit.base.version.isEmpty())
-            m_stored = m_request.edit.base;
-    }
-
-    void start()
-    {
-        if (m_request.edit.prefersMine)
-            read();
-        else
-            write(m_request.edit.base.version);
-    }
-
-private:
-    using Kind = EditOutcome::Kind;
-    using Answer = client::Result<client::Receipt>;
-
-    /// After so many merges that came too late, the node applies the edit.
-    static constexpr int kLostRacesMax = 2;
-    static constexpr int kPauseMs = 500;
-
-    void write(const QByteArray &version);
-    void handleAnswer(const QByteArray &version, const Answer &answer);
-    void mergeAgain();
-    void writeSoon(const QByteArray &version, const client::Failure &failure);
-    void checkUnsure(const QByteArray &version, const client::Failure &failure);
-    void read();
-    void merge(const client::Value &stored);
-    bool sendUpdate();
-    void handleUpdate(const client::Failure &failure);
-    void handleReplies(const client::RedisReplies &replies);
-    [[nodiscard]] bool mayRetry() const;
-    void finishAs(const QByteArray &version);
-    void finish(Kind kind, const QByteArray &why = {});
-
-    Session &m_session;
-    QPointer<client::RestClient> m_client;
-    EditRequest m_request;
-    Done m_done;
-    QDeadlineTimer m_patience;
-    std::optional<client::Value> m_stored; ///< The last value that is known to be stored.
-    client::Value m_value;                 ///< That value with the edit.
-    int m_mergeCount = 0;
-    bool m_mayUpdate = true;    ///< False if the node has refused an update.
-    bool m_isUnsure = false;    ///< An attempt may have succeeded.
-    bool m_isUnchecked = false; ///< The user has agreed to a write without a condition.
-};
 
 /// Writes if the stored version is \a version, which is empty for a missing key.
 void EditWriter::write(const QByteArray &version)
@@ -175,6 +114,8 @@ void EditWriter::checkUnsure(const QByteArray &version, const client::Failure &f
 void EditWriter::read()
 {
     readStored(m_session, m_request.key, this, [this](const client::Result<client::Value> &found) {
+        if (m_request.row)
+            return takeCollection(found);
         const bool isMissing = found.hasStatus(404);
         if (found.ok())
             return merge(*found.value);
@@ -265,8 +206,15 @@ void EditWriter::finish(Kind kind, const QByteArray &why)
 {
     deleteLater();
     // The callback may delete this object with its parent.
-    std::exchange(m_done, {})({kind, why, m_stored, m_value});
+    std::exchange(m_done, {})(
+        {kind,
+         m_isRenamed && kind != Kind::Saved
+             ? "the row was stored under its new name, but the old row may still be there: " + why
+             : why,
+         m_stored, m_value, m_isRenamed && kind != Kind::Saved ? std::nullopt : m_rowResult});
 }
+
+namespace {
 
 /// Stores the same value again with another expiry, unless another client is faster.
 void rewriteWithExpiry(Session &session, const QByteArray &key, qint64 seconds, QObject *context,
@@ -304,13 +252,40 @@ void writeExpiry(Session &session, const QByteArray &key, qint64 seconds, QObjec
 void readStored(Session &session, const QByteArray &key, QObject *context,
                 const client::Callback<client::Value> &done)
 {
+    const auto pass = [=, &session](const client::Result<client::Value> &answer) {
+        passValue(session, key, answer, context, done);
+    };
     const auto check = [=, &session](const client::Result<client::Value> &answer) {
         if (answer.hasStatus(client::kUnavailable) && session.client())
-            session.client()->get(key, context, done);
+            session.client()->get(key, context, pass);
         else
-            done(answer);
+            pass(answer);
     };
     session.client()->getSettled(key, context, check);
+}
+
+void passValue(Session &session, const QByteArray &key, const client::Result<client::Value> &answer,
+               QObject *context, const client::Callback<client::Value> &done)
+{
+    if (!answer.hasStatus(413) || !session.client())
+        return done(answer);
+    const auto convert = [done](const client::Result<client::Rows> &found) {
+        if (found.ok())
+            done({client::Value{{},
+                                true,
+                                contentTypeOf(found.value->rows.kind),
+                                found.value->version,
+                                found.value->ttlSeconds}});
+        else
+            done({{}, found.failure});
+    };
+    session.client()->send(client::rowsRequest(key, 0, 0), client::readRows, context,
+                           client::Callback<client::Rows>(convert));
+}
+
+bool mayWriteRows(const Session &session, const QByteArray &key)
+{
+    return session.client() && Place::of(key).isDatabase() && session.rights().mayWrite(key);
 }
 
 qint64 secondsUntil(const QDeadlineTimer &expiry)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/values/editing/value_edit.h"
+#include "admin-gui/values/tables/row_change.h"
 
 #include <QDeadlineTimer>
 
@@ -26,6 +27,10 @@ struct EditRequest
     int patienceMs = kWritePatienceMs;
     /// Optional. Is told why an attempt has failed, if another one follows.
     std::function<void(const QByteArray &why)> delayed = {};
+    /// In place of `edit`, the change of one row of a collection of any size.
+    std::optional<RowChange> row = {};
+    /// Optional. Is told that an attempt has read the collection, and sends its commands now.
+    std::function<void(bool hasVersion)> planned = {};
 };
 
 struct EditOutcome
@@ -45,6 +50,9 @@ struct EditOutcome
     /// `before` with the edit. If the stored bytes can differ, it has the version of `before`, so
     /// that no later write takes them for known.
     client::Value after = {};
+    /// For a row: the change that takes it back if it was saved, and otherwise the one that
+    /// overrules the other client.
+    std::optional<RowChange> row = {};
 };
 
 /// Stores an edit. If the key has changed, applies the edit to the new value. If the key changes
@@ -60,6 +68,13 @@ void writeExpiry(Session &session, const QByteArray &key, qint64 seconds, QObjec
 void readStored(Session &session, const QByteArray &key, QObject *context,
                 const client::Callback<client::Value> &done);
 
+/// Gives \a done the \a answer to a read of \a key. A collection that is too large for one value
+/// becomes a value without bytes, see isPaged().
+void passValue(Session &session, const QByteArray &key, const client::Result<client::Value> &answer,
+               QObject *context, const client::Callback<client::Value> &done);
+/// Returns whether the user may change the rows of \a key. Redis commands reach only the keys of a
+/// database.
+bool mayWriteRows(const Session &session, const QByteArray &key);
 /// Returns the time to live that ends at \a expiry: at least 1, or 0 for never.
 qint64 secondsUntil(const QDeadlineTimer &expiry);
 

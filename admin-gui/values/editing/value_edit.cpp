@@ -17,7 +17,7 @@ namespace {
 /// Three versions of a value, in the form in which they are compared.
 struct MergeSides
 {
-    enum class Form : quint8 { Json, Text, String };
+    enum class Form : quint8 { Json, Lines, String };
 
     Form form = Form::Json;
     QByteArray base = {};
@@ -44,7 +44,7 @@ std::optional<MergeSides> mergeSidesOf(const ValueEdit &edit, const client::Valu
     };
     if (edit.isWhole || !all(isAlike))
         return std::nullopt;
-    const MergeSides asText{Text, edit.base.bytes, stored.bytes, edit.mine.bytes};
+    const MergeSides asText{Lines, edit.base.bytes, stored.bytes, edit.mine.bytes};
     if (stored.isRaw && !text::tableKindOf(stored.contentType))
         return all(isText) ? std::optional(asText) : std::nullopt;
     if (!all(isJson))
@@ -101,8 +101,15 @@ client::Value redisStringOf(const QByteArray &typed)
                                        : client::Value{typed, true, "application/octet-stream"};
 }
 
+bool isPaged(const client::Value &value)
+{
+    return value.bytes.isEmpty() && text::collectionKindOf(value.contentType);
+}
+
 bool isSameContent(const client::Value &one, const client::Value &other)
 {
+    if (isPaged(one))
+        return one.version == other.version;
     if (one.isRaw != other.isRaw)
         return false;
     return one.isRaw ? one.bytes == other.bytes : one.bytes.trimmed() == other.bytes.trimmed();

@@ -46,6 +46,10 @@ std::vector<QByteArrayList> commandsFor(const QByteArray &name, const client::Va
 /// Returns \a typed as the command SET stores it.
 client::Value redisStringOf(const QByteArray &typed);
 
+/// Returns whether \a value stands for a collection that is too large for one value. Only its rows
+/// can be read.
+bool isPaged(const client::Value &value);
+
 /// Compares two values. Ignores spaces around JSON, because a node does not store them.
 bool isSameContent(const client::Value &one, const client::Value &other);
 

@@ -8,16 +8,16 @@
 #include "admin-gui/values/display/value_kind_button.h"
 #include "admin-gui/values/editing/heap.h"
 #include "admin-gui/values/editing/value_files.h"
+#include "admin-gui/values/editing/value_footer.h"
+#include "admin-gui/values/editing/value_header.h"
 #include "admin-gui/values/tables/collection_table.h"
 #include "admin-gui/values/tables/row_editing.h"
+#include "admin-gui/values/tables/row_reader.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/display_text.h"
 #include "admin-gui/widgets/empty_state.h"
 #include "admin-gui/widgets/expiry_popover.h"
-#include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
-#include "admin-gui/widgets/pill.h"
-#include "admin-gui/widgets/text_label.h"
 #include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
 #include "shared/text/collection.h"
@@ -34,8 +34,6 @@
 namespace dynakv::admin {
 
 constexpr int kCheckDelayMs = 150;
-constexpr int kToolTextWidthMin = 900;
-constexpr int kKeyNameWidthMin = 200; ///< The part of the header that labels do not take.
 
 ValuePanel::ValuePanel(Session &session, QWidget *parent)
     : QWidget(parent)
@@ -43,24 +41,16 @@ ValuePanel::ValuePanel(Session &session, QWidget *parent)
     , m_stack(new QStackedWidget(this))
     , m_empty(new EmptyState(this))
     , m_page(new QWidget(this))
-    , m_key(named(new TextLabel(this), "valueKey", "title"))
-    , m_place(named(new Pill(this), "valuePlace"))
-    , m_kind(new ValueKindButton(this))
-    , m_modified(named(new Pill(this), "valueModified"))
-    , m_facts(named(new TextLabel(this), "valueFacts", "muted"))
     , m_notice(named(new Banner(this), "valueNotice"))
     , m_display(new ValueDisplay(this))
     , m_editor(m_display->editor())
     , m_saver(new ValueSaver(m_document, *m_display, *m_notice, this))
-    , m_checkIcon(new QLabel(this))
-    , m_check(named(new TextLabel(this), "valueCheck"))
-    , m_save(named(new QPushButton(tr("Save"), this), "saveButton", "primary"))
-    , m_discard(named(new QPushButton(tr("Discard"), this), "discardButton"))
+    , m_header(new ValueHeader(m_document, *m_display, this))
+    , m_footer(new ValueFooter(m_document, *m_display, this))
 {
     setObjectName(QStringLiteral("valuePanel"));
     setAttribute(Qt::WA_StyledBackground);
-    fillBox(new QVBoxLayout(m_page), {}, 0,
-            {newHeader(), BoxPart(m_display, 1), m_notice, newFooter()});
+    fillBox(new QVBoxLayout(m_page), {}, 0, {m_header, BoxPart(m_display, 1), m_notice, m_footer});
     m_stack->addWidget(m_empty);
     m_stack->addWidget(m_page);
     fillBox(new QVBoxLayout(this), {}, 0, {m_stack});
@@ -73,127 +63,71 @@ ValuePanel::ValuePanel(Session &session, QWidget *parent)
             &ValuePanel::updateControls);
     connect(m_display, &ValueDisplay::shown, this, &ValuePanel::refreshDetails);
     connect(&m_display->table(), &CollectionTable::typed, this, &ValuePanel::updateControls);
-    connect(new RowEditing(m_document, m_display->table(), this), &RowEditing::statusMessage, this,
-            &ValuePanel::statusMessage);
-    connect(m_kind, &ValueKindButton::chosen, this, [this](const ValueChoice &choice) {
-        m_display->showValue(m_document.key(), m_document.value(), false, choice);
-    });
-    connect(m_save, &QPushButton::clicked, m_saver, &ValueSaver::save);
-    connect(m_discard, &QPushButton::clicked, m_saver, &ValueSaver::askToDiscard);
     connect(m_empty, &EmptyState::actionTriggered, this, [this] { m_document.reload(); });
     returnLargeBlocksImmediately();
     m_expiryTimer.start(1000);
     connect(&m_expiryTimer, &QTimer::timeout, this, &ValuePanel::updateExpiry);
+    connectParts();
     connectDocument();
     connectSaver();
     showDocument();
 }
 
-QWidget *ValuePanel::newHeader()
+void ValuePanel::connectParts()
 {
-    auto *header = setRole(new QFrame(m_page), "panelHeader");
-    m_facts->setElideMode(Qt::ElideRight);
-    m_modified->setContent(Tone::Warning, tr("Unsaved"));
-    const auto add = [header](const char *name, const char *iconName, const QString &help,
-                              const QString &label = {}) {
-        QToolButton *tool = newTool(name, icon(iconName), help, header);
-        tool->setText(label);
-        return tool;
+    auto *editing = new RowEditing(m_document, m_display->table(), this);
+    auto *reader = new RowReader(m_document, m_display->table(), this);
+    connect(editing, &RowEditing::statusMessage, this, &ValuePanel::statusMessage);
+    connect(editing, &RowEditing::written, reader, &RowReader::restart);
+    connect(reader, &RowReader::failed, this, &ValuePanel::statusMessage);
+    connect(reader, &RowReader::loaded, m_header, &ValueHeader::showFacts);
+    connect(&m_header->kindButton(), &ValueKindButton::chosen, this,
+            [this](const ValueChoice &choice) {
+                m_display->showValue(m_document.key(), m_document.value(), false, choice);
+            });
+    using enum ValueHeader::Tool;
+    const auto onClick = [this](ValueHeader::Tool tool, auto *receiver, auto run) {
+        connect(&m_header->tool(tool), &QToolButton::clicked, receiver, run);
     };
-    auto *formatTool =
-        add("formatButton", "format", tr("Indent the JSON (Ctrl+Shift+F)"), tr("Format"));
-    auto *minifyTool = add("minifyButton", "compact",
-                           tr("Remove all optional white space (Ctrl+Shift+M)"), tr("Minify"));
-    auto *stringTool = add("stringButton", "type-string",
-                           tr("Edit the string at the cursor as text (Ctrl+E)"), tr("String"));
-    m_find = add("findButton", "search", tr("Find in the value (F3, or Ctrl+F in it)"), tr("Find"));
-    auto *history = add("historyButton", "history", tr("History (Ctrl+Shift+H)"), tr("History"));
-    connect(history, &QToolButton::clicked, this, &ValuePanel::historyRequested);
-    auto *locate = add("locateButton", "locate", tr("Where is this key?"), tr("Nodes"));
-    connect(locate, &QToolButton::clicked, this, &ValuePanel::locateRequested);
-    auto *rename = add("renameButton", "edit", tr("Rename this key"), tr("Rename"));
-    connect(rename, &QToolButton::clicked, this, [this] { Q_EMIT duplicateRequested(true); });
-    auto *duplicate = add("duplicateButton", "copy", tr("Duplicate this key"), tr("Duplicate"));
-    connect(duplicate, &QToolButton::clicked, this, [this] { Q_EMIT duplicateRequested(false); });
-    auto *remove = add("deleteButton", "delete", tr("Delete this key"), tr("Delete"));
-    m_expiry = add("expiryButton", "expiry", tr("Change the expiry"));
-    m_flag = add("flagButton", "type-true", tr("Switch the flag. Save stores it."));
-    for (QToolButton *tool : {m_expiry, m_flag})
-        setRole(tool, "chip")->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
-    connect(m_expiry, &QToolButton::clicked, this, &ValuePanel::askForExpiry);
-    connect(m_flag, &QToolButton::clicked, this, &ValuePanel::toggleFlag);
-    m_textTools = {formatTool, minifyTool, stringTool};
-    m_keyTools = {rename, duplicate, remove, history, m_find, locate};
-    m_writeTools = {rename, duplicate, remove, m_expiry};
-    connect(formatTool, &QToolButton::clicked, this, &ValuePanel::format);
-    connect(minifyTool, &QToolButton::clicked, this, &ValuePanel::minify);
-    connect(stringTool, &QToolButton::clicked, this, &ValuePanel::editString);
-    connect(m_find, &QToolButton::clicked, &m_display->findBar(), &ValueFindBar::open);
-    connect(remove, &QToolButton::clicked, m_saver, &ValueSaver::askToDelete);
-
-    fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
-            space::kTiny,
-            {fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_key, m_place, m_modified, spring(1),
-                      fillBox(new QHBoxLayout, {}, 0,
-                              {m_find, history, locate, rename, duplicate, remove})}),
-             fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_kind, m_flag, m_expiry, BoxPart(m_facts, 1), formatTool, minifyTool,
-                      stringTool, strut(32)})});
-    return header;
+    onClick(Format, this, &ValuePanel::format);
+    onClick(Minify, this, &ValuePanel::minify);
+    onClick(String, this, &ValuePanel::editString);
+    onClick(Find, &m_display->findBar(), &ValueFindBar::open);
+    onClick(History, this, &ValuePanel::historyRequested);
+    onClick(Locate, this, &ValuePanel::locateRequested);
+    onClick(Rename, this, [this] { Q_EMIT duplicateRequested(true); });
+    onClick(Duplicate, this, [this] { Q_EMIT duplicateRequested(false); });
+    onClick(Delete, m_saver, &ValueSaver::askToDelete);
+    onClick(Expiry, this, &ValuePanel::askForExpiry);
+    onClick(Flag, this, &ValuePanel::toggleFlag);
+    onClick(Favourite, this, &ValuePanel::favouriteToggled);
+    connect(m_footer, &ValueFooter::saveRequested, m_saver, &ValueSaver::save);
+    connect(m_footer, &ValueFooter::discardRequested, m_saver, &ValueSaver::askToDiscard);
+    connect(m_footer, &ValueFooter::toFileRequested, this, &ValuePanel::saveToFile);
+    connect(m_footer, &ValueFooter::fromFileRequested, m_saver, &ValueSaver::replaceFromFile);
 }
 
-QWidget *ValuePanel::newFooter()
+void ValuePanel::setFavourite(bool isOn)
 {
-    auto *footer = setRole(new QFrame(m_page), "panelFooter");
-    m_save->setToolTip(tr("Save (Ctrl+S) stores your changes on more than half of the nodes.\n"
-                          "It keeps what other clients have changed, and asks if you both\n"
-                          "have changed the same part."));
-    m_discard->setToolTip(tr("Go back to the stored value"));
-    m_checkIcon->setObjectName(QStringLiteral("valueCheckIcon"));
-    m_toFile =
-        newTool("toFileButton", icon("download"), tr("Save the stored value to a file"), footer);
-    m_toFile->setText(tr("To file"));
-    auto *fromFile =
-        newTool("fromFileButton", icon("upload"), tr("Replace the value with a file"), footer);
-    fromFile->setText(tr("From file"));
-    connect(m_toFile, &QToolButton::clicked, this, &ValuePanel::saveToFile);
-    connect(fromFile, &QToolButton::clicked, m_saver, &ValueSaver::replaceFromFile);
-    m_fileTools = {m_toFile, fromFile};
-    m_writeTools.push_back(fromFile);
-    fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
-            space::kSmall,
-            {m_checkIcon, BoxPart(m_check, 1),
-             fillBox(new QHBoxLayout, {}, 0, {m_toFile, fromFile}), m_discard, m_save});
-    connect(m_display, &ValueDisplay::shown, footer,
-            [this, footer] { footer->setVisible(!m_display->view().isTable); });
-    return footer;
+    m_header->setFavourite(isOn);
 }
 
-void ValuePanel::resizeEvent(QResizeEvent *event)
+std::optional<ValuePanel::Draft> ValuePanel::draft() const
 {
-    QWidget::resizeEvent(event);
-    fitLabels();
+    if (!m_saver->isModified())
+        return std::nullopt;
+    const ValueView &view = m_display->view();
+    return Draft{m_document.value(), m_editor->utf8(), view.kind, view.oneLine.has_value()};
 }
 
-/// Gives labels to as many tools as the width allows. The name and the facts keep their space.
-void ValuePanel::fitLabels()
+void ValuePanel::openDraft(const QByteArray &key, const Draft &draft)
 {
-    const auto setLabel = [](QToolButton *tool, bool hasLabel) {
-        tool->setToolButtonStyle(hasLabel ? Qt::ToolButtonTextBesideIcon : Qt::ToolButtonIconOnly);
-    };
-    for (const auto &tools : {m_textTools, m_fileTools})
-        for (QToolButton *tool : tools)
-            setLabel(tool, width() >= kToolTextWidthMin);
-    int spare = width() - kKeyNameWidthMin;
-    for (QToolButton *tool : m_keyTools) {
-        setLabel(tool, false);
-        spare -= tool->sizeHint().width();
-    }
-    for (QToolButton *tool : m_keyTools) {
-        spare -= tool->fontMetrics().horizontalAdvance(tool->text()) + space::kSmall;
-        setLabel(tool, spare >= 0);
-    }
+    m_document.openWith(key, draft.base);
+    m_display->showValue(key, draft.base, true, {draft.kind});
+    if (!draft.isOnOneLine)
+        m_display->storeAsShown();
+    m_editor->replaceText(toEditorText(draft.text));
+    checkText();
 }
 
 void ValuePanel::connectDocument()
@@ -246,7 +180,7 @@ void ValuePanel::connectSaver()
     connect(m_saver, &ValueSaver::discarded, this, [this] { showValue(true); });
     connect(m_saver, &ValueSaver::saveStarted, this, [this] { m_news.clear(); });
     connect(m_saver, &ValueSaver::saved, this, [this] {
-        showFacts();
+        m_header->showFacts();
         showNotice();
         updateControls();
     });
@@ -266,13 +200,7 @@ void ValuePanel::showDocument()
     }
     if (state == State::Loading) {
         clearValue();
-        const std::optional<int> database = Place::of(m_document.key()).database();
-        m_key->setFullText(displayName(m_document.key()));
-        m_place->setContent(Tone::Muted, tr("DB %1").arg(database.value_or(0)));
-        m_place->setToolTip(Place::of(m_document.key()).title());
-        m_place->setVisible(database.has_value());
-        m_kind->setWaiting();
-        m_facts->setFullText(tr("Loading…"));
+        m_header->showLoading();
     }
     m_stack->setCurrentWidget(hasPage() ? m_page : static_cast<QWidget *>(m_empty));
     updateControls();
@@ -312,33 +240,11 @@ void ValuePanel::showValue(bool isForEditing)
 
 void ValuePanel::refreshDetails()
 {
-    m_kind->setView(m_display->view(), m_display->choice());
-    showFacts();
+    m_header->kindButton().setView(m_display->view(), m_display->choice());
+    m_header->showFacts();
     showNotice();
     checkText();
     updateControls();
-}
-
-void ValuePanel::showFacts()
-{
-    const client::Value &value = m_document.value();
-    QStringList facts{displaySize(value.bytes.size())};
-    if (!m_display->detail().isEmpty())
-        facts += m_display->detail();
-    if (const auto kind = text::tableKindOf(value.contentType))
-        facts += tr("Redis %1").arg(QString::fromLatin1(toText(*kind)));
-    else if (value.isRaw && value.contentType != "application/octet-stream")
-        facts += displayKey(value.contentType);
-    const qint64 now = QDateTime::currentMSecsSinceEpoch();
-    const qint64 expiry = m_document.expiresAtMs();
-    m_expiry->setText(expiry == 0    ? tr("No expiry")
-                      : expiry > now ? tr("Expires in %1").arg(displayTimeLeft(expiry, now))
-                                     : tr("Expired"));
-    if (value.updatedAtMs != 0)
-        facts.prepend(tr("changed %1").arg(m_document.ageText()));
-    m_facts->setFullText(facts.join(QStringLiteral("  ·  ")));
-    m_facts->setToolTip(
-        toolTipOf(tr("%1\nversion %2").arg(m_facts->fullText(), displayKey(value.version))));
 }
 
 /// Updates the times. Reads the key again when it expires, unless there is unsaved text.
@@ -348,7 +254,7 @@ void ValuePanel::updateExpiry()
     if (m_document.state() != KeyDocument::State::Ready || !m_display->isShown())
         return;
     m_saver->checkMissedChange();
-    showFacts();
+    m_header->showFacts();
     if (expiry != 0 && expiry <= QDateTime::currentMSecsSinceEpoch() && !m_saver->isModified() &&
         !m_saver->isAsking())
         m_document.refresh();
@@ -393,59 +299,15 @@ bool ValuePanel::isModified() const
 void ValuePanel::checkText()
 {
     m_checkTimer.stop();
-    const bool canEdit =
-        m_display->view().isEditable() && m_document.isOpen() && m_document.mayWrite();
-    const bool isAnyText = canEdit && m_saver->takesAnyText();
-    const auto fault = canEdit && !isAnyText ? m_editor->fault() : std::nullopt;
-    m_hasJsonFault = fault && m_editor->isJson();
-    m_editor->markFaultyLine(fault ? fault->line : 0);
-    const QString facts = m_display->view().oneLine
-                              ? tr("stored on one line")
-                              : displayCount(m_editor->blockCount(), tr("1 line"), tr("%1 lines"));
-    const auto show = [this](const char *iconName, Tone tone, const QString &text) {
-        setRole(m_check, tone == Tone::Bad ? "bad" : "muted")->setFullText(text);
-        m_checkIcon->setPixmap(iconPixmap(iconName, tone, 18, devicePixelRatioF()));
-    };
-    const QString language = displaySyntax(m_editor->syntax());
-    if (fault)
-        show("error", Tone::Bad, QString::fromUtf8(toText(*fault)));
-    else if (isAnyText)
-        show("text", Tone::Muted, tr("Redis string  ·  %1").arg(facts));
-    else if (canEdit && isChecked(m_editor->syntax()))
-        show("good", Tone::Good, tr("Valid %1  ·  %2").arg(language, facts));
-    else if (canEdit)
-        show("text", Tone::Muted, tr("%1, not checked  ·  %2").arg(language, facts));
-    else
-        show("lock", Tone::Muted,
-             m_document.mayWrite() ? tr("Read only")
-                                   : tr("Read only: you may not change this key"));
+    m_footer->checkText(m_saver->takesAnyText());
     updateControls();
 }
 
 void ValuePanel::updateControls()
 {
-    const bool isReady = m_document.state() == KeyDocument::State::Ready;
-    const bool mayWrite = m_document.mayWrite();
-    const bool canEdit = canWrite() && m_display->view().isEditable();
     m_editor->setReadOnly(!canType());
-    m_kind->setEnabled(isReady && !isModified());
-    m_find->setEnabled(m_display->findBar().hasTarget());
-    m_modified->setVisible(isModified());
-    m_discard->setEnabled(isReady && isModified());
-    const std::optional<bool> isOn = flag();
-    m_flag->setVisible(isOn.has_value());
-    m_flag->setEnabled(canEdit);
-    m_flag->setText(isOn == true ? tr("On") : tr("Off"));
-    m_flag->setIcon(isOn == true ? icon("type-true", Tone::Good) : icon("type-false", Tone::Muted));
-    m_save->setEnabled(canWrite() && isModified() && !m_hasJsonFault);
-    m_save->setText(m_document.state() == KeyDocument::State::Saving ? tr("Saving…") : tr("Save"));
-    for (QWidget *tool : m_textTools) {
-        tool->setVisible(mayWrite && !isOn && m_editor->isJson() && m_display->view().isEditable());
-        tool->setEnabled(canEdit && !m_hasJsonFault);
-    }
-    m_toFile->setEnabled(isReady);
-    for (QWidget *tool : m_writeTools)
-        tool->setEnabled(canWrite());
+    m_header->showState(isModified(), m_footer->hasJsonFault(), flag());
+    m_footer->showState(isModified());
     Q_EMIT stateChanged();
 }
 
@@ -473,7 +335,8 @@ void ValuePanel::askForExpiry()
 {
     if (!canWrite())
         return;
-    auto *popover = new ExpiryPopover(m_document.expiresAtMs() != 0, this, *m_expiry);
+    auto *popover = new ExpiryPopover(m_document.expiresAtMs() != 0, this,
+                                      m_header->tool(ValueHeader::Tool::Expiry));
     connect(popover, &ExpiryPopover::chosen, this, [this, key = m_document.key()](qint64 seconds) {
         if (key == m_document.key())
             m_document.changeExpiry(seconds);
@@ -569,6 +432,8 @@ void ValuePanel::saveToFile()
 {
     if (m_document.state() != KeyDocument::State::Ready)
         return;
+    if (isPaged(m_document.value()))
+        return Q_EMIT statusMessage(tr("This collection is too large for that. Export its key."));
     const auto write = [this, bytes = m_document.value().bytes](const QString &path) {
         if (const auto written = writeValueFile(path, bytes))
             Q_EMIT statusMessage(tr("Saved %1 to %2").arg(displaySize(bytes.size()), path));

@@ -1,25 +1,22 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/values/display/value_kind.h"
 #include "admin-gui/values/editing/value_saver.h"
 
 #include <QTimer>
 #include <QWidget>
 
-class QLabel;
-class QPushButton;
 class QStackedWidget;
-class QToolButton;
 
 namespace dynakv::admin {
 
 class Banner;
 class EmptyState;
 class ValueEditor;
-class Pill;
-class TextLabel;
 class ValueDisplay;
-class ValueKindButton;
+class ValueFooter;
+class ValueHeader;
 
 /// The content of one tab. Owns an open key, shows its value and lets the user edit it. Its
 /// ValueSaver stores the edits.
@@ -27,6 +24,15 @@ class ValuePanel final : public QWidget
 {
     Q_OBJECT
 public:
+    /// Unsaved text, with all that its save needs.
+    struct Draft
+    {
+        client::Value base = {}; ///< The value that the user has begun with.
+        QByteArray text = {};
+        ValueKind kind = ValueKind::Json;
+        bool isOnOneLine = false; ///< See ValueView::oneLine.
+    };
+
     /// Borrows the session, which must outlive the panel.
     explicit ValuePanel(Session &session, QWidget *parent = nullptr);
 
@@ -37,6 +43,11 @@ public:
     [[nodiscard]] bool isModified() const;
     /// Returns whether the user can type into the value. That goes on during a save.
     [[nodiscard]] bool canType() const;
+    /// Returns nothing unless the editor has unsaved text.
+    [[nodiscard]] std::optional<Draft> draft() const;
+    void openDraft(const QByteArray &key, const Draft &draft);
+    void setFavourite(bool isOn);
+
     void format();
     void minify();
     /// Opens the JSON string at the cursor as text, or else the first string with line breaks.
@@ -62,14 +73,10 @@ Q_SIGNALS:
     void historyRequested();
     /// The user wants a copy of the key, or with \a isMove a new name for it.
     void duplicateRequested(bool isMove);
-
-protected:
-    void resizeEvent(QResizeEvent *event) override;
+    void favouriteToggled();
 
 private:
-    QWidget *newHeader();
-    QWidget *newFooter();
-    void fitLabels();
+    void connectParts();
     void connectDocument();
     void connectSaver();
     void showDocument();
@@ -77,7 +84,6 @@ private:
     void showValue(bool isForEditing);
     void refreshDetails();
     void clearValue();
-    void showFacts();
     /// Returns the value in the editor if it is a flag.
     [[nodiscard]] std::optional<bool> flag() const;
     void updateExpiry();
@@ -95,31 +101,15 @@ private:
     QStackedWidget *m_stack;
     EmptyState *m_empty;
     QWidget *m_page;
-    TextLabel *m_key;
-    Pill *m_place;
-    ValueKindButton *m_kind;
-    QToolButton *m_expiry = nullptr;
-    QToolButton *m_flag = nullptr;
-    QToolButton *m_find = nullptr;
-    QToolButton *m_toFile = nullptr;
-    Pill *m_modified;
-    TextLabel *m_facts;
     Banner *m_notice;
     ValueDisplay *m_display;
     ValueEditor *m_editor; ///< Belongs to the display.
     ValueSaver *m_saver;
-    QLabel *m_checkIcon;
-    TextLabel *m_check;
-    QPushButton *m_save;
-    QPushButton *m_discard;
-    std::vector<QToolButton *> m_textTools; ///< Visible only for text that can be edited.
-    std::vector<QToolButton *> m_keyTools;  ///< Beside the name, in the order they get labels.
-    std::vector<QToolButton *> m_fileTools;
-    std::vector<QWidget *> m_writeTools; ///< Enabled only for keys that the user may change.
+    ValueHeader *m_header;
+    ValueFooter *m_footer;
     QTimer m_checkTimer;
     QTimer m_expiryTimer;
     QByteArray m_shownKey;       ///< The key for which the user may have chosen a format.
-    bool m_hasJsonFault = false; ///< Nodes refuse such a value, so it cannot be saved.
     QString m_news;              ///< Says that another client wrote the value that is shown.
 };
 

@@ -9,6 +9,7 @@
 #include "admin-gui/widgets/parts.h"
 
 #include <QFrame>
+#include <QMenu>
 #include <QMouseEvent>
 #include <QStackedWidget>
 #include <QTabBar>
@@ -24,6 +25,8 @@ ValueTabs::ValueTabs(Session &session, QWidget *parent)
     , m_row(named(new QFrame(this), "valueTabRow"))
     , m_bar(named(new QTabBar(m_row), "valueTabBar"))
     , m_stack(new QStackedWidget(this))
+    , m_stars(
+          newTool("favouritesButton", icon("star-full", Tone::Warning), tr("Favourites"), m_row))
 {
     setObjectName(QStringLiteral("valueTabs"));
     m_bar->setAccessibleName(tr("Open keys"));
@@ -32,9 +35,12 @@ ValueTabs::ValueTabs(Session &session, QWidget *parent)
     m_bar->setElideMode(Qt::ElideMiddle);
     m_bar->installEventFilter(this);
     auto *plus = newTool("newTabButton", icon("add", Tone::Muted), tr("New tab (Ctrl+T)"), m_row);
-    fillBox(new QHBoxLayout(m_row), {}, space::kTiny, {m_bar, plus, spring(1)});
+    fillBox(new QHBoxLayout(m_row), {}, space::kTiny, {m_bar, plus, spring(1), m_stars});
+    m_stars->setMenu(new QMenu(m_stars));
+    m_stars->setPopupMode(QToolButton::InstantPopup);
     fillBox(new QVBoxLayout(this), {}, 0, {m_row, BoxPart(m_stack, 1)});
     setCurrent(add());
+    connect(m_bar, &QTabBar::tabBarClicked, this, &ValueTabs::tabClicked);
     connect(plus, &QToolButton::clicked, this, &ValueTabs::addEmpty);
     connect(m_bar, &QTabBar::currentChanged, this,
             [this](int index) { setCurrent(*m_panels.at(static_cast<std::size_t>(index))); });
@@ -70,6 +76,12 @@ ValuePanel &ValueTabs::add()
     connect(cross, &QToolButton::clicked, panel, [this, panel] { askToClose(*panel); });
     connect(panel, &ValuePanel::statusMessage, this, &ValueTabs::statusMessage);
     connect(panel, &ValuePanel::stateChanged, this, &ValueTabs::updateTitles);
+    connect(panel, &ValuePanel::favouriteToggled, this, [this, panel] {
+        QByteArrayList keys = m_favourites;
+        if (keys.removeAll(panel->document().key()) == 0)
+            keys += panel->document().key();
+        setFavourites(keys);
+    });
     Q_EMIT panelAdded(panel);
     connect(&panel->document(), &KeyDocument::removed, this, [this, panel] { remove(*panel); });
     return *panel;
@@ -172,6 +184,27 @@ void ValueTabs::setWrapping(bool isOn)
         panel->editor()->setWrapping(isOn);
 }
 
+void ValueTabs::setCover(QWidget *cover)
+{
+    if (cover != nullptr && m_stack->indexOf(cover) < 0)
+        m_stack->addWidget(cover);
+    m_stack->setCurrentWidget(cover != nullptr ? cover : m_current);
+}
+
+void ValueTabs::setFavourites(const QByteArrayList &keys)
+{
+    m_favourites = keys;
+    std::ranges::sort(m_favourites);
+    QMenu &menu = *m_stars->menu();
+    menu.clear();
+    for (const QByteArray &key : std::as_const(m_favourites)) {
+        QString text = fontMetrics().elidedText(displayNameAndPlace(key), Qt::ElideMiddle, 480);
+        menu.addAction(text.replace(u'&', QLatin1String("&&")), this,
+                       [this, key] { Q_EMIT keyRequested(key); });
+    }
+    updateTitles();
+}
+
 void ValueTabs::updateTitles()
 {
     for (ValuePanel *panel : m_panels) {
@@ -183,6 +216,7 @@ void ValueTabs::updateTitles()
         const QString title = key.isEmpty() ? tr("New tab")
                               : hasTwin     ? displayNameAndPlace(key)
                                             : name;
+        panel->setFavourite(m_favourites.contains(key));
         const int index = indexOf(*panel);
         const bool isUnsaved = panel->isModified();
         m_bar->setTabText(index, (isUnsaved ? QStringLiteral("● ") : QString()) +
@@ -190,7 +224,9 @@ void ValueTabs::updateTitles()
         m_bar->setTabToolTip(index, toolTipOf(key.isEmpty() ? title : displayNameAndPlace(key)));
         m_bar->setAccessibleTabName(index, isUnsaved ? tr("%1, unsaved").arg(title) : title);
     }
-    m_row->setVisible(m_panels.size() > 1 || m_current->document().isOpen());
+    m_stars->setVisible(!m_favourites.isEmpty());
+    m_row->setVisible(m_panels.size() > 1 || !m_favourites.isEmpty() ||
+                      m_current->document().isOpen());
     Q_EMIT stateChanged();
 }
 

@@ -8,6 +8,7 @@
 
 class QStackedWidget;
 class QTabBar;
+class QToolButton;
 
 namespace dynakv::admin {
 
@@ -47,11 +48,19 @@ public:
     /// If the user cancels, \a proceed does not run.
     void finishEditing(const std::function<void()> &proceed, const QByteArray &prefix = {});
     void setWrapping(bool isOn);
+    /// Shows \a cover below the tabs in place of the value, until another tab is chosen. Null ends
+    /// it.
+    void setCover(QWidget *cover);
+    [[nodiscard]] const QByteArrayList &favourites() const { return m_favourites; }
+    void setFavourites(const QByteArrayList &keys);
 
 Q_SIGNALS:
     /// Not emitted for the first tab, which exists from the start.
     void panelAdded(dynakv::admin::ValuePanel *panel);
     void currentChanged();
+    void tabClicked();
+    /// The user has chosen a favourite.
+    void keyRequested(const QByteArray &key);
     /// ValuePanel::stateChanged() of any tab, or another tab is the current one.
     void stateChanged();
     /// \a text is for the status bar.
@@ -71,6 +80,8 @@ private:
     QWidget *m_row;
     QTabBar *m_bar;
     QStackedWidget *m_stack;
+    QToolButton *m_stars;
+    QByteArrayList m_favourites;
     std::vector<ValuePanel *> m_panels; ///< In the order of the tabs.
     ValuePanel *m_current = nullptr;
     bool m_isWrapping = false;

@@ -15,11 +15,11 @@ std::vector<RowPart> rowPartsOf(Collection::Kind kind)
 {
     switch (kind) {
     case Collection::Kind::Hash:
+    case Collection::Kind::Stream:
         return {RowPart::Name, RowPart::Value};
     case Collection::Kind::SortedSet:
         return {RowPart::Rank, RowPart::Name, RowPart::Score};
     case Collection::Kind::List:
-    case Collection::Kind::Stream:
         return {RowPart::Rank, RowPart::Name};
     case Collection::Kind::Set:
         break;
@@ -30,6 +30,8 @@ std::vector<RowPart> rowPartsOf(Collection::Kind kind)
 QString titleOf(RowPart part, Collection::Kind kind)
 {
     const bool isList = kind == Collection::Kind::List;
+    if (kind == Collection::Kind::Stream)
+        return part == RowPart::Name ? tr("Id") : tr("Fields");
     switch (part) {
     case RowPart::Rank:
         return isList ? tr("Index") : tr("Rank");
@@ -47,7 +49,26 @@ QString titleOf(RowPart part, Collection::Kind kind)
 
 RowPart textPartOf(Collection::Kind kind)
 {
-    return kind == Collection::Kind::Hash ? RowPart::Value : RowPart::Name;
+    return kind == Collection::Kind::Hash || kind == Collection::Kind::Stream ? RowPart::Value
+                                                                              : RowPart::Name;
+}
+
+std::optional<RowPart> timePartOf(Collection::Kind kind)
+{
+    if (kind == Collection::Kind::Stream)
+        return RowPart::Name;
+    return kind == Collection::Kind::SortedSet ? std::optional(RowPart::Score) : std::nullopt;
+}
+
+/// Programs count seconds or milliseconds. BullMQ counts 4,096 steps in a millisecond.
+std::optional<qint64> unixMsOf(const QByteArray &number)
+{
+    const double count = number.split('-').first().toDouble();
+    for (const double unitMs : {1000.0, 1.0, 1.0 / 4096}) {
+        if (count * unitMs >= 1e12 && count * unitMs < 1e13)
+            return qint64(count * unitMs);
+    }
+    return std::nullopt;
 }
 
 QString displayRowCount(qint64 count, Collection::Kind kind)
@@ -56,6 +77,8 @@ QString displayRowCount(qint64 count, Collection::Kind kind)
         return displayCount(count, tr("1 field"), tr("%1 fields"));
     if (kind == Collection::Kind::List)
         return displayCount(count, tr("1 element"), tr("%1 elements"));
+    if (kind == Collection::Kind::Stream)
+        return displayCount(count, tr("1 entry"), tr("%1 entries"));
     return displayCount(count, tr("1 member"), tr("%1 members"));
 }
 

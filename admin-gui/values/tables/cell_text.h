@@ -17,6 +17,10 @@ std::vector<RowPart> rowPartsOf(text::Collection::Kind kind);
 QString titleOf(RowPart part, text::Collection::Kind kind);
 /// Returns the part that can hold a long text: the value in a hash, and otherwise the name.
 RowPart textPartOf(text::Collection::Kind kind);
+/// Returns the part that programs fill with times: a score, or the id in a stream.
+std::optional<RowPart> timePartOf(text::Collection::Kind kind);
+/// Returns the time that a score or an id stands for, if it is one from the years 2001 to 2286.
+std::optional<qint64> unixMsOf(const QByteArray &number);
 /// Returns a text such as `1 field` or `20,000 members`.
 QString displayRowCount(qint64 count, text::Collection::Kind kind);
 

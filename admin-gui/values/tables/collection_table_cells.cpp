@@ -11,6 +11,8 @@ void CollectionTable::editCell(int row, RowPart part)
 {
     if (m_editor)
         return m_editor->setFocus();
+    if (m_model.positionOf(row) == kNoRow || collection()->kind == text::Collection::Kind::Stream)
+        return;
     if (!m_whyReadOnly.isEmpty() || part == RowPart::Rank ||
         !CellEditor::suits(bytesOf(m_model.entryOf(row), part)))
         return Q_EMIT editorRequested(changeOf(row));

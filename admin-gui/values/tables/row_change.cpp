@@ -57,11 +57,55 @@ QByteArray unusedElementOf(const Collection &list)
     return unused;
 }
 
-/// Plans a \a command that names its row, and depends only on the \a rows with these names.
-RowPlan planCommand(const QByteArrayList &command, const Collection &stored,
-                    const QByteArrayList &rows)
+/// Returns the \a commands of \a change as one, which depends only on the \a rows with these names.
+QByteArrayList checkedCommandOf(const RowChange &change, const Collection &stored,
+                                const QByteArrayList &rows, std::vector<QByteArrayList> commands)
 {
-    return {{command}, ifRowsUnchanged(command[1], stored, rows, {command})};
+    const QByteArray key = redisNameOf(change);
+    const auto &ttlSeconds = change.newKeyTtlSeconds;
+    std::vector<RowCondition> conditions{{{"EXISTS", key}, ttlSeconds ? "0" : "1"}};
+    for (const QByteArray &name : rows)
+        conditions.push_back(conditionOnRow(key, stored, name));
+    if (ttlSeconds > 0)
+        commands.push_back({"EXPIRE", key, QByteArray::number(*ttlSeconds)});
+    // The row is added first, so that an error cannot lose it.
+    if (const QByteArray &other = change.otherList; !other.isEmpty() && change.entry) {
+        conditions.push_back({{"LPOS", other, change.entry->name, "COUNT", "1"}, "1"});
+        commands.push_back({"LREM", other, change.isOtherAtHead ? "1" : "-1", change.entry->name});
+    } else if (const Collection::Entry *const moved = change.seenEntry();
+               moved && !other.isEmpty()) {
+        commands.insert(commands.begin(),
+                        {change.isOtherAtHead ? "LPUSH" : "RPUSH", other, moved->name});
+    }
+    return conditionalCommand(key, conditions, commands);
+}
+
+/// Plans a \a command that names its row, and depends only on the \a rows with these names.
+RowPlan planCommand(const RowChange &change, const QByteArrayList &command,
+                    const Collection &stored, const QByteArrayList &rows)
+{
+    return {{command}, checkedCommandOf(change, stored, rows, {command})};
+}
+
+RowPlan planInsertion(const RowChange &change, const QByteArray &element, const Collection &list)
+{
+    const QByteArray key = redisNameOf(change);
+    const int place =
+        change.place == kNoRow ? kNoRow : matchRows(*change.seen, list)[std::size_t(change.place)];
+    RowPlan plan;
+    if (place == kNoRow) {
+        plan = planCommand(change, {change.isAtHead ? "LPUSH" : "RPUSH", key, element}, list, {});
+    } else if (const QByteArray &next = list.entries[std::size_t(place)].name;
+               std::ranges::count(list.entries, next, &Collection::Entry::name) == 1) {
+        plan = planCommand(change, {"LINSERT", key, "BEFORE", next, element}, list, {next});
+    } else { // Redis finds a place only by its content.
+        const QByteArray mark = unusedElementOf(list);
+        plan.commands = {{"LSET", key, QByteArray::number(place), mark},
+                         {"LINSERT", key, "BEFORE", mark, element},
+                         {"LSET", key, QByteArray::number(place + 1), next}};
+    }
+    plan.effect.place = place;
+    return plan;
 }
 
 /// Returns RowPlan::checkedCommand for the change of the element \a old.
@@ -75,15 +119,14 @@ QByteArrayList checkedListCommand(const RowChange &change, const Collection &lis
     if (change.entry)
         commands.push_back({"LINSERT", key, "BEFORE", old, change.entry->name});
     commands.push_back({"LREM", key, "1", old});
-    return ifRowsUnchanged(key, list, {old}, commands);
+    return checkedCommandOf(change, list, {old}, commands);
 }
 
 RowPlan planListChange(const RowChange &change, const SharedCollection &stored)
 {
     const QByteArray key = redisNameOf(change);
     if (change.row == kNoRow)
-        return planCommand({change.isAtHead ? "LPUSHX" : "RPUSHX", key, change.entry->name},
-                           *stored, {});
+        return planInsertion(change, change.entry->name, *stored);
     const int row = matchRows(*change.seen, *stored)[std::size_t(change.row)];
     if (row == kNoRow)
         return {.objection = tr("Another client has changed the list. This row is gone, or cannot "
@@ -91,15 +134,22 @@ RowPlan planListChange(const RowChange &change, const SharedCollection &stored)
     const Collection::Entry &old = stored->entries[std::size_t(row)];
     if (old == change.entry)
         return {};
+    RowChange effect = change;
+    effect.seen = stored;
+    effect.row = row;
     if (old != *change.seenEntry())
-        return rowConflict({change.key, stored, row, change.entry}, &old);
+        return rowConflict(effect, &old);
     const QByteArray index = QByteArray::number(row);
     const QByteArrayList checked = checkedListCommand(change, *stored, old.name);
     if (change.entry)
-        return {{{"LSET", key, index, change.entry->name}}, checked};
+        return {.commands = {{"LSET", key, index, change.entry->name}},
+                .checkedCommand = checked,
+                .effect = effect};
     // Redis removes elements only by their content.
     const QByteArray mark = unusedElementOf(*stored);
-    return {{{"LSET", key, index, mark}, {"LREM", key, "1", mark}}, checked};
+    return {.commands = {{"LSET", key, index, mark}, {"LREM", key, "1", mark}},
+            .checkedCommand = checked,
+            .effect = effect};
 }
 
 /// Replaces the named row \a old by \a entry, or deletes it. Without \a needsOld, the user has
@@ -110,7 +160,10 @@ RowPlan planReplacement(const RowChange &change, const Collection &stored,
 {
     const QByteArray key = redisNameOf(change);
     const auto plan = [&](const QByteArrayList &command) {
-        return planCommand(command, stored, needsOld ? QByteArrayList{old.name} : QByteArrayList());
+        RowPlan planned = planCommand(change, command, stored,
+                                      needsOld ? QByteArrayList{old.name} : QByteArrayList());
+        planned.effect = {.row = int(&old - stored.entries.data()), .entry = entry};
+        return planned;
     };
     if (old == entry)
         return {};
@@ -151,15 +204,11 @@ RowPlan planAddition(const RowChange &change, const Collection &stored,
         command = {"HSETNX", key, entry.name, entry.value};
     else if (change.seen->kind == Collection::Kind::SortedSet)
         command = {"ZADD", key, "NX", text::scoreText(entry.score), entry.name};
-    return planCommand(command, stored, {entry.name});
+    return planCommand(change, command, stored, {entry.name});
 }
 
-} // namespace
-
-RowPlan planRowChange(const RowChange &change, const SharedCollection &stored)
+RowPlan planNamedChange(const RowChange &change, const SharedCollection &stored)
 {
-    if (stored->kind == Collection::Kind::List)
-        return planListChange(change, stored);
     const Collection::Entry *const seen = change.seenEntry();
     const Collection::Entry *const old = seen ? findEntry(*stored, seen->name) : nullptr;
     std::optional<Collection::Entry> entry = change.entry;
@@ -179,10 +228,52 @@ RowPlan planRowChange(const RowChange &change, const SharedCollection &stored)
     if (findEntry(*stored, entry->name))
         return {.objection = tr("“%1” already exists.").arg(excerptOf(entry->name))};
     RowPlan plan = planAddition(change, *stored, *entry);
+    plan.effect = {.row = old ? int(old - stored->entries.data()) : kNoRow, .entry = entry};
     if (old)
-        plan.next = {change.key, stored, int(old - stored->entries.data()),
-                     {},         false,  change.isForced};
+        plan.next = {change.key, stored, plan.effect.row, {}, false, change.isForced};
     return plan;
+}
+
+} // namespace
+
+RowPlan planRowChange(const RowChange &change, const SharedCollection &stored, bool keyExists)
+{
+    RowChange wanted = change;
+    if (keyExists)
+        wanted.newKeyTtlSeconds.reset();
+    const bool isList = stored->kind == Collection::Kind::List;
+    RowPlan plan = isList ? planListChange(wanted, stored) : planNamedChange(wanted, stored);
+    if (!change.otherList.isEmpty() && !plan.commands.empty())
+        plan.commands = {checkedCommandOf(wanted, *stored, {}, plan.commands)};
+    plan.effect = {
+        change.key,          stored, plan.effect.row,   isList ? change.entry : plan.effect.entry,
+        change.isAtHead,     false,  plan.effect.place, change.otherList,
+        change.isOtherAtHead};
+    return plan;
+}
+
+RowChange reversalOf(const RowChange &done)
+{
+    const auto after = std::make_shared<Collection>(*done.seen);
+    auto &entries = after->entries;
+    RowChange back{.key = done.key,
+                   .seen = after,
+                   .otherList = done.otherList,
+                   .isOtherAtHead = done.isOtherAtHead};
+    if (const Collection::Entry *const old = done.seenEntry())
+        back.entry = *old;
+    if (done.entry && done.row != kNoRow) {
+        back.row = done.row;
+        entries[std::size_t(done.row)] = *done.entry;
+    } else if (done.entry) {
+        back.row = done.place != kNoRow ? done.place : done.isAtHead ? 0 : int(entries.size());
+        entries.insert(entries.begin() + back.row, *done.entry);
+    } else {
+        entries.erase(entries.begin() + done.row);
+        back.place = done.row < std::ssize(entries) ? done.row : kNoRow;
+        back.isAtHead = 2 * done.row < std::ssize(entries);
+    }
+    return back;
 }
 
 } // namespace dynakv::admin

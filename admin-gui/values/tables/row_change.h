@@ -21,6 +21,13 @@ struct RowChange
     std::optional<text::Collection::Entry> entry = {}; ///< The row afterwards. Nothing deletes it.
     bool isAtHead = false; ///< A new element becomes the first of its list instead of the last.
     bool isForced = false; ///< The user wants to replace what another client did to the row.
+    int place = kNoRow; ///< A new element comes before this one of `seen`, if that is still there.
+    /// The name of a list in the same database. A deleted row moves there, and a new one comes from
+    /// there.
+    QByteArray otherList = {};
+    bool isOtherAtHead = false;
+    /// If set, a new row may create the key. It gets this time to live, or none for 0.
+    std::optional<qint64> newKeyTtlSeconds = {};
 
     /// Returns the row as the user saw it, or null for a new row.
     [[nodiscard]] const text::Collection::Entry *seenEntry() const
@@ -42,10 +49,15 @@ struct RowPlan
     std::optional<RowChange> next = {};
     QString objection = {};               ///< A sentence for the user.
     std::optional<RowChange> forced = {}; ///< The change that overrules the objection.
+    RowChange effect = {};                ///< What the commands do to that version.
 };
 
 /// Plans \a change for \a stored, which has the same kind. Only what the user has changed is
-/// written: a row that only gets a new name keeps its stored value or score.
-RowPlan planRowChange(const RowChange &change, const SharedCollection &stored);
+/// written: a row that only gets a new name keeps its stored value or score. \a stored needs only
+/// the rows that the change names, if the plan's `commands` are not used.
+RowPlan planRowChange(const RowChange &change, const SharedCollection &stored,
+                      bool keyExists = true);
+/// Returns the change that takes back what \a done has written.
+RowChange reversalOf(const RowChange &done);
 
 } // namespace dynakv::admin

@@ -7,13 +7,6 @@
 #include <algorithm>
 
 namespace dynakv::admin {
-namespace {
-
-struct RowCondition
-{
-    QByteArrayList command;
-    QByteArray reply;
-};
 
 RowCondition conditionOnRow(const QByteArray &key, const text::Collection &stored,
                             const QByteArray &name)
@@ -32,8 +25,6 @@ RowCondition conditionOnRow(const QByteArray &key, const text::Collection &store
     return {{"HEXISTS", key, name}, "0"};
 }
 
-} // namespace
-
 QByteArrayList ifRowsUnchanged(const QByteArray &key, const text::Collection &stored,
                                const QByteArrayList &rows,
                                const std::vector<QByteArrayList> &commands)
@@ -41,8 +32,15 @@ QByteArrayList ifRowsUnchanged(const QByteArray &key, const text::Collection &st
     std::vector<RowCondition> conditions{{{"EXISTS", key}, "1"}};
     for (const QByteArray &name : rows)
         conditions.push_back(conditionOnRow(key, stored, name));
+    return conditionalCommand(key, conditions, commands);
+}
+
+QByteArrayList conditionalCommand(const QByteArray &key,
+                                  const std::vector<RowCondition> &conditions,
+                                  const std::vector<QByteArrayList> &commands)
+{
     QByteArrayList words{"EVAL", base::api::kRowScript, "1", key,
-                         QByteArray::number(rows.size() + 1)};
+                         QByteArray::number(conditions.size())};
     for (const auto &[command, reply] : conditions)
         words << QByteArray::number(command.size()) << command << reply;
     for (const QByteArrayList &command : commands)

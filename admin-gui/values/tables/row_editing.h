@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/values/tables/row_writer.h"
+#include "admin-gui/values/editing/key_writer.h"
+
+#include <QObject>
 
 namespace dynakv::admin {
 
@@ -22,19 +24,21 @@ public:
 Q_SIGNALS:
     /// \a text is for the status bar.
     void statusMessage(const QString &text);
+    void written();
 
 private:
     void updateRights();
     RowDialog *openDialog(const RowChange &draft);
     void askToDelete(const RowChange &change, const QString &objection);
+    void askToMove(RowChange change);
     /// Writes \a change, which comes from \a dialog if there is one.
     void write(const RowChange &change, RowDialog *dialog = nullptr);
-    void showRefusal(const RowChange &change, const RowOutcome &outcome, RowDialog *dialog);
+    void showRefusal(const RowChange &change, const EditOutcome &outcome, RowDialog *dialog);
 
     KeyDocument &m_document;
     CollectionTable &m_table;
     QWidget *m_panel;
-    RowWriter m_writer;
+    QString m_lastTarget; ///< The list to which the last row was moved.
     QByteArray m_cluster; ///< The id of the cluster from which the rows came.
 };
 

@@ -183,14 +183,16 @@ void FindingTest::partialOutageListsReachableKeys()
              11);
     for (const int node : {1, 2, 3})
         m_cluster->node(node).killHard();
-    const auto &notice = m_driver->find<Banner>("outageNotice");
+    const auto &notice = m_driver->find<Banner>("banner");
     VERIFY_SOON(notice.isVisible() && notice.text().contains(u"of the keys are missing"));
+    QCOMPARE(
+        std::ranges::count_if(m_driver->window().findChildren<Banner *>(), &QWidget::isVisible), 1);
     COMPARE_SOON(m_driver->keys().model()->rowCount(), session.status().self().keys.value_or(0));
     QVERIFY(m_driver->keys().isVisible() && m_driver->keys().model()->rowCount() < keys);
     QCOMPARE(m_cluster->rest(0).get("/v1/keys").status, 503); // A program must ask for a part.
     QVERIFY(m_cluster->node(1).restart() && m_cluster->node(2).restart());
     QVERIFY(m_driver->waitForKeys(keys));
-    VERIFY_SOON(!notice.isVisible());
+    VERIFY_SOON(!notice.isVisible() || !notice.text().contains(u"are missing"));
 }
 
 void FindingTest::repeatedWritesShareARow()

@@ -22,7 +22,7 @@ export QT_QPA_PLATFORM="offscreen:configfile=$work/screen.json"
 "$programs/admin_screenshots" "$work" light
 "$programs/sample_screenshots" "$work" pages
 for pair in yaml:value history:history conflict:conflict sample-changes:changes sample-preview:preview \
-    sample-six-nodes:cluster sample-redis:redis; do
+    sample-six-nodes:cluster sample-queue:queue sample-load:activity; do
     cp "$work/light-1x-${pair%:*}.png" "$root/docs/pictures/admin-${pair#*:}.png"
 done
 

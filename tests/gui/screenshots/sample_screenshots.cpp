@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/connection/connections.h"
+#include "admin-gui/console/command_field.h"
 #include "admin-gui/shell/theme.h"
 #include "tests/gui/support/window_driver.h"
 #include "tests/support/cluster_fixture.h"
@@ -9,6 +10,7 @@
 #include <QHeaderView>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QTabBar>
 #include <QTreeView>
 
 #include <cstdio>
@@ -66,6 +68,8 @@ public:
         QTest::qWait(2000);
         savePage("changes");
         saveRedisData();
+        saveQueue();
+        saveActivity();
     }
 
     /// A node is stopped, the data stays, and a node is added.
@@ -134,10 +138,41 @@ private:
         m_driver.clickInFolders("redis/0/ranking:points");
         savePage("table");
         m_driver.shortcut(Qt::Key_J);
-        auto &field = m_driver.find<QLineEdit>("consoleField");
-        QTest::keyClicks(&field, QStringLiteral("zrevrange ranking:points 0 2"));
+        auto &field = m_driver.find<CommandField>("consoleField");
+        QTest::keyClicks(&field, QStringLiteral("hgetall user:ada"));
         QTest::keyClick(&field, Qt::Key_Return);
         savePage("redis");
+    }
+
+    void saveQueue()
+    {
+        m_driver.shortcut(Qt::Key_J);
+        m_driver.clickInFolders("redis/0/ranking:");
+        m_driver.clickInFolders("redis/0/log:");
+        m_driver.clickInFolders("redis/0/log:mail");
+        QTest::qWait(4000);
+        savePage("stream");
+        m_driver.clickInFolders("redis/0/queue:");
+        m_driver.clickInFolders("redis/0/queue:mail");
+        QTest::qWait(20'000); // Fills the chart.
+        m_driver.press("pauseRowsButton");
+        m_driver.find<QTableView>("collectionRows").selectRow(1);
+        savePage("queue");
+    }
+
+    void saveActivity()
+    {
+        m_driver.press("page3");
+        auto &tabs = m_driver.find<QTabBar>("activityTabs");
+        tabs.setCurrentIndex(3);
+        m_driver.press("channelSubscribe");
+        for (int tab = 0; const char *name : {"load", "slow", "clients", "channels", "memory"}) {
+            tabs.setCurrentIndex(tab++);
+            QTest::qWait(700);
+            auto &chart = m_driver.find<QWidget>("loadRate");
+            QTest::mouseMove(&chart, {chart.width() - 30, 50});
+            savePage(name);
+        }
     }
 
     bool hasHeadline(const QString &start)

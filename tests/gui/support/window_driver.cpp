@@ -37,8 +37,20 @@ WindowDriver::WindowDriver()
     QCoreApplication::setApplicationName(QStringLiteral("dynakv-admin-test"));
     QSettings::setPath(QSettings::NativeFormat, QSettings::UserScope, m_settings.path());
     QSettings().clear();
+    qputenv("XDG_DATA_HOME", m_settings.filePath(QStringLiteral("data")).toUtf8());
     // Most tests need the list of keys. The others press the button for folders.
     QSettings().setValue(QStringLiteral("keys/folders"), false);
+    openWindow();
+}
+
+void WindowDriver::forbidDrafts()
+{
+    qputenv("XDG_DATA_HOME", "/dev/null");
+}
+
+void WindowDriver::openWindow()
+{
+    m_window.reset();
     m_window = std::make_unique<MainWindow>();
     m_window->show();
     if (!QTest::qWaitForWindowActive(m_window.get()))

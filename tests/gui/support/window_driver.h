@@ -25,6 +25,10 @@ public:
     WindowDriver();
     ~WindowDriver();
 
+    /// Replaces the window with a new one, as a new start does.
+    void openWindow();
+    /// From the next connection on, the window cannot write its private files.
+    static void forbidDrafts();
     admin::MainWindow &window() { return *m_window; }
     /// Returns the widget with this object name, but none of a tab in the background. Ends the test
     /// program if there is none.

@@ -3,8 +3,8 @@
 #include "admin-gui/connection/session.h"
 #include "admin-gui/keys/browser_page.h"
 #include "admin-gui/values/display/value_editor.h"
+#include "admin-gui/values/editing/key_writer.h"
 #include "admin-gui/values/tables/collection_model.h"
-#include "admin-gui/values/tables/row_writer.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/text/strict_json.h"
@@ -129,9 +129,9 @@ private:
     void waitForDialog();
     void pressInNotice();
     /// Changes a row of the stored collection. Calls \a race between each read and its write.
-    std::optional<RowOutcome> writeRow(Collection::Kind kind, int row,
-                                       const std::optional<Collection::Entry> &entry,
-                                       const std::function<void(bool hasVersion)> &race);
+    std::optional<EditOutcome> writeRow(Collection::Kind kind, int row,
+                                        const std::optional<Collection::Entry> &entry,
+                                        const std::function<void(bool hasVersion)> &race);
 };
 
 void CollectionTableTest::store(Collection::Kind kind, const QByteArray &json,
@@ -247,17 +247,18 @@ void CollectionTableTest::changedRowIsNotReplacedSilently()
     QCOMPARE(stored(), R"({"a":"newer"})");
 }
 
-std::optional<RowOutcome>
+std::optional<EditOutcome>
 CollectionTableTest::writeRow(Collection::Kind kind, int row,
                               const std::optional<Collection::Entry> &entry,
                               const std::function<void(bool hasVersion)> &race)
 {
-    RowWriter writer(m_driver->window().session());
-    connect(&writer, &RowWriter::planned, this, race);
-    std::optional<RowOutcome> outcome;
-    writer.write({"redis/0/k", std::make_shared<Collection>(*Collection::fromJson(kind, stored())),
-                  row, entry},
-                 [&outcome](const RowOutcome &ended) { outcome = ended; });
+    QObject context;
+    std::optional<EditOutcome> outcome;
+    const RowChange change{"redis/0/k",
+                           std::make_shared<Collection>(*Collection::fromJson(kind, stored())), row,
+                           entry};
+    writeEdit(m_driver->window().session(), {.key = change.key, .row = change, .planned = race},
+              &context, [&outcome](const EditOutcome &ended) { outcome = ended; });
     return QTest::qWaitFor([&outcome] { return outcome.has_value(); }, 60'000) ? outcome
                                                                                : std::nullopt;
 }
@@ -311,13 +312,13 @@ void CollectionTableTest::rowIsCheckedAfterLostRaces()
         });
     };
 
-    QCOMPARE(write(0, mine, {}).value().kind, RowOutcome::Kind::Written);
+    QCOMPARE(write(0, mine, {}).value().kind, EditOutcome::Kind::Saved);
     QCOMPARE(std::ranges::count(rows(), mine), 1);
     // A member of a set gets its new name in one write, and loses the old one in a second.
     const bool isSet = type == Collection::Kind::Set;
     QCOMPARE(rows().size(), afterRace.size() - (isSet ? 1 : 0));
     QVERIFY(expires("redis/0/k"));
-    QCOMPARE(write(0, std::nullopt, {}).value().kind, RowOutcome::Kind::Written);
+    QCOMPARE(write(0, std::nullopt, {}).value().kind, EditOutcome::Kind::Saved);
     QCOMPARE(std::ranges::count(rows(), "a", &Collection::Entry::name), 0);
 
     const auto edit = isSet ? std::nullopt : std::optional(mine);
@@ -327,7 +328,7 @@ void CollectionTableTest::rowIsCheckedAfterLostRaces()
     QCOMPARE(rows(), afterRace);
     mine.name = "new";
     for (const QByteArray &last : {theirs[2], QByteArray("DEL k")}) {
-        QCOMPARE(write(kNoRow, mine, last).value().kind, RowOutcome::Kind::Refused);
+        QVERIFY(!write(kNoRow, mine, last).value().why.isEmpty());
         QCOMPARE(rows(), afterRace);
     }
 }
@@ -576,7 +577,7 @@ void CollectionTableTest::sampleHasEachKind()
     QCOMPARE(redis("HGET user:ada plan"), R"("pro")");
     QCOMPARE(redis("SCARD tags:kitchen"), "2");
     QCOMPARE(redis("ZCARD ranking:sales"), "1200");
-    QCOMPARE(redis("LLEN queue:mail"), "40");
+    QCOMPARE(redis("LLEN queue:mail"), "120");
 }
 
 QTEST_MAIN(CollectionTableTest)

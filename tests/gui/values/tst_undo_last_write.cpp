@@ -136,7 +136,7 @@ void UndoLastWriteTest::overlappingWritesOfferOnlyTheLast()
     QVERIFY(!canUndo());
     slow.reset();
     VERIFY_SOON(canUndo());
-    QCOMPARE(browser().lastChange().undoText(), u"&Undo save of “first”");
+    QCOMPARE(browser().undoStack().undoText(), u"&Undo save of “first”");
     m_driver->press("undoButton");
     COMPARE_SOON(rest().value("first"), "0");
 }
@@ -146,7 +146,7 @@ void UndoLastWriteTest::writeThatEndsAfterADisconnectIsNotOffered()
     const UserWrites::Ticket late = session().writes().begin();
     session().disconnectFromCluster();
     connectWindow();
-    browser().lastChange().set({.key = "second", .write = *late});
+    browser().undoStack().set({.key = "second", .write = *late});
     QVERIFY(!canUndo());
     saveFirst();
 }

@@ -77,6 +77,7 @@ void UnsavedTextTest::chooseFile(const char *button, const QString &path)
 
 void UnsavedTextTest::closingWindowAsksAboutUnsavedText()
 {
+    WindowDriver::forbidDrafts();
     openWith("1");
     m_driver->type(QStringLiteral("2"));
     m_driver->window().close();
@@ -156,6 +157,7 @@ void UnsavedTextTest::secondSaveRunsAfterFirst()
 
 void UnsavedTextTest::closingWindowSavesTextTypedDuringSave()
 {
+    WindowDriver::forbidDrafts();
     openWith("1");
     m_driver->type(QStringLiteral("22"));
     m_cluster->node(0).setHolding(true);
@@ -202,6 +204,7 @@ void UnsavedTextTest::textUndoneDuringSaveIsUnsaved()
 
 void UnsavedTextTest::cancelStopsPendingClose()
 {
+    WindowDriver::forbidDrafts();
     openWith("1");
     m_driver->type(QStringLiteral("22"));
     m_cluster->node(0).setHolding(true);

@@ -339,13 +339,12 @@ void AdminDaemonsTest::staleKeysAreMarkedUntilMajorityReturns()
     write("a", "1");
     connectWindow();
     QVERIFY(m_driver->open("a"));
-    const auto &notice = m_driver->find<QWidget>("staleNotice");
     m_cluster->node(1).killHard();
     m_cluster->node(2).killHard();
-    VERIFY_SOON(notice.isVisible());
+    VERIFY_SOON(m_driver->banner().contains(u"may be out of date"));
     QVERIFY(m_driver->waitForValue("1"));
     QVERIFY(m_cluster->node(1).restart());
-    VERIFY_SOON(!notice.isVisible());
+    VERIFY_SOON(m_driver->banner().isEmpty());
 }
 
 void AdminDaemonsTest::historyIsTurnedOnAndRestores()

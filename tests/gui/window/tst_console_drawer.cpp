@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/console/command_field.h"
 #include "admin-gui/console/completion.h"
 #include "admin-gui/console/reply_text.h"
 #include "admin-gui/widgets/text_label.h"
@@ -21,9 +22,12 @@ private Q_SLOTS:
     void flushNeedsConfirmation();
     void readOnlyConnectionChangesNothing();
     void keyboardRecallsAndCompletes();
+    void linesRunUntilOneFails();
+    void hashesAndJsonAreLaidOut();
+    void historyOutlivesTheWindow();
 
 private:
-    QLineEdit &field() { return m_driver->find<QLineEdit>("consoleField"); }
+    CommandField &field() { return m_driver->find<CommandField>("consoleField"); }
     QPlainTextEdit &output() { return m_driver->find<QPlainTextEdit>("consoleOutput"); }
     QByteArray hint() { return m_driver->find<TextLabel>("consoleHint").fullText().toUtf8(); }
     void openConsole();
@@ -71,7 +75,6 @@ void ConsoleTest::repliesLookAsInRedisCli()
     QVERIFY(replyTo("GET l").startsWith("(error) WRONGTYPE"));
     QVERIFY(replyTo("NONSENSE").startsWith("(error) ERR unknown command"));
     QVERIFY(replyTo("GET \"l").startsWith("(error) A closing quote"));
-    QVERIFY(replyTo("DEL x\nGET l").contains("(error) Enter one line"));
 
     QCOMPARE(replyTo("multi"), "OK");
     QCOMPARE(replyTo("LLEN l"), "QUEUED");
@@ -137,6 +140,47 @@ void ConsoleTest::readOnlyConnectionChangesNothing()
     for (const char *const line : {"INCR a", "GETDEL a", "FLUSHALL", "PUBLISH news x"})
         QCOMPARE(replyTo(line), "(error) This connection is read only.");
     QCOMPARE(replyTo("GET a"), "\"1\"");
+}
+
+void ConsoleTest::linesRunUntilOneFails()
+{
+    connectWindow();
+    openConsole();
+    submit("SET a 'one\ntwo'\r\n\nSELECT 2\nSET b 1\nLPUSH b x\nDEL b");
+    VERIFY_SOON(output().toPlainText().endsWith(u"1 further line was not run."));
+    QCOMPARE(rest().get("/key/redis/0/a?raw&r=quorum").body, "one\ntwo");
+    QCOMPARE(replyTo("GET b"), "\"1\"");
+    QVERIFY(replyTo("DEL b\nGET 'open").contains("A closing quote"));
+    submit("FLUSHDB\nSET c 1");
+    confirm("Redis database 2", 1);
+    QCOMPARE(replyTo("EXISTS b c"), "(integer) 1");
+    QTest::keyClicks(&field(), QStringLiteral("PING"));
+    QTest::keyClick(&field(), Qt::Key_Return, Qt::ShiftModifier);
+    QTest::keyClicks(&field(), QStringLiteral("hget "));
+    QCOMPARE(field().text(), u"PING\nhget ");
+    QCOMPARE(hint(), "HGET key field");
+}
+
+void ConsoleTest::hashesAndJsonAreLaidOut()
+{
+    connectWindow();
+    openConsole();
+    QCOMPARE(replyTo(R"(HSET h a 1 data '{"n":1}')"), "(integer) 2");
+    QCOMPARE(replyTo("hgetall h"),
+             "\"a\"    => \"1\"\n\"data\" => {\n            \"n\": 1\n          }");
+}
+
+void ConsoleTest::historyOutlivesTheWindow()
+{
+    connectWindow();
+    openConsole();
+    QCOMPARE(replyTo("ECHO kept"), "\"kept\"");
+    QCOMPARE(replyTo("ECHO dkt1.a"), "\"dkt1.a\"");
+    m_driver->openWindow();
+    connectWindow();
+    openConsole();
+    QTest::keyClick(&field(), Qt::Key_Up);
+    QCOMPARE(field().text(), u"ECHO kept");
 }
 
 void ConsoleTest::keyboardRecallsAndCompletes()

@@ -57,7 +57,7 @@ void WithoutMajorityTest::init()
     connectWindow();
     m_cluster->node(1).killHard();
     COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), "down");
-    VERIFY_SOON(m_driver->find<QWidget>("staleNotice").isVisible());
+    VERIFY_SOON(m_driver->banner().contains(u"may be out of date"));
 }
 
 void WithoutMajorityTest::browsingWorksButNothingIsCalledMissing()
