@@ -33,7 +33,7 @@ SlowPanel::SlowPanel(Session &session, QWidget *parent)
                      this))
     , m_state(named(newHelpLabel({}, this), "slowState", "muted"))
 {
-    setColumnWidths(*m_list, {140, 80, 220, 135, 135, 85});
+    setColumnWidths(*m_list, {135, 75, 290, 120, 125, 80});
     fillBox(new QVBoxLayout(this), {}, space::kSmall, {{m_list, 1}, m_state});
 }
 

@@ -200,6 +200,9 @@ void KeyPanel::updateState()
 void KeyPanel::resizeEvent(QResizeEvent *event)
 {
     QWidget::resizeEvent(event);
+    constexpr int kLongHintWidthMin = 420;
+    m_filter->setPlaceholderText(width() < kLongHintWidthMin ? tr("Find")
+                                                             : m_filter->accessibleName());
     shown().fitColumns(width());
     updateLinks();
 }

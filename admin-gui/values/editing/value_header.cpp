@@ -76,7 +76,7 @@ void ValueHeader::resizeEvent(QResizeEvent *event)
 {
     using enum Tool;
     constexpr int kTextToolsWidthMin = 900;
-    constexpr int kKeyNameWidthMin = 280; // The part that labels do not take.
+    constexpr int kKeyNameWidthMin = 240; // The part that labels do not take.
     QFrame::resizeEvent(event);
     const auto setLabel = [this](Tool which, bool hasLabel) {
         tool(which).setToolButtonStyle(hasLabel ? Qt::ToolButtonTextBesideIcon

@@ -20,7 +20,10 @@ RowInspector::RowInspector(QWidget *parent)
     m_text->setReadOnly(true);
     m_text->setWrapping(true);
     m_text->setMinimumHeight(48);
-    fillBox(new QVBoxLayout(this), {}, 0, {m_title, BoxPart(m_text, 1)});
+    fillBox(
+        new QVBoxLayout(this), {}, 0,
+        {fillBox(new QHBoxLayout, {space::kMedium, space::kTiny, 0, space::kTiny}, 0, {m_title}),
+         BoxPart(m_text, 1)});
     hide();
 }
 

@@ -106,6 +106,8 @@ void CommandLog::answered(const CommandTrace &trace, QByteArrayView reply,
                              trace.name,
                              causeOf(trace, tookUs, notes)};
         describeClient(entry);
+        if (entry.address.isEmpty()) // It has come through REST.
+            entry.address = m_caller->address;
         slow.add(std::move(entry));
     }
     if (!notes.empty())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/redis/sessions/pipeline.h"
 
+#include "daemon/redis/protocol/key_space.h"
 #include "shared/base/monotonic_clock.h"
 
 /// The order of replies and messages. The runs are in pipeline_runs.cpp.
@@ -81,6 +82,8 @@ void Pipeline::add(Task task, const CommandTrace &trace)
         m_answers.emplace_back(Answer{.trace = trace, .isMissing = true, .hasWrite = task.isWrite});
     added.trace->beginWaiting();
     added.trace->isWrite = task.isWrite;
+    if (trace.name.isEmpty() && !task.program.key.isEmpty()) // EXEC has no key of its own.
+        added.trace->name = QByteArrayView(nameOf(task.program.key)).toByteArray();
     const qsizetype bytes = bytesOf(task);
     m_commandBytes += bytes;
     m_tasks.push_back({std::move(task), &added, bytes});

@@ -138,7 +138,7 @@ private:
         m_driver.clickInFolders("redis/0/ranking:points");
         savePage("table");
         m_driver.shortcut(Qt::Key_J);
-        auto &field = m_driver.find<CommandField>("consoleField");
+        auto &field = m_driver.find<admin::CommandField>("consoleField");
         QTest::keyClicks(&field, QStringLiteral("hgetall user:ada"));
         QTest::keyClick(&field, Qt::Key_Return);
         savePage("redis");

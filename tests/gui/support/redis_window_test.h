@@ -9,7 +9,6 @@ namespace dynakv::test {
 /// A test with real nodes, in which another client sends Redis commands.
 class RedisWindowTest : public DaemonsWindowTest
 {
-    Q_OBJECT
 protected:
     /// Runs \a command, whose words are separated by spaces. Returns the JSON of its reply.
     QByteArray redis(const QByteArray &command, int database = 0);

@@ -58,7 +58,7 @@ private Q_SLOTS:
 
     void failedJobIsMovedAndComesBack()
     {
-        QCOMPARE(redis(R"(RPUSH failed {"id":1} {"id":2})"), "2");
+        QCOMPARE(redis("RPUSH failed {\"id\":1} {\"id\":2}"), "2");
         QCOMPARE(redis("RPUSH waiting old"), "1");
         showKey("redis/0/failed");
         VERIFY_SOON(cells("collectionRows").contains(u"\"id\":2"));
@@ -70,12 +70,12 @@ private Q_SLOTS:
         trigger("moveRow");
         QCOMPARE(m_driver->questionTitle(), u"Move this row");
         enter("moveTarget", QStringLiteral("waiting"));
-        const QByteArray moved = R"(["{\"id\":2}","old"])";
+        const QByteArray moved = "[\"{\\\"id\\\":2}\",\"old\"]";
         COMPARE_SOON(redis("LRANGE waiting 0 -1"), moved);
         QCOMPARE(redis("LLEN failed"), "1");
         VERIFY_SOON(steps().canUndo());
         steps().undo();
-        COMPARE_SOON(redis("LRANGE failed 0 -1"), R"(["{\"id\":1}","{\"id\":2}"])");
+        COMPARE_SOON(redis("LRANGE failed 0 -1"), "[\"{\\\"id\\\":1}\",\"{\\\"id\\\":2}\"]");
         QCOMPARE(redis("LLEN waiting"), "1");
         VERIFY_SOON(steps().canRedo());
         steps().redo();

@@ -242,13 +242,15 @@ void BusyKeyTest::rowIsWrittenBesideThirtyClients()
     });
     BusyWriter writer(otherNode(), write, 30);
     QVERIFY(writer.waitForMore());
-    RowWriter rows(m_driver->window().session());
-    std::optional<RowOutcome> outcome;
-    rows.write({"redis/0/k", seen, 0, mine},
-               [&outcome](const RowOutcome &ended) { outcome = ended; });
+    QObject context;
+    std::optional<EditOutcome> outcome;
+    writeEdit(m_driver->window().session(),
+              {.key = "redis/0/k", .row = RowChange{"redis/0/k", seen, 0, mine}}, &context,
+              [&outcome](const EditOutcome &ended) { outcome = ended; });
     VERIFY_SOON(outcome.has_value());
     QVERIFY(writer.stop());
-    QCOMPARE(outcome->text, QString());
+    QCOMPARE(outcome->why, QByteArray());
+    QCOMPARE(outcome->kind, EditOutcome::Kind::Saved);
     const QByteArray last = stored("redis/0/k");
     QVERIFY(last.contains("\"new\"") && !last.contains("\"old\""));
     QCOMPARE(type == "hash" ? storedObject("redis/0/k")[u"visits"].toString().toInt()

@@ -24,7 +24,7 @@ class UndoLastWriteTest final : public DaemonsWindowTest
     Q_OBJECT
 private Q_SLOTS:
     void init();
-    void rowAndConsoleWritesEndTheUndo();
+    void consoleEndsTheUndoAndRowsJoinIt();
     void bulkWritesEndTheUndo();
     void historyEndsTheUndo();
     void overlappingWritesOfferOnlyTheLast();
@@ -59,7 +59,7 @@ void UndoLastWriteTest::saveFirst()
     VERIFY_SOON(canUndo());
 }
 
-void UndoLastWriteTest::rowAndConsoleWritesEndTheUndo()
+void UndoLastWriteTest::consoleEndsTheUndoAndRowsJoinIt()
 {
     Console console(session());
     const auto run = [&console](const char *line) {
@@ -82,7 +82,9 @@ void UndoLastWriteTest::rowAndConsoleWritesEndTheUndo()
         {"redis/0/h", seen, 0, text::Collection::Entry{"a", "new"}});
     QVERIFY(!canUndo());
     COMPARE_SOON(rest().get("/key/redis/0/h?raw&r=quorum").body, R"({"a":"new"})");
-    QVERIFY(!canUndo());
+    VERIFY_SOON(canUndo());
+    browser().undoStack().undo();
+    COMPARE_SOON(rest().get("/key/redis/0/h?raw&r=quorum").body, R"({"a":"old"})");
 }
 
 void UndoLastWriteTest::bulkWritesEndTheUndo()
@@ -146,7 +148,7 @@ void UndoLastWriteTest::writeThatEndsAfterADisconnectIsNotOffered()
     const UserWrites::Ticket late = session().writes().begin();
     session().disconnectFromCluster();
     connectWindow();
-    browser().undoStack().set({.key = "second", .write = *late});
+    browser().undoStack().add({.key = "second", .write = *late});
     QVERIFY(!canUndo());
     saveFirst();
 }

@@ -77,6 +77,16 @@ def redis_requests() -> list[Request]:
     return [too_long, escaped, *others]
 
 
+def part_requests(route: str) -> list[Request]:
+    key = "redis/0/list"
+    content_type, body = VALUES["list"]
+    return [{"GET /v1/parts/{key}": Request(f"/v1/parts/{key}"),
+             "POST /v1/parts/{key}": Request("/v1/parts/redis/0/new?last", body, content_type),
+             "GET /v1/rows/{key}": Request(f"/v1/rows/{key}?search=absent"),
+             "GET /v1/rows": Request(f"/v1/rows?limit=1000&k64={base64.urlsafe_b64encode(key.encode()).decode()}"),
+             }[route]]
+
+
 def requests_of(method: str, path: str) -> list[Request]:
     """Returns nothing for a route that is not known here."""
     route = f"{method} {path}"
@@ -92,6 +102,8 @@ def requests_of(method: str, path: str) -> list[Request]:
         return oversized + batches()
     if route == "POST /v1/redis":
         return oversized + redis_requests()
+    if path.startswith(("/v1/parts", "/v1/rows")):
+        return oversized + part_requests(route)
     queries = {
         "GET /v1/keys": ["limit=1000", "limit=1000&values", "limit=1000&majority", "limit=1000&value_search=absent",
                          "limit=1000&prefix=long/&delimiter=/"],

@@ -59,7 +59,8 @@ def send(method: str, request: Request) -> tuple[int, bytes]:
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             connection.request(method, request.target, request.body, headers)
         response = connection.getresponse()
-        return response.status, b"" if request.target.startswith("/v1/watch") else response.read()
+        is_endless = request.target.startswith(("/v1/watch", "/v1/channels"))
+        return response.status, b"" if is_endless else response.read()
 
 
 class LargestRequests(real_nodes.NodeTest):
