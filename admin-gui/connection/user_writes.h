@@ -30,6 +30,8 @@ public:
 Q_SIGNALS:
     /// A write has begun or ended.
     void changed();
+    /// A write emits this if it is known to have changed nothing.
+    void refused(quint64 number);
 
 private:
     void end(quint64 number);

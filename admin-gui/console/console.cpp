@@ -188,7 +188,7 @@ void Console::send(client::RedisRequest request, bool isTransaction)
                                          ? RedisReply{RedisReply::Type::Array, {}, 0, *result.value}
                                          : result.value->front();
             Q_EMIT printed(displayReply(reply, layout), reply.isError() ? Tone::Bad : Tone::Text);
-            if (reply.isError())
+            if (std::ranges::any_of(*result.value, &RedisReply::isError))
                 dropLines();
         } else if (result.failure.problem.code == "read_only") {
             printError(tr("This connection is read only.").toUtf8());

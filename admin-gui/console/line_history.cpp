@@ -4,6 +4,7 @@
 #include "admin-gui/connection/private_file.h"
 
 #include <QCborArray>
+#include <QRegularExpression>
 
 #include <algorithm>
 
@@ -36,9 +37,9 @@ void LineHistory::add(const QString &line)
     constexpr qsizetype kSavedLengthMax = 10'000;
     appendLine(m_lines, line);
     m_at = m_lines.size();
-    // No token or secret is saved.
-    if (m_path.isEmpty() || line.size() > kSavedLengthMax || line.contains(QLatin1String("dkt1")) ||
-        line.contains(QLatin1String("dks1")))
+    static const QRegularExpression secret(QStringLiteral(R"(dk[st]1|\bauth\b)"),
+                                           QRegularExpression::CaseInsensitiveOption);
+    if (m_path.isEmpty() || line.size() > kSavedLengthMax || line.contains(secret))
         return;
     QStringList saved = savedLinesIn(m_path); // Another window may have added some.
     appendLine(saved, line);

@@ -66,8 +66,8 @@ void OutageBanner::showUnreachable(const QString &why, int status)
                 : status == 401
                     ? tr("Your access file has expired or was revoked, so save a new one as %1.")
                           .arg(m_accessFile)
-                : m_session.isRefused() ? tr("Your access file does not match the secret of the "
-                                             "nodes, so save a new one as %1.")
+                : m_session.isRefused() ? tr("Your access file does not match the nodes, so if "
+                                             "their secret has changed, save a new one as %1.")
                                               .arg(m_accessFile)
                                         : QString();
     showTrouble();

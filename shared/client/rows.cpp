@@ -27,12 +27,17 @@ QByteArray fieldsJsonOf(const QJsonArray &words)
 
 } // namespace
 
-Request rowsRequest(const QByteArray &key, qint64 from, int limit, const QByteArray &search)
+Request rowsRequest(const QByteArray &key, qint64 from, int limit, const QByteArray &search,
+                    const QByteArray &mark)
 {
-    return {.target = "/v1/rows?k64=" +
-                      key.toBase64(QByteArray::Base64UrlEncoding | QByteArray::OmitTrailingEquals) +
-                      "&from=" + QByteArray::number(from) + "&limit=" + QByteArray::number(limit) +
-                      (search.isEmpty() ? QByteArray() : "&search=" + search.toPercentEncoding())};
+    Request request{.target = "/v1/rows", .responseBytesMax = qsizetype{128} << 20};
+    addParameter(request.target, "k64",
+                 key.toBase64(QByteArray::Base64UrlEncoding | QByteArray::OmitTrailingEquals));
+    addParameter(request.target, "from", QByteArray::number(from));
+    addParameter(request.target, "limit", QByteArray::number(limit));
+    addParameter(request.target, "search", search);
+    addParameter(request.target, "mark", mark);
+    return request;
 }
 
 base::Result<Rows> readRows(const Response &response)
@@ -46,7 +51,8 @@ base::Result<Rows> readRows(const Response &response)
                .count = all[u"count"].toInteger(),
                .bytes = all[u"bytes"].toInteger(),
                .version = all[u"version"].toString().toUtf8(),
-               .ttlSeconds = all[u"ttl"].toInteger()};
+               .ttlSeconds = all[u"ttl"].toInteger(),
+               .mark = all[u"mark"].toString().toUtf8()};
     if (all.contains(u"next"))
         found.next = all[u"next"].toInteger();
     for (const auto &each : all[u"rows"].toArray()) {

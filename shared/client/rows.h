@@ -18,10 +18,12 @@ struct Rows
     std::optional<qint64> next = {}; ///< The first row that the node has not looked at.
     QByteArray version = {};
     qint64 ttlSeconds = 0;
+    QByteArray mark = {}; ///< With it, the next request goes on behind the same row.
 };
 
 /// Asks for at most \a limit rows from the index \a from on, which contain \a search.
-Request rowsRequest(const QByteArray &key, qint64 from, int limit, const QByteArray &search = {});
+Request rowsRequest(const QByteArray &key, qint64 from, int limit, const QByteArray &search = {},
+                    const QByteArray &mark = {});
 base::Result<Rows> readRows(const Response &response);
 
 } // namespace dynakv::client

@@ -57,6 +57,7 @@ private:
     // edit_writer_rows.cpp
     void takeCollection(const client::Result<client::Value> &found);
     void readRows();
+    void readNeighbours(RowPlan plan, qint64 index);
     void sendRow(const RowPlan &plan, const QByteArray &version);
     void handleRowReplies(const RowPlan &plan, bool hadVersion,
                           const client::RedisReplies &replies);

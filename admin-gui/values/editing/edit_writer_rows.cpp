@@ -81,9 +81,12 @@ void EditWriter::readRows()
             (change.row != kNoRow ? narrow.row : narrow.place) = 0;
         }
         RowPlan planned = planRowChange(narrow, rowsIn(kind, names, replies));
-        if (isList) // It has the neighbours, which an undo needs.
+        if (isList)
             planned.effect = change;
-        sendRow(planned, {});
+        if (isList && !change.entry && planned.objection.isEmpty())
+            readNeighbours(planned, replies.front().elements.front().integer);
+        else
+            sendRow(planned, {});
     };
     if (names.isEmpty())
         return plan({});
@@ -97,6 +100,38 @@ void EditWriter::readRows()
         else
             finish(Kind::Failed, answer.failure.message);
     });
+}
+
+/// An undo needs the element behind the deleted one, which was at \a index a moment ago. The table
+/// does not have it if it is filtered.
+void EditWriter::readNeighbours(RowPlan plan, qint64 index)
+{
+    constexpr qint64 kMovedRowsMax = 100;
+    const Place place = Place::of(plan.effect.key);
+    const QByteArray name = place.nameOf(plan.effect.key);
+    const client::RedisRequest request{
+        place.database().value_or(0),
+        {{"LLEN", name},
+         {"LRANGE", name, QByteArray::number(std::max<qint64>(index - kMovedRowsMax, 0)),
+          QByteArray::number(index + kMovedRowsMax)}},
+        {},
+        true};
+    client::runRedis(
+        *m_client, request, this,
+        [=, this](const client::Result<client::RedisReplies> &answer) mutable {
+            const Collection::Entry deleted = *plan.effect.seenEntry();
+            const auto part =
+                std::make_shared<Collection>(Collection::Kind::List, std::vector{deleted});
+            const client::RedisReplies replies = answer.value.value_or(client::RedisReplies(2));
+            const auto &around = replies.back().elements;
+            if (const auto at = std::ranges::find(around, deleted.name, &client::RedisReply::bytes);
+                around.end() - at > 1)
+                part->entries.push_back({std::next(at)->bytes});
+            plan.effect.seen = part;
+            plan.effect.row = 0;
+            plan.wasNearHead = 2 * index < replies.front().integer;
+            sendRow(plan, {});
+        });
 }
 
 void EditWriter::sendRow(const RowPlan &plan, const QByteArray &version)
@@ -140,6 +175,7 @@ void EditWriter::handleRowReplies(const RowPlan &plan, bool hadVersion,
                           : loseRace();
     if (!m_isRenamed) {
         m_rowResult = reversalOf(plan.effect);
+        m_rowResult->isAtHead = plan.wasNearHead.value_or(m_rowResult->isAtHead);
         if (m_rowResult->row == kNoRow && m_stored)
             m_rowResult->newKeyTtlSeconds = m_stored->ttlSeconds;
     }

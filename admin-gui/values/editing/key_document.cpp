@@ -222,6 +222,8 @@ void KeyDocument::finishWrite(const ValueEdit &edit, const EditOutcome &outcome)
     using Kind = EditOutcome::Kind;
     if (outcome.kind == Kind::Saved)
         return finishSave(edit, outcome);
+    if (outcome.kind != Kind::Unknown)
+        Q_EMIT m_session.writes().refused(m_write);
     setState(State::Ready);
     if (outcome.kind == Kind::Overlap)
         Q_EMIT conflictFound(Conflict::Changed);
@@ -248,12 +250,14 @@ void KeyDocument::finishSave(const ValueEdit &edit, const EditOutcome &outcome)
     if (before && m_value.version == before->version)
         check();
     setState(State::Ready);
-    Q_EMIT changed(
-        before ? Change{.key = m_key, .before = *before, .after = outcome.after, .write = m_write}
-               : Change{.key = m_key,
-                        .kind = Change::Kind::Creation,
-                        .after = outcome.after,
-                        .write = m_write});
+    if (!before || !isPaged(*before)) // The window does not have its rows.
+        Q_EMIT changed(
+            before
+                ? Change{.key = m_key, .before = *before, .after = outcome.after, .write = m_write}
+                : Change{.key = m_key,
+                         .kind = Change::Kind::Creation,
+                         .after = outcome.after,
+                         .write = m_write});
     Q_EMIT saved(QByteArray(m_key), isMerged); // A receiver may close the key.
 }
 
@@ -342,6 +346,8 @@ void KeyDocument::finishRemove(State before, const std::optional<Value> &value,
     const bool isRefused = answer.hasStatus(kPreconditionFailed);
     const bool wasGone = isRefused && !failure.problem.extra.value(u"version").isString();
     if (!answer.ok() && !wasGone) {
+        if (!failure.outcomeUnknown)
+            Q_EMIT m_session.writes().refused(m_write);
         setState(before);
         if (isRefused && !failure.outcomeUnknown)
             Q_EMIT removeRefused();

@@ -52,6 +52,11 @@ UndoStack::UndoStack(Session &session)
     : m_session(session)
 {
     connect(&session.writes(), &UserWrites::changed, this, &UndoStack::changed);
+    connect(&session.writes(), &UserWrites::refused, this, [this](quint64 number) {
+        if (number == m_lastWrite + 1)
+            m_lastWrite = number;
+        Q_EMIT changed();
+    });
 }
 
 void UndoStack::add(const KeyChange &change)
@@ -127,14 +132,32 @@ void UndoStack::writeReversal(const KeyChange &change,
     if (change.kind == Creation)
         removeCreated(change, done);
     else if (change.kind == Expiry)
-        writeExpiry(m_session, change.key, before.ttlSeconds, this,
-                    [done](const auto &answer) { done(outcomeOfWrite(answer)); });
+        restoreExpiry(change, done);
     else
         writeEdit(m_session,
                   {.key = change.key,
                    .edit = {change.after, before, change.kind == Deletion},
                    .row = change.reversal},
                   this, done);
+}
+
+/// Only while the key has the expiry that the user has set. Another one is that of another client.
+void UndoStack::restoreExpiry(const KeyChange &change,
+                              const std::function<void(const EditOutcome &)> &done)
+{
+    constexpr qint64 kRoundingSeconds = 2;
+    if (change.expiry.hasExpired())
+        return done({EditOutcome::Kind::Overlap, "its earlier expiry has passed"});
+    readStored(m_session, change.key, this, [=, this](const client::Result<client::Value> &found) {
+        if (!found.value)
+            return done(outcomeOfWrite({{}, found.failure}));
+        const qint64 left = found.value->ttlSeconds;
+        if ((left == 0) != change.newExpiry.isForever() ||
+            std::abs(left - secondsUntil(change.newExpiry)) > kRoundingSeconds)
+            return done({EditOutcome::Kind::Overlap});
+        writeExpiry(m_session, change.key, secondsUntil(change.expiry), this,
+                    [done](const auto &answer) { done(outcomeOfWrite(answer)); });
+    });
 }
 
 /// Deletes the key unless it has another value by now.

@@ -53,6 +53,8 @@ private:
     void reverse(Steps &from, Steps &to);
     void writeReversal(const KeyDocument::Change &change,
                        const std::function<void(const EditOutcome &)> &done);
+    void restoreExpiry(const KeyDocument::Change &change,
+                       const std::function<void(const EditOutcome &)> &done);
     void removeCreated(const KeyDocument::Change &change,
                        const std::function<void(const EditOutcome &)> &done);
     void report(const QByteArray &key, const EditOutcome &outcome);

@@ -287,7 +287,7 @@ void ValueSaver::askToDelete()
          tr("Delete this key?"),
          tr("“%1” will be deleted from the whole cluster.")
                  .arg(displayNameAndPlace(m_document.key())) +
-             unsaved,
+             unsaved + (isPaged(m_document.value()) ? tr(" This cannot be undone.") : QString()),
          {{tr("Delete key"), Question::Kind::Destructive, [this] { m_document.remove(); }},
           {tr("Cancel")}}});
 }

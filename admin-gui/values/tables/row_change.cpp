@@ -213,7 +213,9 @@ RowPlan planNamedChange(const RowChange &change, const SharedCollection &stored)
     const Collection::Entry *const old = seen ? findEntry(*stored, seen->name) : nullptr;
     std::optional<Collection::Entry> entry = change.entry;
     if (!old && !entry)
-        return {};
+        return change.otherList.isEmpty()
+                   ? RowPlan()
+                   : RowPlan{.objection = tr("Another client has deleted this row.")};
     if (seen && !old && !change.isForced)
         return rowConflict(change, nullptr);
     if (old && entry && hasSameContent(*entry, *seen) && !change.isForced)

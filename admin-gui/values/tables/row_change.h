@@ -50,6 +50,9 @@ struct RowPlan
     QString objection = {};               ///< A sentence for the user.
     std::optional<RowChange> forced = {}; ///< The change that overrules the objection.
     RowChange effect = {};                ///< What the commands do to that version.
+    /// Whether a deleted element was in the first half of a list, if `effect` has only a part of
+    /// it.
+    std::optional<bool> wasNearHead = {};
 };
 
 /// Plans \a change for \a stored, which has the same kind. Only what the user has changed is

@@ -115,6 +115,9 @@ void RowEditing::write(const RowChange &change, RowDialog *dialog)
     const auto done = [this, change, isMove, ticket = session.writes().begin(),
                        source = QPointer(dialog)](const EditOutcome &outcome) {
         m_document.check();
+        if (outcome.kind != EditOutcome::Kind::Unknown &&
+            (outcome.kind != EditOutcome::Kind::Saved || !outcome.row))
+            Q_EMIT m_document.session().writes().refused(*ticket);
         if (outcome.kind != EditOutcome::Kind::Saved)
             return showRefusal(change, outcome, source);
         if (source)

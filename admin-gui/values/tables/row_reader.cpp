@@ -63,7 +63,8 @@ void RowReader::read()
 void RowReader::search(const QString &text, const client::Rows &soFar)
 {
     constexpr qsizetype kMatchesMax = 2000;
-    send(client::rowsRequest(m_document.key(), soFar.next.value_or(0), kWindowRows, text.toUtf8()),
+    send(client::rowsRequest(m_document.key(), soFar.next.value_or(0), kWindowRows, text.toUtf8(),
+                             soFar.mark),
          [this, text, soFar](client::Rows rows) {
              if (m_wantsRows)
                  return;

@@ -4,6 +4,7 @@
 #include "daemon/rest/keys/key_response.h"
 #include "daemon/rest/keys/whole_values.h"
 #include "shared/text/score_text.h"
+#include "shared/text/search_text.h"
 #include "shared/text/stream_row.h"
 
 /// `/v1/rows`: the rows of a collection of any size, by their index or by a text in them.
@@ -17,7 +18,8 @@ struct RowsQuery
     QByteArray key = {};
     qint64 from = 0;
     qint64 limit = 0;
-    QString search = {};
+    QByteArray search = {};
+    QByteArray mark = {};
 };
 
 /// Returns the span of the rows that clients see. A stream also has rows for its groups.
@@ -41,20 +43,47 @@ std::vector<QByteArray> shownWordsOf(RowKind kind, const pages::Item &item)
     return {item.name()};
 }
 
+constexpr qsizetype kLookedBytesMax = qsizetype{1} << 20;
+
+QByteArray markOf(const pages::Item &item)
+{
+    return QByteArray::number(qHash(item.name(), 0), 16);
+}
+
+/// Rows move between two requests. Returns the index behind the row that the last one has ended
+/// with.
+qint64 startOf(const pages::CollectionView &view, const pages::Span &shown, const RowsQuery &query)
+{
+    constexpr qint64 kMovedRowsMax = 5000;
+    const qint64 count = view.count(shown);
+    qsizetype bytes = 0;
+    for (qint64 moved = 0;
+         !query.mark.isEmpty() && moved < kMovedRowsMax && bytes < kLookedBytesMax; ++moved) {
+        for (const qint64 start : {query.from - moved, query.from + moved}) {
+            if (start < 1 || start > count)
+                continue;
+            const pages::Item item = view.itemAt(view.moved(shown.begin, start - 1, shown));
+            bytes += item.name().size();
+            if (markOf(item) == query.mark)
+                return start;
+        }
+    }
+    return query.from;
+}
+
 /// One request looks at a limited part, so that it takes only milliseconds.
 void writeRows(const pages::CollectionView &view, const RowsQuery &query, JsonWriter &json)
 {
-    constexpr qsizetype kLookedBytesMax = qsizetype{1} << 20;
     constexpr qsizetype kRowBytes = 32;
     const pages::Span shown = shownSpanOf(view);
     const auto hasText = [&query](const QByteArray &word) {
-        return QString::fromUtf8(word).contains(query.search, Qt::CaseInsensitive);
+        return text::foldedForSearch(word).contains(query.search);
     };
     json.integer("count", view.count(shown)).beginArray("rows");
-    qint64 index = query.from;
+    qint64 index = startOf(view, shown, query);
     qint64 found = 0;
     qsizetype bytes = 0;
-    pages::At at = view.moved(shown.begin, query.from, shown);
+    pages::At at = view.moved(shown.begin, index, shown);
     for (; at < shown.end && found < query.limit && bytes < kLookedBytesMax; ++index) {
         const pages::Item item = view.itemAt(at);
         at = item.next;
@@ -72,6 +101,8 @@ void writeRows(const pages::CollectionView &view, const RowsQuery &query, JsonWr
     json.endArray();
     if (at < shown.end)
         json.integer("next", index);
+    if (at < shown.end && bytes > 0)
+        json.text("mark", markOf(view.itemAt(view.moved(shown.begin, index - 1, shown))));
 }
 
 /// A response without the version, which only the outcome of the transaction knows.
@@ -119,7 +150,8 @@ HandlerResult getRows(const HttpRequest &request, const Query &query, const ApiC
     const QByteArray search = query.value("search").value_or(QByteArray());
     if (search.size() > base::limits::kKeyBytesMax)
         return problemResponse(400, "bad_parameter", "'search' has at most 1024 bytes.");
-    const RowsQuery wanted{*key, *from, *limit, QString::fromUtf8(search)};
+    const RowsQuery wanted{*key, *from, *limit, text::foldedForSearch(search),
+                           query.value("mark").value_or(QByteArray())};
     const auto then = [&context](const core::TransactionOutcome &outcome) -> HandlerResult {
         if (outcome.written.status != core::WriteOutcome::Status::Done)
             return failureResponse(outcome.written, context.coordinator.clusterView()->readiness);

@@ -20,10 +20,12 @@ QByteArray singleKeyOf(const HttpRequest &request, const Route *route)
     return key ? *key : QByteArray();
 }
 
-/// A missing key and a condition that does not hold are normal results.
-bool isErrorStatus(int status)
+/// A missing key, a condition that does not hold, and a collection that is too large for one GET
+/// are normal results.
+bool isErrorStatus(int status, Method method)
 {
-    return status >= 400 && status != 404 && status != 409 && status != 412;
+    return status >= 400 && (status != 413 || method != Method::Get) && status != 404 &&
+           status != 409 && status != 412;
 }
 
 } // namespace
@@ -58,7 +60,8 @@ void RequestLog::answered(const RequestTrace &trace, int status, qint64 nowUs)
 {
     const qint64 tookUs = nowUs - trace.startUs;
     m_metrics.endpoints[endpointIndexOf(trace.route)].add(status, tookUs);
-    m_metrics.connections.activity.addResponse(server::Port::Http, tookUs, isErrorStatus(status));
+    m_metrics.connections.activity.addResponse(server::Port::Http, tookUs,
+                                               isErrorStatus(status, trace.method));
     if (status == 413 && trace.route && trace.route->permission == Permission::WriteKey)
         base::WritesBeyondLimit::ofProcess().add(
             "a REST request, because the value would exceed --max-value-bytes");
@@ -84,7 +87,7 @@ void noteIfSlow(const RequestTrace &trace, qint64 nowUs, redis::Context &redis)
          .tookUs = tookUs,
          .command = toText(trace.method).toByteArray() + ' ' + trace.route->path,
          .key = singleKeyOf({.path = trace.path, .query = trace.query}, trace.route),
-         .cause = "the disks or other nodes",
+         .cause = "the disks, other nodes, or its own work",
          .address = trace.caller->address,
          .clientName = trace.caller->name,
          .token = trace.token});

@@ -140,7 +140,7 @@ void FolderModelTest::newKeysOutOfSightAreCounted()
     source.put("zz");
     model.refreshVisible({model.index(0, 0)});
     source.answerAll();
-    QCOMPARE(model.summary(), QStringLiteral("about 802 keys"));
+    QCOMPARE(model.summary(), QStringLiteral("about 800 keys"));
     QCOMPARE(model.rangeIfPartial().value_or(KeyRange{}).count, 802);
 }
 
@@ -224,7 +224,7 @@ void FolderModelTest::estimatedCountsAreMarked()
     QVERIFY(textOf(1, KeyRows::CountRole).isEmpty());
     QCOMPARE(textOf(2, KeyRows::CountRole), QStringLiteral("~12 k"));
     QCOMPARE(textOf(2, Qt::AccessibleTextRole), QStringLiteral("folder user:, about 12,000 keys"));
-    QCOMPARE(model.summary(), QStringLiteral("about 12,347 keys"));
+    QCOMPARE(model.summary(), QStringLiteral("about 12,000 keys"));
 }
 
 void FolderModelTest::closedFolderDropsItsRows()

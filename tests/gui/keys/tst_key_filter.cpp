@@ -173,7 +173,7 @@ void KeyFilterTest::folderCountsNoMoreThanItsParent()
     const QModelIndex outer = model.index(0, 0);
     model.open(outer);
     COMPARE_SOON(model.rowCount(outer), 2);
-    QCOMPARE(model.summary(), QLatin1String("about %1 keys").arg(QLocale().toString(9960)));
+    QCOMPARE(model.summary(), QLatin1String("about %1 keys").arg(QLocale().toString(10'000)));
     QCOMPARE(outer.data(KeyRows::RangeRole).value<KeyRange>().count, 9900);
     QCOMPARE(model.index(0, 0, outer).data(KeyRows::CountRole), outer.data(KeyRows::CountRole));
 }

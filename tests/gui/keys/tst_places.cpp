@@ -261,7 +261,7 @@ void PlacesTest::nodeWithSomeKeysListsByKind()
     choose("kindButton", "Set");
     COMPARE_SOON(names(), "set0 set1 set2 set3 set4 set5");
     VERIFY_SOON(rest().get("/v1/keys?kind=set&limit=1").headers["link"].contains("kind=set"));
-    QCOMPARE(rest().get("/v1/keys?kind=stream").status, 400);
+    QCOMPARE(rest().get("/v1/keys?kind=bitmap").status, 400);
     QCOMPARE(rest().get("/v1/keys?kind=set&delimiter=/").status, 400);
 }
 

@@ -8,6 +8,8 @@
 #include "admin-gui/keys/key_model.h"
 #include "admin-gui/shell/theme.h"
 #include "admin-gui/values/display/value_editor.h"
+#include "admin-gui/values/editing/value_panel.h"
+#include "admin-gui/values/editing/value_tabs.h"
 #include "admin-gui/widgets/display_text.h"
 #include "shared/text/json_text.h"
 #include "admin-gui/values/display/value_viewer.h"
@@ -63,7 +65,10 @@ bool WindowDriver::isBehind(const QObject *object)
 {
     for (; object; object = object->parent())
         if (object->objectName() == u"valuePanel")
-            return static_cast<const QWidget *>(object)->isHidden();
+            return object != &static_cast<const QWidget *>(object)
+                                  ->window()
+                                  ->findChild<ValueTabs *>()
+                                  ->current();
     return false;
 }
 

@@ -199,7 +199,9 @@ void CollectionTableTest::hashIsEditedBesideBusyWriter()
     COMPARE_SOON(cell(1, 1), u"Grace");
 
     pressInRow(2, Qt::Key_Delete);
-    confirm("plan");
+    QCOMPARE(m_driver->questionTitle(), u"Delete this row?");
+    QVERIFY(m_driver->questionText().startsWith(u"plan"));
+    QVERIFY(m_driver->answer(0));
     COMPARE_SOON(count(), u"2 fields");
     waitForJob();
 
@@ -366,7 +368,9 @@ void CollectionTableTest::movingListIsHitInTheRightRow()
 
     pressInRow(pushed + 2, Qt::Key_Delete);
     redis("LTRIM k -5 -1");
-    confirm("same");
+    QCOMPARE(m_driver->questionTitle(), u"Delete this row?");
+    QVERIFY(m_driver->questionText().startsWith(u"same"));
+    QVERIFY(m_driver->answer(0));
     COMPARE_SOON(stored(), R"(["same","first","edited","last"])");
     COMPARE_SOON(count(), u"4 elements");
 

@@ -34,6 +34,13 @@ class QueueTablesTest final : public RedisWindowTest
     }
 
 private Q_SLOTS:
+    void init()
+    {
+        DaemonsWindowTest::init();
+        // Streams and large collections need the newest feature level.
+        VERIFY_SOON(redis("XADD ready * a 1", 1).startsWith('"'));
+    }
+
     void largeListIsReadAndSearchedOnTheNodes()
     {
         constexpr int kRows = 40'000;
@@ -41,7 +48,7 @@ private Q_SLOTS:
             QByteArray command = "RPUSH jobs";
             for (int i = first; i < first + 10'000; ++i)
                 command += " job-" + QByteArray::number(i) + '-' + QByteArray(40, 'x');
-            COMPARE_SOON(redis(command), QByteArray::number(first + 10'000));
+            QCOMPARE(redis(command), QByteArray::number(first + 10'000));
         }
         showKey("redis/0/jobs");
         VERIFY_SOON(cells("collectionRows").contains(u"job-0-"));
@@ -51,6 +58,23 @@ private Q_SLOTS:
         VERIFY_SOON(rowText(kRows - 1).contains(u"job-39999-"));
         m_driver->find<QLineEdit>("rowFilter").setText(QStringLiteral("JOB-25000-"));
         VERIFY_SOON(table().model()->rowCount() == 1 && rowText(0).contains(u"job-25000-"));
+        table().setFocus();
+        table().selectRow(0);
+        QTest::keyClick(&table(), Qt::Key_Delete);
+        confirm("Delete this row?");
+        COMPARE_SOON(redis("LLEN jobs"), "39999");
+        VERIFY_SOON(steps().canUndo());
+        steps().undo();
+        VERIFY_SOON(redis("LINDEX jobs 25000").contains("job-25000-"));
+
+        const QByteArray mark =
+            rest().get("/v1/rows/redis/0/jobs?limit=10").object()[u"mark"].toString().toUtf8();
+        redis("LPUSH jobs new");
+        redis("LPOP jobs 4");
+        QVERIFY(rest()
+                    .get("/v1/rows/redis/0/jobs?limit=1&from=10&mark=" + mark)
+                    .body.contains("job-10-"));
+        redis("LPUSH jobs a b c");
         m_driver->filter(QStringLiteral("jobs"));
         VERIFY_SOON(
             cells("keyTable").contains(QLocale().toString(kRows) + QLatin1String(" elements")));
@@ -73,6 +97,14 @@ private Q_SLOTS:
         const QByteArray moved = "[\"{\\\"id\\\":2}\",\"old\"]";
         COMPARE_SOON(redis("LRANGE waiting 0 -1"), moved);
         QCOMPARE(redis("LLEN failed"), "1");
+        redis("HSET no-list a 1");
+        COMPARE_SOON(table().model()->rowCount(), 1);
+        table().selectRow(0);
+        trigger("moveRow");
+        QCOMPARE(m_driver->questionTitle(), u"Move this row");
+        enter("moveTarget", QStringLiteral("no-list"));
+        COMPARE_SOON(m_driver->questionTitle(), u"The move of the row has failed");
+        QVERIFY(m_driver->answer(0));
         VERIFY_SOON(steps().canUndo());
         steps().undo();
         COMPARE_SOON(redis("LRANGE failed 0 -1"), "[\"{\\\"id\\\":1}\",\"{\\\"id\\\":2}\"]");

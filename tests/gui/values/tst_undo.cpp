@@ -76,6 +76,9 @@ void UndoTest::undoRestoresPreviousValue()
     m_driver->press("undoButton");
     COMPARE_SOON(stored(), QByteArray("2"));
     QVERIFY(m_driver->waitForValue("2"));
+    VERIFY_SOON(canUndo());
+    m_driver->press("undoButton");
+    COMPARE_SOON(stored(), QByteArray("{\"old\":1}"));
     QVERIFY(!canUndo());
 }
 

@@ -26,7 +26,7 @@ private Q_SLOTS:
     void init();
     void consoleEndsTheUndoAndRowsJoinIt();
     void bulkWritesEndTheUndo();
-    void historyEndsTheUndo();
+    void restoreJoinsTheUndoAndRulesEndIt();
     void overlappingWritesOfferOnlyTheLast();
     void writeThatEndsAfterADisconnectIsNotOffered();
 
@@ -110,14 +110,16 @@ void UndoLastWriteTest::bulkWritesEndTheUndo()
     QVERIFY(!canUndo());
 }
 
-void UndoLastWriteTest::historyEndsTheUndo()
+void UndoLastWriteTest::restoreJoinsTheUndoAndRulesEndIt()
 {
     saveFirst();
     browser().restore("second", {"7"});
     confirm("Restore");
     QVERIFY(!canUndo());
     VERIFY_SOON(m_driver->window().statusBar()->currentMessage() == u"Restored “second”");
-    QVERIFY(!canUndo());
+    VERIFY_SOON(canUndo());
+    browser().undoStack().undo();
+    COMPARE_SOON(rest().value("second"), "0");
 
     saveFirst();
     askToTurnHistoryOn(&browser(), session(), "config/", [] {});

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/connection/private_file.h"
 #include "admin-gui/keys/browser_page.h"
 #include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/values/editing/value_tabs.h"
 #include "tests/gui/support/window_test.h"
 
+#include <QDir>
 #include <QApplication>
 #include <QLineEdit>
 #include <QTabBar>
@@ -107,6 +109,11 @@ void ValueTabsTest::leavingAsksAboutEachTab_data()
 void ValueTabsTest::leavingAsksAboutEachTab()
 {
     QFETCH(const bool, closes);
+    if (closes) { // It asks only if it cannot keep the drafts.
+        const QString file = privatePathOf(m_driver->window().session().status().clusterId, "tabs");
+        QFile::remove(file);
+        QVERIFY(QDir().mkdir(file));
+    }
     const auto leave = [&] {
         if (closes)
             m_driver->window().close();

@@ -150,6 +150,8 @@ void ConsoleTest::linesRunUntilOneFails()
     VERIFY_SOON(output().toPlainText().endsWith(u"1 further line was not run."));
     QCOMPARE(rest().get("/key/redis/0/a?raw&r=quorum").body, "one\ntwo");
     QCOMPARE(replyTo("GET b"), "\"1\"");
+    submit("MULTI\nLPUSH b x\nEXEC\nDEL b");
+    VERIFY_SOON(output().toPlainText().endsWith(u"1 further line was not run."));
     QVERIFY(replyTo("DEL b\nGET 'open").contains("A closing quote"));
     submit("FLUSHDB\nSET c 1");
     confirm("Redis database 2", 1);

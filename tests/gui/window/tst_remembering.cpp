@@ -13,6 +13,7 @@
 #include <QFileInfo>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QSignalSpy>
 
 using namespace dynakv;
 using namespace dynakv::admin;
@@ -72,6 +73,21 @@ private Q_SLOTS:
             QVERIFY(m_driver->waitForValue(value));
             QVERIFY(m_cluster->waitForValue("a", value));
         }
+    }
+
+    void undoLeavesTheExpiryOfAnotherClient()
+    {
+        redis("SET a old EX 600");
+        showKey("redis/0/a");
+        KeyDocument &document = browser().value().document();
+        VERIFY_SOON(document.state() == KeyDocument::State::Ready);
+        document.changeExpiry(3600);
+        VERIFY_SOON(browser().undoStack().canUndo());
+        redis("SET a lasting");
+        const QSignalSpy refusals(&browser().undoStack(), &UndoStack::failed);
+        browser().undoStack().undo();
+        COMPARE_SOON(refusals.size(), 1);
+        QCOMPARE(redis("TTL a"), "-1");
     }
 
     void searchIgnoresAccentsAndNamesOtherPlaces()

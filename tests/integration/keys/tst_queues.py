@@ -226,7 +226,7 @@ class Queues(real_nodes.NodeTest):
             clients[name].pipeline([["AUTH", tokens[name]], ["CLIENT", "SETNAME", name]])
 
         def get(name, path):
-            link = http.client.HTTPSConnection(self.nodes[2].address[0], 6660, context=tls, timeout=60)
+            link = http.client.HTTPSConnection(self.nodes[2].address, 6660, context=tls, timeout=60)
             self.addCleanup(link.close)
             link.request("GET", path, headers={"Authorization": "Bearer " + tokens[name]})
             return link.getresponse()
@@ -238,7 +238,7 @@ class Queues(real_nodes.NodeTest):
             self.assertEqual({each["name"] for each in json.load(get(name, "/v1/clients"))["clients"]}, seen)
             slow = [each for each in json.load(get(name, "/v1/slow"))["requests"] if each["command"] == "set"]
             self.assertEqual({(each["key"], each["node"].split(":")[0]) for each in slow},
-                             {(f"{each}.key", self.nodes[1].address[0]) for each in seen})
+                             {(f"{each}.key", self.nodes[1].address) for each in seen})
         self.assertIn("ada.key", str(self.nodes[0].dynakv("slow", "--limit", "200")))
         self.assertIn("boss", str(self.nodes[0].dynakv("clients", "--search", "name=boss")))
 

@@ -76,7 +76,7 @@ class RedisOverRest(real_nodes.NodeTest):
                         ["RESET"], ["POST"], ["GET"], ["EVAL", "return 1", 0], ["SCRIPT", "LOAD", "return 1"]):
             self.assertEqual(self.send(command), (400, "bad_command"), command)
             self.assertEqual(self.send(["SET", "a", 1], command), (400, "bad_command"), command)
-        for commands in ([["SETRANGE", key, 999_999, "x"] for key in range(16)], [["DBSIZE"]]):
+        for commands in ([["SETRANGE", key, 999_999, "x"] for key in range(16)], [["SLOWLOG", "LEN"]]):
             self.assertEqual(self.send(["SET", "a", 1], *commands), (400, "bad_command"))
         for body in ("", "[]", "{}", '{"commands":[]}', '{"commands":[[]]}', '{"commands":["PING"]}',
                      '{"commands":[["ECHO",null]]}', '{"commands":[["ECHO",{"base64":"*"}]]}',
