@@ -59,7 +59,7 @@ private Q_SLOTS:
             {"hunter2\nclient hunter2\nget\nset a x\nincr a\nhget a f\nexec", ""},
             {script("return redis.error_reply('ERR mine')"), ""},
             {script("return redis.error_reply('OOM like DynaKV')"), ""},
-            {script("return os"), "other=1"},
+            {script("return os"), ""},
             {"DUMP s\njson.get a\nclient pause", "CLIENT PAUSE=1 DUMP=1 JSON.*=1"},
             {"msetnx a 1 b 2\nsort a store b\nmulti\nget a\nget b\nexec", "several_keys=1"},
             {"set a " + large + "\nrpush a " + large, "value_size=2"},
@@ -78,7 +78,7 @@ private Q_SLOTS:
             {script("return redis.pcall('vadd')"), "VADD=1"},
             {hiding, "VADD=2"},
             {"multi\n" + hiding + '\n' + script("redis.call('vadd')") + "\nexec", "VADD=3"},
-            {script("redis.pcall('keys', '*')"), "not_in_script=1"},
+            {script("redis.pcall('flushdb')"), "not_in_script=1"},
             {script("redis.pcall('setrange', KEYS[1], 500, 'x')"), "value_size=1"},
             {script("for i=1,300 do redis.pcall('get', i) end redis.pcall('vadd')"), "VADD=1"},
             // This script runs three times, because it needs the highest effort.

@@ -156,7 +156,7 @@ void TestScripts::faultyScriptGetsAnError_data()
         "0name:1: 1");
     row("error without a text", "error({})", "-ERR unknown error");
     row("line break in an error", "error({err = 'A b\\r\\n+OK'})", "-A b  +OK script: ");
-    row("missing library", "os.clock()", "nonexistent global variable 'os'");
+    row("missing library", "io.read()", "nonexistent global variable 'io'");
     row("write with no-writes", "#!lua flags=no-writes\nredis.call('del', KEYS[1])",
         "not allowed from read-only");
 }
@@ -173,10 +173,14 @@ void TestScripts::sandboxHasNoWayOut()
 {
     SteppedNode node;
     SteppedClient client(node);
-    for (const char *name : {"os", "io", "debug", "package", "require", "module", "loadfile",
-                             "dofile", "print", "getfenv", "setfenv", "newproxy"})
+    for (const char *name : {"io", "debug", "package", "require", "module", "loadfile", "dofile",
+                             "print", "getfenv", "setfenv", "newproxy"})
         QVERIFY2(client.send(evalOf("return " + QByteArray(name))).contains("nonexistent global"),
                  name);
+    QCOMPARE(
+        client.send(evalOf(
+            "local names = {} for name in pairs(os) do names[#names + 1] = name end return names")),
+        "*1\r\n$5\r\nclock\r\n");
     QCOMPARE(client.send(evalOf("return string.dump")), "$-1\r\n");
     // Only the parser of source code has this error.
     for (const char *source :
