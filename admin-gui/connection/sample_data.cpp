@@ -81,13 +81,17 @@ client::Request queueStep(int mail)
     constexpr char kWork[] = R"(
         if redis.call('LLEN', KEYS[1]) < 2 then return end
         local mail = redis.call('LPOP', KEYS[1])
-        if ARGV[1] == 'fails' and redis.call('LLEN', KEYS[2]) < 20 then return redis.call('RPUSH', KEYS[2], mail) end
+        if ARGV[1] == 'fails' and redis.call('LLEN', KEYS[2]) < 20 then
+            return redis.call('RPUSH', KEYS[2], mail)
+        end
         local sent = cjson.decode(mail)
         redis.pcall('XGROUP', 'CREATE', KEYS[3], 'billing', '0', 'MKSTREAM')
         redis.call('XADD', KEYS[3], 'MAXLEN', 200, '*', 'to', sent.to, 'order', sent.order)
         if sent.order % 2 == 0 then
-            for _, stream in ipairs(redis.call('XREADGROUP', 'GROUP', 'billing', 'worker-1', 'COUNT', 3, 'STREAMS', KEYS[3], '>') or {}) do
-                for _, entry in ipairs(stream[2]) do redis.call('XACK', KEYS[3], 'billing', entry[1]) end
+            local read = redis.call('XREADGROUP', 'GROUP', 'billing', 'worker-1', 'COUNT', 3,
+                                    'STREAMS', KEYS[3], '>')
+            for _, entry in ipairs(read and read[1][2] or {}) do
+                redis.call('XACK', KEYS[3], 'billing', entry[1])
             end
         end
         redis.call('PUBLISH', 'mail.sent', mail))";

@@ -87,8 +87,11 @@ private Q_SLOTS:
         showKey("redis/0/failed");
         VERIFY_SOON(cells("collectionRows").contains(u"\"id\":2"));
         table().selectRow(1);
-        VERIFY_SOON(
-            m_driver->find<ValueEditor>("rowInspector").toPlainText().contains(u"  \"id\": 2\n"));
+        VERIFY_SOON(m_driver->window()
+                        .findChild<CollectionTable *>()
+                        ->findChild<ValueEditor *>()
+                        ->toPlainText()
+                        .contains(u"  \"id\": 2\n"));
         trigger("moveRow");
         QCOMPARE(m_driver->questionTitle(), u"Move this row");
         enter("moveTarget", QStringLiteral("waiting"));
