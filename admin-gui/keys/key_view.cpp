@@ -88,7 +88,7 @@ void KeyView::fitColumns(int width)
 {
     if (m_hasOwnWidths || m_isHeaderPressed)
         return m_header->setSectionHidden(KeyRows::ExpiresColumn, !m_rows.hasExpiringKeys());
-    m_header->setSectionHidden(KeyRows::ValueColumn, width < 380);
+    const bool isNarrow = width < 380;
     // The last number is the width that must be left for keys and values. The expiry takes its
     // space from them, so that no other column vanishes when a key expires.
     const std::tuple<KeyRows::Column, const char *, int> columns[] = {
@@ -106,6 +106,7 @@ void KeyView::fitColumns(int width)
         m_header->resizeSection(column, needed);
         width -= fits ? needed : 0;
     }
+    m_header->setSectionHidden(KeyRows::ValueColumn, isNarrow || width < 340);
     // The last section takes the rest, so it would lose the width of the scroll bar.
     width -= m_widget->verticalScrollBar()->sizeHint().width();
     const int valueWidth = std::max(width * 2 / 5, titleWidth(KeyRows::ValueColumn));

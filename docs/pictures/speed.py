@@ -1,22 +1,38 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Draws the ratios in the first table of benchmarks.md: docs/pictures/speed.py > docs/pictures/speed.svg"""
+"""Draws some ratios of benchmarks.md, both wins and losses: docs/pictures/speed.py > docs/pictures/speed.svg"""
 
+import math
 import pathlib
 import re
 
+# For each bar: its name, the peer, and how its row begins.
+BARS = [
+    ("quorum reads, three nodes", "etcd", "r=quorum, three nodes | etcd"),
+    ("quorum writes, three nodes", "etcd", "w=quorum, three nodes | etcd"),
+    ("transactions on the same 2 keys", "etcd", "three nodes, the same 2 keys | etcd"),
+    ("transactions on 2 random keys", "etcd", "three nodes, 2 random keys | etcd"),
+    ("the same from one client", "etcd", "three nodes, one client, 2 random keys | etcd"),
+    ("GET, one node", "Redis", "reads of strings | GET"),
+    ("SET, one node", "Redis", "writes of strings | SET"),
+    ("a script on several keys, one node", "Redis", "one node, the order script | Redis"),
+    ("one subscriber, three nodes", "Redis", "1 subscriber | Redis"),
+    ("BullMQ's jobs, three nodes", "Redis", "BullMQ works, 20 at a time | Redis"),
+]
+MIDDLE, DOUBLING = 520, 50
+
 text = (pathlib.Path(__file__).parent.parent / "benchmarks.md").read_text()
-table = text.partition("<!-- end -->")[0].replace("`", "")
-rows = re.findall(r"^\| ([^|]+) \| ([^|]+) \| ([\d.]+) \(", table, re.MULTILINE)
-left, scale, bottom = 190, 340 / max(float(row[2]) for row in rows), 34 + 28 * len(rows)
+bottom = 34 + 28 * len(BARS)
 # These colours are readable on light and on dark pages.
-print(f'<svg xmlns="http://www.w3.org/2000/svg" width="720" height="{bottom + 22}" '
+print(f'<svg xmlns="http://www.w3.org/2000/svg" width="760" height="{bottom + 22}" '
       'font-family="sans-serif" font-size="14" fill="#737d8c">')
-print('<text y="18" font-weight="bold">Requests per second, each server on its own protocol</text>')
-for index, (name, other, ratio) in enumerate(rows):
-    top, width = 34 + 28 * index, round(float(ratio) * scale)
+print('<text y="18" font-weight="bold">Requests per second, with each write on disk (logarithmic)</text>')
+for index, (name, peer, row) in enumerate(BARS):
+    ratio = re.search(rf"^\| {re.escape(row)} \| ([\d.]+) \(", text, re.MULTILINE)[1]
+    top, width = 34 + 28 * index, round(DOUBLING * math.log2(float(ratio)))
     print(f'<text y="{top + 15}">{name}</text>')
-    print(f'<rect x="{left}" y="{top}" width="{width}" height="20" rx="3" fill="#3b78e7"/>')
-    print(f'<text x="{left + max(width, round(scale)) + 8}" y="{top + 15}">{ratio} × {other}</text>')
-print(f'<path d="M{left + scale:.0f} 28V{bottom}" stroke="#e08a1e" stroke-width="2"/>')
-print(f'<text x="{left + scale:.0f}" y="{bottom + 16}" text-anchor="middle">equally fast</text>\n</svg>')
+    print(f'<rect x="{MIDDLE + min(width, 0)}" y="{top}" width="{abs(width)}" height="20" '
+          f'fill="{"#3b78e7" if width > 0 else "#e08a1e"}"/>')
+    print(f'<text x="{MIDDLE + max(width, 0) + 8}" y="{top + 15}">{ratio} × {peer}</text>')
+print(f'<path d="M{MIDDLE} 28V{bottom}" stroke="#737d8c" stroke-width="2"/>')
+print(f'<text x="{MIDDLE}" y="{bottom + 16}" text-anchor="middle">equally fast</text>\n</svg>')

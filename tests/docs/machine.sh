@@ -37,16 +37,6 @@ open_node() {
     dynakv health --wait 2m
 }
 
-nodes_of_run_sh() {
-    local i
-    for i in 0 1 2; do
-        dynakvd "127.0.0.1:666$i" 127.0.0.1:666{0,1,2} --data-dir "data$i" --redis-port $((6379 + i)) 2>"$i.log" &
-    done
-    for i in 0 1 2; do
-        dynakv health --wait 2m --node "127.0.0.1:666$i"
-    done
-}
-
 certificate() { # DAYS
     openssl req -x509 -newkey ed25519 -nodes -subj /CN=db1.example.org -days "$1" -keyout privkey.pem -out fullchain.pem
 }

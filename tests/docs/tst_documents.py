@@ -20,7 +20,7 @@ import real_nodes
 
 # The pages. For each: what must happen before the first block that contains a text, see machine.sh.
 PAGES = {
-    "README.md": {"curl": "nodes_of_run_sh"},
+    "README.md": {},
     "docs/tutorial.md": {},
     "docs/recipes.md": {"": "open_node"},
     "docs/configuration.md": {"": "open_node"},

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/editing/edit_writer.h"
+#include "admin-gui/values/tables/cell_text.h"
 
 #include <ranges>
 

@@ -4,7 +4,6 @@
 #include "admin-gui/values/display/value_editor.h"
 #include "admin-gui/values/display/value_kind_button.h"
 #include "admin-gui/values/display/value_viewer.h"
-#include "admin-gui/values/tables/row_writer.h"
 #include "admin-gui/widgets/expiry_popover.h"
 #include "shared/client/api.h"
 #include "shared/client/redis_request.h"
