@@ -146,7 +146,9 @@ std::vector<GroupRow> idleEntries(const StreamRead &read, const GroupRow &group,
     std::ranges::stable_sort(idle, {}, &GroupRow::atMs);
     qint64 kept = 0;
     std::erase_if(idle, [&](const GroupRow &row) {
-        return kept == read.count || stream.entriesIn(row.id, row.id).count() == 0 || ++kept == 0;
+        const bool isKept = kept < read.count && stream.entriesIn(row.id, row.id).count() > 0;
+        kept += isKept ? 1 : 0;
+        return !isKept;
     });
     return idle;
 }
