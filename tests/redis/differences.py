@@ -79,16 +79,18 @@ def scanned_entries(name, reply):
     return pairs(entries) if name == "HSCAN" else sorted(entries.value)
 
 
-def with_plain_scores(reply):
+def have_same_scores(redis, dynakv):
     """Redis stores the score -0 as 0 in a small sorted set, and DynaKV in each.
 
-    If a score needs 16 digits or more, Redis does not always find the shortest or the nearest text for it.
+    Where Redis writes 16 digits or more, it has not always found the shortest or the nearest text.
     """
-    if isinstance(reply.value, list):
-        return reply._replace(value=list(map(with_plain_scores, reply.value)))
-    if isinstance(reply.value, bytes) and LONG_SCORE.fullmatch(reply.value):
-        return reply._replace(value=float(reply.value))
-    return reply._replace(value=b"0") if reply.value == b"-0" else reply
+    if redis.kind != dynakv.kind:
+        return False
+    if isinstance(redis.value, list) and isinstance(dynakv.value, list):
+        return len(redis.value) == len(dynakv.value) and all(map(have_same_scores, redis.value, dynakv.value))
+    if redis != dynakv and isinstance(redis.value, bytes) and LONG_SCORE.fullmatch(redis.value):
+        return bool(re.fullmatch(rb"-?\d[-+.\de]*", dynakv.value or b"")) and float(redis.value) == float(dynakv.value)
+    return redis == dynakv or all(each.value in (b"-0", b"0") for each in (redis, dynakv))
 
 
 def agree(command, redis, dynakv):
@@ -123,5 +125,5 @@ def agree(command, redis, dynakv):
         theirs, ours = ({k.value: v for k, v in zip(each.value[::2], each.value[1::2])} for each in (redis, dynakv))
         return theirs.keys() <= ours.keys() and theirs[b"proto"] == ours[b"proto"]
     if name.startswith("Z") or (name.startswith("EVAL") and "call('z" in command[1]):
-        return with_plain_scores(redis) == with_plain_scores(dynakv)
+        return have_same_scores(redis, dynakv)
     return redis == dynakv

@@ -7,6 +7,7 @@ differences.py lists the intended differences. Needs Linux, iproute2, micromamba
 
 import argparse
 import math
+import os
 import random
 import shutil
 import sys
@@ -168,7 +169,9 @@ class Comparison:
             self.unavailable += 1
         else:
             self.differences += 1
-        print(f"command {self.ran.total()}: {show(command)}\n    Redis  {redis!r:.300}\n    DynaKV {dynakv!r:.300}")
+        start = max(len(os.path.commonprefix([repr(redis), repr(dynakv)])) - 150, 0)
+        theirs, ours = (repr(reply)[start:start + 300] for reply in (redis, dynakv))
+        print(f"command {self.ran.total()}: {show(command)}\n    Redis  {theirs}\n    DynaKV {ours}")
         if command[0] in ("EVAL", "EVAL_RO"):
             print(*command[1:2])
         for before, reply in list(zip(earlier, earlier_replies))[-6:]:

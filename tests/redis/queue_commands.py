@@ -176,8 +176,9 @@ def on_bits():
 def on_sketch():
     key, *others = (choice(["sketch", "sketch:2", "sketch:3"] * 9 + ["list", "a"]) for _ in range(3))
     elements = [choice([value(), randrange(10**9), randrange(10**9)]) for _ in range(choice([0, 1, 9, 9, 900]))]
+    # The bytes of a sketch differ, see docs/redis.md. So none stays in a key that other commands read.
     return [choice([["PFADD", key, *elements]] * 4 + [["PFMERGE", key, *others], ["DEL", key]]),
-            ["PFCOUNT", key], ["PFCOUNT", key, *others]]
+            ["PFCOUNT", key], ["PFCOUNT", key, *others], *([["DEL", key]] if key in ("a", "list") else [])]
 
 
 def lua_value(depth=0):
