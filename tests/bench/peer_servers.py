@@ -9,6 +9,7 @@ import urllib.request
 from pathlib import Path
 
 import resp
+from servers import newest_redis
 from real_nodes import LOCALHOST as HOST
 from real_nodes import ROOT, take_port, wait_briefly
 
@@ -45,8 +46,9 @@ def valkey_programs():
     return Path(output_of(ROOT / ".ci/tool.sh", "valkey", "valkey-server=9.1").strip()) / "bin"
 
 
-def start_redis(stack, parent, program="redis-server"):
-    """Returns the port."""
+def start_redis(stack, parent, program=None):
+    """Returns the port. Without a program, it starts the newest Redis."""
+    program = program or newest_redis()
     port = take_port()
     directory = parent / f"redis{port}"
     directory.mkdir()

@@ -5,6 +5,7 @@
 The name of each row begins with its part:
 
 redis:    each family of commands on one node, against Redis and Valkey with `appendfsync always`
+cluster:  some of those commands on three nodes, against one Redis
 collections: a million entries in one key against Redis, and a queue with that backlog against an empty one
 queues:   BullMQ and waiting workers on three nodes, against one Redis with `appendfsync always`
 rest:     the routes on three nodes, against etcd's gRPC

@@ -13,7 +13,6 @@ from load_tools import VALUE, timed_redis
 from peer_servers import HOST, output_of, pipeline, start_redis, valkey_programs
 from real_nodes import ROOT, LocalCluster, wait_briefly
 from resp import Connection, encode
-from servers import newest_redis
 from width_redis import words_of
 from width_results import LOAD, TIME
 
@@ -86,7 +85,7 @@ def measure(bench, stack):
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 3, has_redis=True))
-    ports, redis = [node.redis_port for node in cluster.nodes], start_redis(stack, cluster.directory, newest_redis())
+    ports, redis = [node.redis_port for node in cluster.nodes], start_redis(stack, cluster.directory)
     # This comes first, while the nodes have no earlier writes to tidy up.
     idle = partial(percent_of_core, cluster.nodes)
     bench.compare(f"queues: {WAITING}", lambda: with_waiters(ports, idle) - idle(), {}, unit=LOAD)

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rows `redis: ...` of width.py: one node beside Redis and Valkey. The servers have one core, the load another."""
+"""The rows `redis: ...` of width.py: one node beside Redis and Valkey. The servers have one core, the load another.
 
+The rows `cluster: ...` send some of these commands to one of three nodes, which share both cores with the load.
+"""
+
+import contextlib
 import hashlib
 from typing import NamedTuple
 
@@ -14,6 +18,8 @@ LIMITER = ("local count = redis.call('INCR', KEYS[1]) "
 # In a command, each # is a random number of 12 digits, and all @ are the same one.
 WORDS = {"#": "__rand_int__", "@": "__rand_1st__", "VALUE": VALUE, "LARGE": "v" * 100_000,
          "LIMITER": hashlib.sha1(LIMITER.encode()).hexdigest()}
+ON_THREE_NODES = {"GET", "SET", "INCR", "MGET of 20 keys", "small HSET", "RPUSH and BLPOP", "XADD", "SCAN",
+                  "EVALSHA of a rate limiter"}
 
 
 class Row(NamedTuple):
@@ -23,10 +29,6 @@ class Row(NamedTuple):
     group: str = "other commands"
     pipeline: int = 1
     connections: int = 32
-
-    @property
-    def name(self):
-        return f"redis: {self.label}"
 
 
 def words_of(command):
@@ -79,6 +81,22 @@ def small_rows(keys):
         ("RPUSH and LPOP", "RPUSH list:@ f# ; LPOP list:@")]]
 
 
+def queue_rows(keys):
+    streams, bits = "streams", "bitmaps and HyperLogLog"
+    return [Row("XADD", "XADD stream:# * job VALUE", keys, streams),
+            Row("XADD to one stream", "XADD log MAXLEN 20000 * job VALUE", 1, streams),
+            Row("XREVRANGE", "XREVRANGE log + - COUNT 10", 1, streams),
+            Row("RPUSH and BLPOP", "RPUSH list:@ f# ; BLPOP list:@ 1", keys),
+            Row("LMOVE", "LMOVE list:@ list:@ LEFT RIGHT", keys),
+            Row("SETBIT", "SETBIT bits:# 1000 1", keys, bits),
+            Row("BITCOUNT of 100 kB", "BITCOUNT large:#", LARGE_VALUES, bits),
+            Row("PFADD", "PFADD visitors #", 10**9, bits),
+            Row("PFCOUNT", "PFCOUNT visitors", 1, bits),
+            Row("MEMORY USAGE", "MEMORY USAGE hash:#", keys),
+            Row("CLIENT LIST", "CLIENT LIST", 1),
+            Row("SLOWLOG GET", "SLOWLOG GET", 1)]
+
+
 def large_rows(size):
     """A write that adds an entry is followed by one that removes one, so the size stays."""
     reads = {"HGET": "HGET hash{} f#", "SISMEMBER": "SISMEMBER set{} f#", "ZSCORE": "ZSCORE zset{} f#",
@@ -103,15 +121,26 @@ def fill_collections(suffix, size):
 
 def measure(bench, stack):
     keys, counters, small = map(bench.scaled, (KEYS, COUNTERS, SMALL_COLLECTIONS))
-    rows = [*string_rows(keys, counters), *small_rows(small), *large_rows(1000), *large_rows(20_000)]
-    if not any(bench.wants(row.name) for row in rows):
-        return
+    rows = [*string_rows(keys, counters), *small_rows(small), *queue_rows(small), *large_rows(1000),
+            *large_rows(20_000)]
     programs = valkey_programs()
-    with on_core(SERVER_CORE):
-        cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 1, has_redis=True))
-        ports = {"DynaKV": cluster.nodes[0].redis_port, "Redis": start_redis(stack, cluster.directory),
-                 "Valkey": start_redis(stack, cluster.directory, programs / "valkey-server")}
-    stack.enter_context(on_core(CLIENT_CORE))
+    if any(bench.wants(f"redis: {row.label}") for row in rows):
+        with contextlib.ExitStack() as servers:
+            with on_core(SERVER_CORE):
+                cluster = servers.enter_context(LocalCluster(bench.options.dynakvd, 1, has_redis=True))
+                ports = {"DynaKV": cluster.nodes[0].redis_port, "Redis": start_redis(servers, cluster.directory),
+                         "Valkey": start_redis(servers, cluster.directory, programs / "valkey-server")}
+            with on_core(CLIENT_CORE):
+                compare_rows(bench, programs, ports, "redis", rows)
+    rows = [row for row in rows if row.label in ON_THREE_NODES]
+    if any(bench.wants(f"cluster: {row.label}") for row in rows):
+        cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 3, has_redis=True))
+        ports = {"DynaKV": cluster.nodes[0].redis_port, "Redis": start_redis(stack, cluster.directory)}
+        compare_rows(bench, programs, ports, "cluster", [row._replace(group=row.label) for row in rows])
+
+
+def compare_rows(bench, programs, ports, part, rows):
+    keys, counters, small = map(bench.scaled, (KEYS, COUNTERS, SMALL_COLLECTIONS))
     collections = [*(command for number in range(small) for command in fill_collections(f":{number:012}", 10)),
                    *fill_collections(1000, 1000), *fill_collections(20_000, 20_000)]
     strings = {"SET key:# VALUE": keys, "SET counter:# 0": counters, "SET large:# LARGE": LARGE_VALUES}
@@ -124,4 +153,4 @@ def measure(bench, stack):
     for row in rows:
         sides = {server: timed_redis(programs, port, words_of(row.command), row.range, bench.options.seconds,
                                      row.pipeline, row.connections) for server, port in ports.items()}
-        bench.compare(row.name, sides.pop("DynaKV"), sides, group=row.group)
+        bench.compare(f"{part}: {row.label}", sides.pop("DynaKV"), sides, group=row.group)

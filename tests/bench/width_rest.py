@@ -63,6 +63,7 @@ ROWS = [
     Row("GET /v1/stats", "GET /v1/stats", "", ("Maintenance/Status", b""), 4),
     *(Row(f"GET {target}", f"GET {target}", in_flight=4) for target in [
         "/v1/keys?value_search=nothing", "/v1/history?key=kept/a", "/v1/usage", "/v1/key-replicas/bench", "/v1/top",
+        "/v1/usage?groups", "/v1/load", "/v1/slow", "/v1/clients",
         "/v1/jobs", "/v1/admin/history", "/v1/revoked-tokens", "/membership", "/livez", "/readyz", "/metrics",
         "/version", "/openapi.json", "/"]),
 ]
