@@ -189,7 +189,9 @@ void CollectionModel::sortByText(RowPart part)
 
 const text::Collection::Entry &CollectionModel::entryOf(int row) const
 {
-    return m_collection->entries[std::size_t(positionOf(row))];
+    static const text::Collection::Entry none;
+    const int position = positionOf(row);
+    return m_collection && position != kNoRow ? m_collection->entries[std::size_t(position)] : none;
 }
 
 int CollectionModel::columnOf(RowPart part) const
