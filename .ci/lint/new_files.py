@@ -20,7 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIRST_RELEASE = "463c6de5"
-LAST_TIDY = "dbc6c5d0"  # A commit whose new files have all passed clang-tidy.
+LAST_TIDY = "c39f7ae6"  # A commit whose new files have all passed clang-tidy.
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 WORK = ROOT / "build/lint"
