@@ -379,7 +379,8 @@ std::optional<StartFailure> DaemonApp::startApi()
     }
     // A connection with TLS can take 64 KiB, also before it has sent a token.
     constexpr qint64 kMachineBytesPerConnection = 4 * 64 * 1024;
-    if (const qint64 machine = machineMemoryBytes(); machine > 0)
+    if (const qint64 machine = machineMemoryBytes();
+        machine > 0 && m_options.connectionsMax == base::limits::kConnectionsDefault)
         config.server.connectionsMax = static_cast<int>(
             std::min<qint64>(config.server.connectionsMax, machine / kMachineBytesPerConnection));
     config.threads = m_options.httpThreads > 0 ? m_options.httpThreads : defaultHttpThreads();
