@@ -69,7 +69,8 @@ CHANGES = {
     r"^dynakv watch locks/app --values": r"\g<0> --count 1",
     r"^(dynakv lock .*) -- ./app": r"\1 --ttl 10m -- ./app &\nawait web1 'dynakv leader locks/app'",
     r"\?ttl=15\b": "?ttl=600",
-    r"^curl -N .*": r"\g<0> -m 5 #> event: bookmark (exit code 28)",
+    r"^curl -N .*/watch.*": r"\g<0> -m 5 #> event: bookmark (exit code 28)",
+    r"^curl -N .*/channels.*": r"\g<0> -m 5 #> event: subscribed (exit code 28)",
     r"--tls-key privkey.pem$": r"\g<0> &\nawait ok 'curl -k https://localhost:6660/livez'",
 }
 # Blocks and tables that cannot run, by a text that they contain.
@@ -88,6 +89,7 @@ PAGES_NOT_RUN = {
     "docs/installing.md": "builds and installs packages, see installer/tests",
     "docs/testing.md": "runs the tests",
     "docs/benchmarks.md": "needs an idle machine and other stores",
+    "docs/queues.md": "needs the libraries, see tests/redis/tst_queue_recipes.py",
     "docs/redis.md": "needs Redis clients, see tests/redis",
     "docs/redis-connections.md": "needs Redis clients, see tests/redis",
     "docs/admin.md": "opens a window and waits for a user",

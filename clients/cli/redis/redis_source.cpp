@@ -433,7 +433,11 @@ std::optional<client::Value> RedisSource::valueOf(const Key &key,
         leave(key, "the reply does not fit the type");
         return std::nullopt;
     }
-    if (isTooLarge || bytes->size() > bytesMaxOf(kind.has_value())) {
+    const auto isLargeEntry = [this](const QByteArray &item) {
+        return item.size() > m_options.valueBytesMax;
+    };
+    if (isTooLarge || bytes->size() > bytesMaxOf(kind.has_value()) ||
+        std::ranges::any_of(content.items, isLargeEntry)) {
         leaveTooLarge(key);
         return std::nullopt;
     }
