@@ -19,6 +19,7 @@ dynakv_library(dynakv_cluster
         driver/change_source.h driver/change_source.cpp
         driver/erasure_compactor.h driver/erasure_compactor.cpp
         driver/group_in_parts.h driver/group_in_parts.cpp
+        driver/joined_reads.h driver/joined_reads.cpp
         driver/listing_worker.h driver/listing_worker.cpp
         driver/node_driver.h driver/node_driver.cpp
         driver/node_service.h driver/node_service.cpp

@@ -75,6 +75,7 @@ public:
     Q_DISABLE_COPY_MOVE(Reservation)
 
     [[nodiscard]] qsizetype bytes() const { return m_bytes; }
+    [[nodiscard]] quint64 token() const { return m_token; }
     /// Grows to at least \a bytes. Returns false, and stays as it is, if there is no space.
     [[nodiscard]] bool reserve(qsizetype bytes) { return bytes <= m_bytes || resize(bytes, false); }
     /// The same for \a bytes more.

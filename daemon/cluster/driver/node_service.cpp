@@ -2,6 +2,7 @@
 #include "daemon/cluster/driver/node_service.h"
 
 #include "daemon/cluster/driver/group_in_parts.h"
+#include "daemon/cluster/driver/joined_reads.h"
 #include "daemon/cluster/transport/node_clock.h"
 #include "daemon/cluster/driver/node_driver.h"
 #include "daemon/cluster/wire/persisted_state_codec.h"
@@ -321,6 +322,30 @@ void NodeService::submitWrites()
         return m_driver->submit(std::move(calls));
     for (auto &call : calls)
         call.done(core::refusalOf(call.request, kStopping));
+}
+
+/// One task takes all single reads that have arrived until it runs.
+void NodeService::post(Call<core::ReadRequest> call)
+{
+    std::unique_lock lock(m_mutex);
+    m_reads.push_back(std::move(call));
+    if (m_reads.size() > 1)
+        return;
+    lock.unlock();
+    m_inbox.post([this] { submitReads(); });
+}
+
+void NodeService::submitReads()
+{
+    std::unique_lock lock(m_mutex);
+    auto calls = std::exchange(m_reads, {});
+    lock.unlock();
+    for (ReadCall &call : joinEqualReads(std::move(calls))) {
+        if (m_driver)
+            m_driver->submit(std::move(call));
+        else
+            call.done(core::refusalOf(call.request, kStopping));
+    }
 }
 
 void NodeService::post(Call<core::WriteGroup> call)

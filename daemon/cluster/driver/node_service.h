@@ -99,6 +99,8 @@ private:
     void post(Call<Request> call);
     void post(Call<core::WriteRequest> call);
     void submitWrites();
+    void post(Call<core::ReadRequest> call);
+    void submitReads();
     void post(Call<core::WriteGroup> call);
     void submitNextPart(const std::shared_ptr<GroupInParts> &parts, qint64 beganMs);
 
@@ -117,6 +119,7 @@ private:
     quint64 m_lastClient = randomId(); ///< See core::WriteRequest::client.
     std::condition_variable m_allAnswered;
     std::vector<Call<core::WriteRequest>> m_writes; ///< They wait for submitWrites().
+    std::vector<Call<core::ReadRequest>> m_reads;   ///< They wait for submitReads().
     std::shared_ptr<const core::ClusterView> m_view = std::make_shared<core::ClusterView>();
 };
 
