@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/server/client_socket.h"
 
+#include "shared/base/monotonic_clock.h"
+
 #include <utility>
 
 namespace dynakv::server {
@@ -55,7 +57,22 @@ net::Transfer ClientSocket::read(char *data, qsizetype bytesMax)
 {
     if (!isOpen())
         return {};
-    return m_tls ? m_tls->receive(data, bytesMax) : net::receive(m_descriptor, data, bytesMax);
+    if (m_tls)
+        return m_tls->receive(data, bytesMax);
+    const qint64 nowMs = base::monotonicMs();
+    const net::Transfer transfer = net::receive(m_descriptor, data, bytesMax);
+    if (transfer.bytes > 0)
+        m_inputAfterMs = m_emptyAtMs;
+    if (transfer.bytes < bytesMax)
+        m_emptyAtMs = nowMs;
+    return transfer;
+}
+
+/// Input that has arrived since a recent read is not old, which saves a system call.
+bool ClientSocket::isAbandoned(int ageMs) const
+{
+    return (!m_inputAfterMs || base::monotonicMs() - *m_inputAfterMs >= ageMs) &&
+           net::isAbandoned(m_descriptor, ageMs);
 }
 
 void ClientSocket::setReading(bool isOn)

@@ -44,10 +44,7 @@ public:
     /// Whether the client's system has received all that was sent. See net::undeliveredBytes().
     [[nodiscard]] bool isDelivered() const { return net::undeliveredBytes(m_descriptor) == 0; }
     /// See net::isAbandoned().
-    [[nodiscard]] bool isAbandoned(int ageMs) const
-    {
-        return net::isAbandoned(m_descriptor, ageMs);
-    }
+    [[nodiscard]] bool isAbandoned(int ageMs) const;
 
     /// The send buffer: append to it, then call flush().
     [[nodiscard]] QByteArray &unsent() { return m_unsent; }
@@ -94,6 +91,9 @@ private:
     SocketEvents m_awaited = {};
     QByteArray m_unsent = {};
     qsizetype m_sentBytes = 0; ///< Already sent, at the start of m_unsent.
+    /// When a read has last left nothing behind, and the same before the latest input.
+    std::optional<qint64> m_emptyAtMs = {};
+    std::optional<qint64> m_inputAfterMs = {};
     bool m_endsWriting = false;
     bool m_letsOthersFirst = false;
 };
