@@ -146,12 +146,13 @@ rest::ProcessStats processStats()
             stats.startedSeconds =
                 static_cast<double>(boot) + fields[kStartTime].toDouble() / ticks;
     }
-    // Do not count the descriptor that reads this directory.
-    const auto open = QDir(QStringLiteral("/proc/self/fd"))
-                          .entryList(QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot)
-                          .size();
-    if (open > 1)
-        stats.openDescriptors = open - 1;
+    stats.openDescriptors = [] {
+        // Do not count the descriptor that reads this directory.
+        const qint64 open = QDir(QStringLiteral("/proc/self/fd"), {}, QDir::NoSort,
+                                 QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot)
+                                .count();
+        return open > 1 ? std::optional(open - 1) : std::nullopt;
+    };
     rlimit limit = {};
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
         stats.descriptorsMax = static_cast<qint64>(limit.rlim_cur);

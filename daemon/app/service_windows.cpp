@@ -93,9 +93,11 @@ rest::ProcessStats processStats()
         stats.residentBytes = static_cast<qint64>(memory.WorkingSetSize);
         stats.virtualBytes = static_cast<qint64>(memory.PagefileUsage);
     }
-    DWORD handles = 0;
-    if (GetProcessHandleCount(self, &handles))
-        stats.openDescriptors = handles;
+    stats.openDescriptors = [] {
+        DWORD handles = 0;
+        return GetProcessHandleCount(GetCurrentProcess(), &handles) ? std::optional<qint64>(handles)
+                                                                    : std::nullopt;
+    };
     return stats;
 }
 

@@ -18,7 +18,8 @@ struct ProcessStats
     std::optional<qint64> residentBytes = {};
     std::optional<qint64> virtualBytes = {};
     std::optional<double> cpuSeconds = {};
-    std::optional<qint64> openDescriptors = {};
+    /// A function, because counting takes long if there are many connections.
+    std::optional<qint64> (*openDescriptors)() = [] { return std::optional<qint64>(); };
     std::optional<qint64> descriptorsMax = {};
     std::optional<double> startedSeconds = {}; ///< Unix time.
 };

@@ -191,7 +191,7 @@ void addProcessFamilies(MetricsText &text, const ApiContext &context)
     add("process_resident_memory_bytes", Type::Gauge, "Resident memory.", stats.residentBytes);
     add("process_virtual_memory_bytes", Type::Gauge, "Virtual memory.", stats.virtualBytes);
     add("process_cpu_seconds_total", Type::Counter, "User and system CPU time.", stats.cpuSeconds);
-    add("process_open_fds", Type::Gauge, "Open file descriptors.", stats.openDescriptors);
+    add("process_open_fds", Type::Gauge, "Open file descriptors.", stats.openDescriptors());
     add("process_max_fds", Type::Gauge, "How many there may be.", stats.descriptorsMax);
     add("process_start_time_seconds", Type::Gauge, "Start of the process, Unix time.",
         stats.startedSeconds);
