@@ -6,7 +6,8 @@
 namespace dynakv::storage {
 namespace {
 
-constexpr qint64 kReadStepBytes = qint64{1} << 20;
+/// The heap would get a larger block from the system each time, which has to clear it.
+constexpr qint64 kReadStepBytes = qint64{1} << 18;
 
 base::Result<qint64> tornBytes(FileWindow &window, qint64 start)
 {
