@@ -63,24 +63,25 @@ Pipeline::Run Pipeline::runOnOneKey() const
 {
     constexpr qsizetype kSharedBytesMax = core::kLightBytesMax / 2;
     const Waiting &first = m_tasks.front();
-    const qsizetype eachBytes = replyBytesOf(first);
     const auto isLight = [](const Waiting &task) {
-        return !task.wide && !task.isHeavy() && !task.isDeletion;
+        return !task.wide && task.program.effort == core::Effort::Light && !task.isDeletion;
     };
     const auto sizeOf = [](const Waiting &task) {
         return task.program.commands.size() +
                (task.plainWrite.empty() ? 0 : task.bytes - Task::kBytes);
     };
-    Run run{Run::Way::OneKey, 1, eachBytes};
-    for (qsizetype bytes = sizeOf(first); isLight(first) && run.tasks < m_tasks.size();
-         ++run.tasks) {
+    const std::size_t tasksMax = std::min(m_tasks.size(), m_stepsMax);
+    Run run{Run::Way::OneKey, 1, replyBytesOf(first)};
+    for (qsizetype bytes = sizeOf(first); isLight(first) && run.tasks < tasksMax; ++run.tasks) {
         const Waiting &next = m_tasks[run.tasks];
         bytes += sizeOf(next);
         if (next.program.key != first.program.key || !isLight(next) ||
-            next.isWrite != first.isWrite || bytes > kSharedBytesMax ||
-            run.freeBytes + eachBytes >= base::Reservation::kStepBytes)
+            next.isWrite != first.isWrite || bytes > kSharedBytesMax)
             break;
-        run.freeBytes += eachBytes;
+        const qsizetype freeBytes = run.freeBytes + replyBytesOf(next);
+        if (freeBytes >= base::Reservation::kStepBytes)
+            break;
+        run.freeBytes = freeBytes;
     }
     return run;
 }
@@ -212,6 +213,10 @@ void Pipeline::finishOnKey(const std::optional<Replies> &got, const Fault &error
 {
     if (m_isAbandoned)
         return;
+    if (error && error->kind == Error::Kind::NoSpace && m_run.tasks > 1) {
+        m_stepsMax = m_run.tasks / 4; // A full node must still let a queue drain.
+        return endRun();
+    }
     if (error)
         return fail(*error);
     Waiting &first = m_tasks.front();

@@ -16,6 +16,7 @@ private Q_SLOTS:
     void readsKeepTheirPlace();
     void readWaitsForEarlierWriteOfAnotherKey();
     void waitingCommandsShareATransaction();
+    void popsShareAnUpdateUnlessTheNodeIsFull();
     void plainWritesShareACommitIfTheyCan();
     void commandsRunAloneAfterTheirTransactionWasRefused();
     void commandWaitsForALongTransaction();
@@ -91,6 +92,20 @@ void TestPipelineOrder::waitingCommandsShareATransaction()
     const QByteArray sha = client.send("script load \"" + source + "\"\n").mid(5, 40);
     QVERIFY(client.send("incr d\nincr e\nincr f\nevalsha " + sha + " 1 a\nincr g\nincr a\n")
                 .endsWith("nothing was changed\r\n:1\r\n:7\r\n"));
+}
+
+void TestPipelineOrder::popsShareAnUpdateUnlessTheNodeIsFull()
+{
+    SteppedNode node;
+    SteppedClient client(node);
+    node.hold();
+    client.send("rpush q a b\nlpop q\n");
+    node.finish();
+    QCOMPARE(client.settle(), ":2\r\n$1\r\na\r\n");
+    node.hold(false);
+    node.isFull = true;
+    const QByteArray replies = client.send("rpush q c\nlpop q\n");
+    QVERIFY2(replies.startsWith("-OOM") && replies.endsWith("$1\r\nb\r\n"), replies.constData());
 }
 
 void TestPipelineOrder::plainWritesShareACommitIfTheyCan()
