@@ -16,6 +16,12 @@ Args wordsOfNote(const QByteArray &note)
     return CommandReader(note).next(core::kFrameBytesMax).value_or(Args());
 }
 
+/// A node without subscribers can answer such a note without its thread: no count means zero.
+bool isPublication(const QByteArray &note)
+{
+    return QByteArrayView(note).sliced(note.indexOf('\n') + 1).startsWith("$7\r\npublish\r\n");
+}
+
 /// Publishes \a words, which are channels and messages in turn. Neighbours on one channel are
 /// encoded together, so a subscriber gets a whole pipeline in one step.
 Args publishHere(std::span<const QByteArray> words, Subscriptions &subscriptions)
@@ -113,6 +119,8 @@ QByteArray Channels::answer(const QByteArray &body)
 
 void Channels::hear(core::HeardNotes notes, const core::Broadcaster::TakeAnswers &reply)
 {
+    if (std::ranges::all_of(notes.bodies, isPublication) && subscriptions.isSurelyEmpty())
+        return reply(std::vector(notes.bodies.size(), QByteArray("*0\r\n")));
     run([this, notes = std::move(notes), reply] {
         for (const QByteArray &channel : notes.missedTopics)
             subscriptions.miss(channel);
@@ -150,6 +158,8 @@ void Channels::askAll(const Args &request, std::vector<QByteArray> topics,
     appendCommand(body, request);
     if (hasOthers)
         members->broadcast({body, std::move(topics)}, take);
+    if (isPublication(body) && subscriptions.isSurelyEmpty())
+        return take({});
     run([this, body, take] { take({answer(body)}); });
 }
 

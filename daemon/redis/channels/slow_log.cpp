@@ -38,7 +38,7 @@ void SlowLog::add(Entry entry)
 {
     const std::scoped_lock lock(m_mutex);
     entry.id = m_lastId = std::max(m_lastId + 1, entry.wallMs * 1000);
-    m_entries.push_back(std::move(entry));
+    m_entries.push_back({std::move(entry)});
     if (m_entries.size() > kEntriesMax)
         m_entries.pop_front();
 }
@@ -54,9 +54,18 @@ Args SlowLog::answer(std::span<const QByteArray> request, const QByteArray &node
             return request.size() == 1 || each.token == request[1].toULongLong();
         });
     } else {
-        for (Entry &entry : m_entries) {
-            entry.node = node;
-            texts.push_back(entry.toText());
+        const std::size_t count = request.size() >= 2 ? request[1].toULongLong() : kEntriesMax;
+        const auto isWanted = [request](const Entry &each) {
+            return request.size() < 3 || each.token == request[2].toULongLong();
+        };
+        for (Kept &entry : m_entries | std::views::reverse | std::views::filter(isWanted)) {
+            if (texts.size() == count)
+                break;
+            if (entry.text.isEmpty()) {
+                entry.node = node;
+                entry.text = entry.toText();
+            }
+            texts.push_back(entry.text);
         }
     }
     return texts;

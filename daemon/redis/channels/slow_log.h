@@ -45,8 +45,8 @@ public:
         return leastUs >= 0 && tookUs >= leastUs;
     }
     void add(Entry entry);
-    /// Follows a \a request: `get`, `reset` with an optional token, or `set` and microseconds.
-    /// Returns the texts of the entries for `get`.
+    /// Follows a \a request: `get [COUNT [TOKEN]]`, `reset [TOKEN]` or `set MICROSECONDS`.
+    /// Returns the texts of the newest entries for `get`.
     Args answer(std::span<const QByteArray> request, const QByteArray &node);
     /// Returns the newest first. A token sees its own, and one for monitoring all but their keys.
     static std::vector<Entry> entriesFor(const security::Rights &rights,
@@ -55,8 +55,13 @@ public:
     std::atomic<qint64> slowUs = 10'000; ///< Negative: no command is slow.
 
 private:
+    struct Kept : Entry
+    {
+        QByteArray text = {}; ///< Made when it is first asked for.
+    };
+
     std::mutex m_mutex;
-    std::deque<Entry> m_entries = {};
+    std::deque<Kept> m_entries = {};
     qint64 m_lastId = 0;
 };
 

@@ -180,6 +180,12 @@ bool Subscriptions::isEmpty() const
     return m_channels.empty() && m_patterns.empty();
 }
 
+bool Subscriptions::isSurelyEmpty() const
+{
+    const std::unique_lock lock(m_mutex, std::try_to_lock);
+    return lock.owns_lock() && m_channels.empty() && m_patterns.empty();
+}
+
 void Subscriptions::visitSubscribers(
     const QByteArray &name, bool isPattern,
     const std::function<void(const security::Rights &)> &visit) const

@@ -49,6 +49,8 @@ public:
     /// Returns the channels or the patterns that have a subscriber.
     [[nodiscard]] std::vector<QByteArray> names(bool ofPatterns) const;
     [[nodiscard]] bool isEmpty() const;
+    /// Never waits for a delivery, so it can be false although there is no subscriber.
+    [[nodiscard]] bool isSurelyEmpty() const;
     /// Returns all patterns. No lock is held while the caller matches them.
     [[nodiscard]] std::shared_ptr<const std::vector<QByteArray>> patterns() const;
     /// Calls \a visit under a lock, with the rights of each subscriber of \a name.

@@ -105,6 +105,24 @@ void visitWords(KeyContext &keyContext, BitRange range, const auto &visit)
     keyContext.addWork(std::max<qint64>(at - range.first, 0) / 64);
 }
 
+/// Returns the number of set bits in \a words, each of eight bytes. The compiler does this for
+/// several words at once, while std::popcount() is a call on processors of the x86-64 baseline.
+qint64 onesIn(QByteArrayView words)
+{
+    constexpr quint64 kAll = ~quint64{0};
+    quint64 count = 0;
+    for (qsizetype at = 0; at < words.size(); at += 8) {
+        auto sums = qFromUnaligned<quint64>(words.data() + at);
+        sums -= (sums >> 1) & (kAll / 3);
+        sums = (sums & (kAll / 5)) + ((sums >> 2) & (kAll / 5));
+        sums = (sums + (sums >> 4)) & (kAll / 17);
+        sums += sums >> 8;
+        sums += sums >> 16;
+        count += (sums + (sums >> 32)) & 0x7F;
+    }
+    return static_cast<qint64>(count);
+}
+
 /// In which sources of BITOP the bits of one byte are set.
 struct BitTally
 {
@@ -256,11 +274,20 @@ void bitcount(const Args &args, KeyContext &keyContext, Reply &reply)
     const bool isReversed =
         args.size() > 3 && toInteger(args[2]) < 0 && toInteger(args[2]) > toInteger(args[3]);
     qint64 count = 0;
-    visitWords(keyContext, isReversed ? BitRange() : *range,
-               [&count](qint64, quint64 word, quint64 mask) {
-                   count += std::popcount(word & mask);
-                   return true;
-               });
+    const auto add = [&count](qint64, quint64 word, quint64 mask) {
+        count += std::popcount(word & mask);
+        return true;
+    };
+    const BitRange all = isReversed ? BitRange() : *range;
+    const qint64 wordsFirst = (all.first + 63) / 64 * 64;
+    const qint64 wordsEnd = all.end / 64 * 64;
+    if (wordsFirst < wordsEnd) {
+        visitWords(keyContext, {all.first, wordsFirst}, add);
+        count += onesIn(
+            QByteArrayView(keyContext.value()).sliced(wordsFirst / 8, (wordsEnd - wordsFirst) / 8));
+        keyContext.addWork((wordsEnd - wordsFirst) / 64);
+    }
+    visitWords(keyContext, {wordsFirst < wordsEnd ? wordsEnd : all.first, all.end}, add);
     reply.integer(count);
 }
 

@@ -9,6 +9,7 @@
 #include <bit>
 #include <cmath>
 #include <numbers>
+#include <string>
 #include <utility>
 
 /// HyperLogLog. Its strings have the two forms and the hash of Redis, so imported ones go on
@@ -19,6 +20,7 @@ namespace {
 constexpr int kIndexBits = 14;
 constexpr int kRankMax = 64 - kIndexBits + 1;
 constexpr qsizetype kSketchHeadBytes = 16;
+constexpr qsizetype kEstimateOffset = 8; ///< In the head. A negative estimate is out of date.
 constexpr qsizetype kDenseBytes = (6 << kIndexBits) / 8;
 using Registers = std::array<quint8, std::size_t{1} << kIndexBits>;
 
@@ -57,14 +59,35 @@ bool mergeSparse(QByteArrayView runs, Registers &registers)
 }
 
 /// Each three bytes of a dense sketch have four registers, from the lowest bits on.
+quint32 fourRegistersAt(const char *bytes)
+{
+    return qFromLittleEndian<quint16>(bytes) | quint32{static_cast<quint8>(bytes[2])} << 16;
+}
+
+void storeFourRegisters(quint32 bits, char *bytes)
+{
+    qToLittleEndian(static_cast<quint16>(bits), bytes);
+    bytes[2] = static_cast<char>(bits >> 16);
+}
+
 void mergeDense(QByteArrayView bytes, Registers &registers)
 {
     for (std::size_t at = 0; at < registers.size(); at += 4, bytes = bytes.sliced(3)) {
-        quint32 bits =
-            qFromLittleEndian<quint16>(bytes.data()) | quint32{static_cast<quint8>(bytes[2])} << 16;
+        quint32 bits = fourRegistersAt(bytes.data());
         for (quint8 &each : std::span(registers).subspan(at, 4))
             each = std::max(each, static_cast<quint8>(std::exchange(bits, bits >> 6) & 0x3F));
     }
+}
+
+bool isDenseSketch(QByteArrayView value)
+{
+    return value.size() == kSketchHeadBytes + kDenseBytes && value.startsWith("HYLL") &&
+           value[4] == 0;
+}
+
+bool isSparseSketch(QByteArrayView value)
+{
+    return value.size() >= kSketchHeadBytes && value.startsWith("HYLL\1");
 }
 
 /// Raises \a registers to those of the selected key. Otherwise it answers with an error.
@@ -76,12 +99,11 @@ bool mergeSelected(KeyContext &keyContext, Registers &registers, Reply &reply)
         return true;
     const QByteArrayView value = keyContext.value();
     keyContext.addWork(kDenseBytes);
-    const bool hasHead = value.size() >= kSketchHeadBytes && value.startsWith("HYLL");
-    if (hasHead && value[4] == 0 && value.size() == kSketchHeadBytes + kDenseBytes) {
+    if (isDenseSketch(value)) {
         mergeDense(value.sliced(kSketchHeadBytes), registers);
         return true;
     }
-    const bool isSparse = hasHead && value[4] == 1;
+    const bool isSparse = isSparseSketch(value);
     if (isSparse && mergeSparse(value.sliced(kSketchHeadBytes), registers))
         return true;
     reply.error(isSparse ? "INVALIDOBJ Corrupted HLL object detected"
@@ -93,7 +115,7 @@ bool mergeSelected(KeyContext &keyContext, Registers &registers, Reply &reply)
 QByteArray sparseOf(const Registers &registers)
 {
     constexpr qsizetype kSparseBytesMax = 3000;
-    QByteArray runs;
+    std::string runs;
     for (auto at = registers.begin(); at != registers.end();) {
         const int rank = *at;
         const auto end =
@@ -101,40 +123,41 @@ QByteArray sparseOf(const Registers &registers)
         const auto next = std::find_if(at, end, [rank](int each) { return each != rank; });
         const auto more = static_cast<int>(next - at - 1);
         at = next;
-        if (rank > 32 || runs.size() > kSparseBytesMax)
+        if (rank > 32 || std::ssize(runs) > kSparseBytesMax)
             return {};
         if (rank == 0 && more >= 64)
             runs += static_cast<char>(0x40 | more >> 8);
         runs += static_cast<char>(rank == 0 ? more : 0x80 | (rank - 1) << 2 | more);
     }
-    return runs;
+    return QByteArray::fromStdString(runs);
 }
 
-void storeSketch(const Registers &registers, KeyContext &keyContext)
+QByteArray denseOf(const Registers &registers)
 {
-    const QByteArray runs = sparseOf(registers);
-    QByteArray value = QByteArray("HYLL").leftJustified(kSketchHeadBytes, '\0') + runs;
-    value[4] = runs.isEmpty() ? 0 : 1;
-    value[kSketchHeadBytes - 1] = '\x80'; // The head has no estimate.
-    for (std::size_t at = 0; runs.isEmpty() && at < registers.size(); at += 4) {
-        const int bits = registers.at(at) | registers.at(at + 1) << 6 | registers.at(at + 2) << 12 |
-                         registers.at(at + 3) << 18;
-        for (const int shift : {0, 8, 16})
-            value += static_cast<char>(bits >> shift);
-    }
-    if (value.size() > keyContext.valueBytesMax())
-        keyContext.fault = kValueTooLarge;
-    keyContext.edit() = std::move(value);
+    QByteArray bytes(kDenseBytes, Qt::Uninitialized);
+    char *to = bytes.data();
+    for (const quint8 *at = registers.data(); at != std::to_address(registers.end());
+         at += 4, to += 3)
+        storeFourRegisters(static_cast<quint32>(at[0] | at[1] << 6 | at[2] << 12 | at[3] << 18),
+                           to);
+    return bytes;
 }
 
 /// The improved estimator of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog
 /// sketches", 2017. The two loops are its series for the full and the empty registers.
-qint64 estimateOf(const Registers &registers)
+qint64 estimateOf(QByteArrayView dense)
 {
     constexpr auto kCount = static_cast<double>(Registers().size());
+    // With one tally, each increment would wait for the one before.
+    std::array<std::array<int, 64>, 4> tallies{};
+    for (qsizetype at = 0; at < kDenseBytes; at += 3) {
+        quint32 bits = fourRegistersAt(dense.data() + at);
+        for (auto &tally : tallies)
+            ++tally.at(std::exchange(bits, bits >> 6) & 0x3F);
+    }
     std::array<double, 64> ranks{};
-    for (const quint8 rank : registers)
-        ++ranks.at(rank);
+    for (const auto &tally : tallies)
+        std::ranges::transform(ranks, tally, ranks.begin(), std::plus());
     if (ranks[0] == kCount)
         return 0;
     double share = 1 - (ranks[kRankMax] / kCount);
@@ -156,6 +179,38 @@ qint64 estimateOf(const Registers &registers)
     return std::llround(std::min(estimate, 0x1p62));
 }
 
+/// The head gets the estimate, because a sketch is read more often than it changes. With \a runs,
+/// it stores those in place of \a dense.
+void storeSketch(const QByteArray &dense, const QByteArray &runs, KeyContext &keyContext)
+{
+    QByteArray value =
+        QByteArray("HYLL").leftJustified(kSketchHeadBytes, '\0') + (runs.isEmpty() ? dense : runs);
+    value[4] = runs.isEmpty() ? 0 : 1;
+    qToLittleEndian(estimateOf(dense), value.data() + kEstimateOffset);
+    if (value.size() > keyContext.valueBytesMax())
+        keyContext.fault = kValueTooLarge;
+    keyContext.edit() = std::move(value);
+}
+
+/// Returns whether one of \a elements has raised its register.
+bool addToDense(std::span<const QByteArray> elements, QByteArray &dense)
+{
+    bool changes = false;
+    for (const QByteArray &element : elements) {
+        const quint64 hash = elementHashOf(element);
+        const auto rank =
+            static_cast<quint32>(std::min(std::countr_zero(hash >> kIndexBits) + 1, kRankMax));
+        char *const bytes = dense.data() + (hash % (1U << kIndexBits) / 4 * 3);
+        const quint32 bits = fourRegistersAt(bytes);
+        const quint64 shift = hash % 4 * 6;
+        if (rank > (bits >> shift & 0x3F)) {
+            storeFourRegisters((bits & ~(0x3FU << shift)) | rank << shift, bytes);
+            changes = true;
+        }
+    }
+    return changes;
+}
+
 bool mergeAll(const Args &args, KeyContext &keyContext, Registers &registers, Reply &reply)
 {
     return std::ranges::all_of(std::span(args).subspan(1), [&](const QByteArray &key) {
@@ -170,33 +225,42 @@ namespace handlers {
 
 void pfadd(const Args &args, KeyContext &keyContext, Reply &reply)
 {
-    Registers registers{};
-    if (!mergeSelected(keyContext, registers, reply))
+    if (!keyContext.expectString(reply))
         return;
-    bool changes = !keyContext.exists();
-    for (const QByteArray &element : std::span(args).subspan(2)) {
-        const quint64 hash = elementHashOf(element);
-        const int rank = std::min(std::countr_zero(hash >> kIndexBits) + 1, kRankMax);
-        quint8 &stored = registers.at(hash % registers.size());
-        changes |= rank > stored;
-        stored = std::max(stored, static_cast<quint8>(rank));
-    }
+    const bool wasDense = isDenseSketch(keyContext.value());
+    Registers registers{};
+    if (!wasDense && !mergeSelected(keyContext, registers, reply))
+        return;
+    keyContext.addWork(wasDense ? kDenseBytes : 0);
+    QByteArray dense = wasDense ? keyContext.value().sliced(kSketchHeadBytes) : denseOf(registers);
+    const bool changes = addToDense(std::span(args).subspan(2), dense) || !keyContext.exists();
+    if (changes && !wasDense)
+        mergeDense(dense, registers);
     if (changes)
-        storeSketch(registers, keyContext);
+        storeSketch(dense, wasDense ? QByteArray() : sparseOf(registers), keyContext);
     reply.integer(changes ? 1 : 0);
 }
 
 void pfcount(const Args &args, KeyContext &keyContext, Reply &reply)
 {
+    keyContext.select(args[1]);
+    if (!keyContext.expectString(reply))
+        return;
+    if (const QByteArrayView value = keyContext.value();
+        args.size() == 2 && (isDenseSketch(value) || isSparseSketch(value))) {
+        if (const auto known = qFromLittleEndian<qint64>(value.data() + kEstimateOffset);
+            known >= 0)
+            return reply.integer(known);
+    }
     if (Registers registers{}; mergeAll(args, keyContext, registers, reply))
-        reply.integer(estimateOf(registers));
+        reply.integer(estimateOf(denseOf(registers)));
 }
 
 void pfmerge(const Args &args, KeyContext &keyContext, Reply &reply)
 {
     if (Registers registers{}; mergeAll(args, keyContext, registers, reply)) {
         keyContext.select(args[1]);
-        storeSketch(registers, keyContext);
+        storeSketch(denseOf(registers), sparseOf(registers), keyContext);
         reply.ok();
     }
 }

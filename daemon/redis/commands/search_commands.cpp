@@ -94,6 +94,14 @@ struct Search : Sought
 
 void searchNextPage(const std::shared_ptr<Search> &search, Session &session);
 
+/// Returns how many partitions probably fit into a page, if \a partitions of them have \a keys.
+int partitionsPerPage(qint64 keys, qint64 partitions)
+{
+    constexpr qint64 kKeysWanted = base::limits::kPageKeysMax * 9 / 10;
+    return static_cast<int>(std::clamp<qint64>(kKeysWanted * partitions / std::max<qint64>(keys, 1),
+                                               1, core::kPartitionCount));
+}
+
 /// Compares the keys of a page with the pattern. One key can take a quarter of a millisecond, so
 /// the other connections get their turn in between.
 void matchPage(const std::shared_ptr<Search> &search, Session &session)
@@ -108,7 +116,7 @@ void matchPage(const std::shared_ptr<Search> &search, Session &session)
             if (search->kind != Search::Kind::Count)
                 Reply(search->found.text, false).bulk(nameOf(key));
         }
-        if (search->matched % 4 == 0 && base::monotonicUs() >= endUs)
+        if (search->pattern != "*" && search->matched % 4 == 0 && base::monotonicUs() >= endUs)
             return session.store.later([search, &session] { matchPage(search, session); });
     }
     if (search->found.text.size() > kFoundBytesMax)
@@ -133,6 +141,7 @@ bool reserveFor(Search &search, const core::Listing &page)
 core::Listing keysOfType(const core::ListedPage &page, const Sought &sought)
 {
     core::Listing listing{.hasMore = page.listing.hasMore};
+    listing.totalEstimate = page.listing.totalEstimate;
     if (!page.listing.keys.empty())
         listing.lastRow = page.listing.keys.back().key;
     for (const core::Record &record : page.values) {
@@ -154,7 +163,9 @@ void searchNextPage(const std::shared_ptr<Search> &search, Session &session)
             search->then({error});
         } else if (search->kind == Search::Kind::Scan && page.hasMore && partitions > 1) {
             // A SCAN returns whole partitions: as many as fit into one page, and at least one.
-            search->found.end = search->first + std::max(partitions / 6, 1);
+            search->found.end =
+                search->first +
+                std::min(partitionsPerPage(page.totalEstimate, partitions), partitions / 2);
             searchNextPage(search, session);
         } else if (!reserveFor(*search, page)) {
             search->then({kNoSpace});
@@ -195,9 +206,14 @@ void beginSearch(const Sought &sought, const QByteArray &prefix, Session &sessio
 {
     const core::ListQuery query{.prefix = prefix + sought.start,
                                 .limit = base::limits::kPageKeysMax};
-    searchNextPage(
-        std::make_shared<Search>(sought, query, std::move(then), session.store.newReservation()),
-        session);
+    const auto search =
+        std::make_shared<Search>(sought, query, std::move(then), session.store.newReservation());
+    const auto here = static_cast<qint64>(session.store.view().placement.readable.count());
+    if (sought.kind == Sought::Kind::Scan && sought.start.isEmpty() && here > 0) {
+        const int fitting = partitionsPerPage(session.store.countHere(prefix), here);
+        search->found.end = std::min(sought.first + fitting, search->found.end);
+    }
+    searchNextPage(search, session);
 }
 
 void searchNow(Args &args, Session &session)

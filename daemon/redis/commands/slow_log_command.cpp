@@ -33,11 +33,15 @@ void slowlog(Args &args, Session &session)
     const qint64 count = args.size() == 3 ? toInteger(args[2]).value_or(-2) : 10;
     if (count < -1)
         return session.reject("ERR count should be greater than or equal to -1");
-    Args request{what};
-    if (const security::Rights &rights = *session.host.rights(); !rights.isUnlimited)
+    const security::Rights &rights = *session.host.rights();
+    Args request{"reset"};
+    if (what != "reset") {
+        const bool wantsAll = what == "len" || count == -1;
+        request = {"get", QByteArray::number(wantsAll ? qint64{SlowLog::kEntriesMax} : count)};
+    }
+    if (!rights.isUnlimited && (what == "reset" || !rights.canMonitor))
         request.push_back(QByteArray::number(rights.id));
-    const auto answer = [what, count, &session,
-                         rights = *session.host.rights()](const SlowTexts &texts) {
+    const auto answer = [what, count, &session, rights](const SlowTexts &texts) {
         std::vector<SlowLog::Entry> entries =
             SlowLog::entriesFor(rights, texts.value_or(SlowTexts::value_type()));
         Reply reply = session.reply();

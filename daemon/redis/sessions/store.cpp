@@ -147,8 +147,11 @@ bool Store::readAloneTogether(
 
 std::optional<qint64> Store::countAlone(const QByteArray &prefix) const
 {
-    if (!m_view->listsAlone(m_monoMs))
-        return std::nullopt;
+    return m_view->listsAlone(m_monoMs) ? std::optional(countHere(prefix)) : std::nullopt;
+}
+
+qint64 Store::countHere(const QByteArray &prefix) const
+{
     return m_line->context.table.databaseUse(base::api::redisDatabaseOf(prefix).value(), m_wallMs)
         .values;
 }

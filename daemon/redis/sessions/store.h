@@ -72,6 +72,8 @@ public:
     /// Returns the number of keys of the database with \a prefix. Nothing: this node cannot tell
     /// alone.
     [[nodiscard]] std::optional<qint64> countAlone(const QByteArray &prefix) const;
+    /// The same for the partitions of this node, which may lack recent writes.
+    [[nodiscard]] qint64 countHere(const QByteArray &prefix) const;
     /// Returns the size of the value of \a key in this node's table.
     [[nodiscard]] qsizetype valueBytesHere(const QByteArray &key) const;
     [[nodiscard]] qsizetype valueBytesHere(const std::vector<QByteArray> &keys) const;

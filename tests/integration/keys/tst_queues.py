@@ -191,6 +191,15 @@ class Queues(real_nodes.NodeTest):
         self.assertEqual(entry[3][3:], [b"(waited for the thread for slow scripts and large values)"])
         self.assertEqual(entry[5], b"worker")
         self.assertRegex(client.call("INFO", "commandstats").value, rb"cmdstat_evalsha:calls=1,usec=\d{5}")
+        asker.call("CONFIG", "SET", "slowlog-log-slower-than", 0)
+        for number in range(20):
+            client.call("SET", f"key{number}", 1)
+        asker.call("CONFIG", "SET", "slowlog-log-slower-than", -1)
+        everything = plain(asker.call("SLOWLOG", "GET", -1))
+        self.assertGreater(len(everything), 20)
+        self.assertEqual(asker.call("SLOWLOG", "LEN").value, len(everything))
+        for count in 0, 3, 1000:
+            self.assertEqual(plain(asker.call("SLOWLOG", "GET", count)), everything[:count])
 
     def test_token_reaches_only_its_own_connections_and_keys(self):
         self.begin(1, secret="cluster.secret")
