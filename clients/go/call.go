@@ -200,7 +200,12 @@ func (c *Client) send(ctx context.Context, silence time.Duration, at node, r req
 		return answer{isStale: errors.As(err, &refusal) && refusal.isStale}, err
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, answerBytesMax))
+	var buffer bytes.Buffer
+	if length := response.ContentLength; length > 0 && length <= answerBytesMax {
+		buffer.Grow(int(length) + bytes.MinRead)
+	}
+	_, err = buffer.ReadFrom(io.LimitReader(response.Body, answerBytesMax))
+	text := buffer.Bytes()
 	if err == nil && response.Header.Get("Content-Type") == linesType {
 		result.lines, err = parseLines(text)
 	} else if err == nil && string(bytes.TrimSpace(text)) != "ok" {
