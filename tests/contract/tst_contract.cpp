@@ -93,6 +93,7 @@ private Q_SLOTS:
     void listingsPass();
     void batchesPass();
     void redisCommandsPass();
+    void collectionsPass();
     void snapshotsPass();
     void prefixDeletionsPass();
     void operationsPass();
@@ -466,6 +467,29 @@ void TestContract::redisCommandsPass()
     expectDirectly(411, "POST", "/v1/redis", kJson);
 }
 
+void TestContract::collectionsPass()
+{
+    const QByteArray hash = "Content-Type: application/vnd.dynakv.hash+json\r\n";
+    const QByteArray entries = R"({"7":"paid"})";
+    const QByteArray whole = "/v1/parts/orders?last=true";
+    expect(200, "POST", whole, hash, entries);
+    expect(412, "POST", whole, hash + "If-None-Match: *\r\n", entries);
+    expect(409, "POST", whole + "&node=00000000000000a1", hash, entries);
+    expect(415, "POST", whole, kBytes, entries);
+    expectDirectly(411, "POST", whole, hash);
+    expectDirectly(413, "POST", whole, hash + "Content-Length: 100000000\r\n");
+    expect(200, "GET", "/v1/parts/orders");
+    expect(404, "GET", "/v1/parts/none");
+    expect(412, "GET", "/v1/parts/orders", "If-Match: \"0000000000000001-0000000000000001\"\r\n");
+    expect(200, "PUT", "/key/text", kJson, R"({"value":1})");
+    expect(409, "GET", "/v1/parts/text");
+    for (const auto &[status, key] : {std::pair(200, "orders"), {404, "none"}, {409, "text"}}) {
+        expect(status, "GET", "/v1/rows/" + QByteArray(key));
+        expect(status, "GET",
+               "/v1/rows?k64=" + QByteArray(key).toBase64(QByteArray::OmitTrailingEquals));
+    }
+}
+
 void TestContract::snapshotsPass()
 {
     const QByteArray id =
@@ -477,6 +501,7 @@ void TestContract::snapshotsPass()
     expect(200, "GET", "/v1/keys?values=true&changed_since=" + id, "DynaKV-Snapshot: true\r\n");
     expect(200, "DELETE", "/v1/snapshots/" + id);
     expect(410, "GET", "/v1/keys", header);
+    expect(410, "GET", "/v1/parts/orders", header);
     expect(400, "DELETE", "/v1/snapshots/1");
     expect(400, "POST", "/v1/snapshots?prefix=" + QByteArray(1025, 'p'));
 }
@@ -588,6 +613,13 @@ void TestContract::directRequestsMatchDocument()
     const auto put = stream.next();
     QVERIFY(put && put->name == "put" && put->key() == "watched");
     expect(400, "GET", "/v1/watch?values=x");
+
+    test::EventStream messages(m_cluster->node(0).address(), "/v1/channels");
+    recordAnswer("GET", "/v1/channels", 200);
+    const auto subscribed = messages.next();
+    QVERIFY(subscribed && subscribed->name == "subscribed");
+    for (const QByteArray route : {"/v1/channels", "/v1/load"})
+        expect(409, "GET", route + "?node=00000000000000a1");
 }
 
 void TestContract::tooFewReplicasAreReported()

@@ -5,6 +5,8 @@
 #include "tests/daemon/redis/stepped_node.h"
 #include "tests/fuzz/require.h"
 
+#include <QDeadlineTimer>
+
 #include <cstdint>
 
 using namespace dynakv;
@@ -33,7 +35,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size
         node.table.drop(core::slotOf(left.key).partition);
     node.context.valueBytesMax = 1000;
     test::SteppedClient client(node);
-    const QByteArray replies = client.send(input);
+    QByteArray replies = client.send(input);
+    // Another thread answers some commands, such as SLOWLOG.
+    for (const QDeadlineTimer patience(5000); !client.session.isIdle() && !patience.hasExpired();)
+        replies += client.settle();
     require(client.session.isIdle() && client.session.replyBytes() == 0);
     QByteArrayView rest = replies;
     for (redis::CommandReader reader(input); const auto args = reader.next();) {
