@@ -20,7 +20,6 @@ namespace {
 constexpr int kIndexBits = 14;
 constexpr int kRankMax = 64 - kIndexBits + 1;
 constexpr qsizetype kSketchHeadBytes = 16;
-constexpr qsizetype kEstimateOffset = 8; ///< In the head. A negative estimate is out of date.
 constexpr qsizetype kDenseBytes = (6 << kIndexBits) / 8;
 using Registers = std::array<quint8, std::size_t{1} << kIndexBits>;
 
@@ -85,11 +84,6 @@ bool isDenseSketch(QByteArrayView value)
            value[4] == 0;
 }
 
-bool isSparseSketch(QByteArrayView value)
-{
-    return value.size() >= kSketchHeadBytes && value.startsWith("HYLL\1");
-}
-
 /// Raises \a registers to those of the selected key. Otherwise it answers with an error.
 bool mergeSelected(KeyContext &keyContext, Registers &registers, Reply &reply)
 {
@@ -103,7 +97,7 @@ bool mergeSelected(KeyContext &keyContext, Registers &registers, Reply &reply)
         mergeDense(value.sliced(kSketchHeadBytes), registers);
         return true;
     }
-    const bool isSparse = isSparseSketch(value);
+    const bool isSparse = value.size() >= kSketchHeadBytes && value.startsWith("HYLL\1");
     if (isSparse && mergeSparse(value.sliced(kSketchHeadBytes), registers))
         return true;
     reply.error(isSparse ? "INVALIDOBJ Corrupted HLL object detected"
@@ -179,14 +173,13 @@ qint64 estimateOf(QByteArrayView dense)
     return std::llround(std::min(estimate, 0x1p62));
 }
 
-/// The head gets the estimate, because a sketch is read more often than it changes. With \a runs,
-/// it stores those in place of \a dense.
+/// With \a runs, it stores those in place of \a dense.
 void storeSketch(const QByteArray &dense, const QByteArray &runs, KeyContext &keyContext)
 {
     QByteArray value =
         QByteArray("HYLL").leftJustified(kSketchHeadBytes, '\0') + (runs.isEmpty() ? dense : runs);
     value[4] = runs.isEmpty() ? 0 : 1;
-    qToLittleEndian(estimateOf(dense), value.data() + kEstimateOffset);
+    value[kSketchHeadBytes - 1] = '\x80'; // The head has no estimate.
     if (value.size() > keyContext.valueBytesMax())
         keyContext.fault = kValueTooLarge;
     keyContext.edit() = std::move(value);
@@ -246,11 +239,10 @@ void pfcount(const Args &args, KeyContext &keyContext, Reply &reply)
     keyContext.select(args[1]);
     if (!keyContext.expectString(reply))
         return;
-    if (const QByteArrayView value = keyContext.value();
-        args.size() == 2 && (isDenseSketch(value) || isSparseSketch(value))) {
-        if (const auto known = qFromLittleEndian<qint64>(value.data() + kEstimateOffset);
-            known >= 0)
-            return reply.integer(known);
+    if (args.size() == 2 && isDenseSketch(keyContext.value())) {
+        keyContext.addWork(kDenseBytes);
+        return reply.integer(
+            estimateOf(QByteArrayView(keyContext.value()).sliced(kSketchHeadBytes)));
     }
     if (Registers registers{}; mergeAll(args, keyContext, registers, reply))
         reply.integer(estimateOf(denseOf(registers)));
