@@ -81,7 +81,7 @@ const spellings = new WeakMap();
 // JSON.parse() rounds numbers, and a reviver that reads their text makes it much slower. So only unusual numbers
 // cause a reviver, and reach it as strings with a mark.
 function fromJson(text) {
-  const mayHaveUnusualNumber = /[:,[]\s*(?:-0|-?\d{15,}|-?\d+[.eE][-+.\deE]*)\s*[,\]}]/.test(text);
+  const mayHaveUnusualNumber = /(?:^|[:,[])\s*(?:-0|-?\d{15,}|-?\d+[.eE][-+.\deE]*)\s*(?:[,\]}]|$)/.test(text);
   if (!mayHaveUnusualNumber) return JSON.parse(text);
   const mark = `${Math.random()}:`;
   const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[-+.\deE]*/g, (token) =>
