@@ -12,6 +12,8 @@
 #include <QSet>
 #include <QTest>
 
+#include <list>
+
 using namespace dynakv;
 using test::Cluster;
 using test::DocumentRequest;
@@ -32,6 +34,8 @@ const QSet<QByteArray> &untestedAnswers()
     static const QSet<QByteArray> all{
         "compact 503",      // A full disk (see tst_full_disk).
         "forgetMember 503", // Thousands of waiting requests.
+        "getClients 503",   // A node with 8 MiB to report.
+        "getSlow 503",      // The same.
         "repair 503",       // Thousands of waiting requests.
     };
     return all;
@@ -471,20 +475,27 @@ void TestContract::collectionsPass()
 {
     const QByteArray hash = "Content-Type: application/vnd.dynakv.hash+json\r\n";
     const QByteArray entries = R"({"7":"paid"})";
-    const QByteArray whole = "/v1/parts/orders?last=true";
+    const QByteArray whole = "/v1/parts/redis%2F0%2Fpaid?last=true";
     expect(200, "POST", whole, hash, entries);
     expect(412, "POST", whole, hash + "If-None-Match: *\r\n", entries);
     expect(409, "POST", whole + "&node=00000000000000a1", hash, entries);
     expect(415, "POST", whole, kBytes, entries);
     expectDirectly(411, "POST", whole, hash);
     expectDirectly(413, "POST", whole, hash + "Content-Length: 100000000\r\n");
-    expect(200, "GET", "/v1/parts/orders");
+    expect(200, "GET", "/v1/parts/redis%2F0%2Fpaid");
     expect(404, "GET", "/v1/parts/none");
-    expect(412, "GET", "/v1/parts/orders", "If-Match: \"0000000000000001-0000000000000001\"\r\n");
+    expect(412, "GET", "/v1/parts/redis%2F0%2Fpaid",
+           "If-Match: \"0000000000000001-0000000000000001\"\r\n");
+    const QByteArray half = '"' + QByteArray(700'000, 'v') + '"';
+    expect(200, "POST", "/v1/redis", kJson,
+           R"({"commands":[["RPUSH","large",)" + half + ',' + half + "]]}");
+    expect(413, "GET", "/key/redis%2F0%2Flarge");
+    expect(413, "GET", "/key?k64=cmVkaXMvMC9sYXJnZQ");
     expect(200, "PUT", "/key/text", kJson, R"({"value":1})");
     expect(409, "GET", "/v1/parts/text");
-    for (const auto &[status, key] : {std::pair(200, "orders"), {404, "none"}, {409, "text"}}) {
-        expect(status, "GET", "/v1/rows/" + QByteArray(key));
+    for (const auto &[status, key] :
+         {std::pair(200, "redis/0/paid"), {404, "none"}, {409, "text"}}) {
+        expect(status, "GET", "/v1/rows/" + QByteArray(key).toPercentEncoding());
         expect(status, "GET",
                "/v1/rows?k64=" + QByteArray(key).toBase64(QByteArray::OmitTrailingEquals));
     }
@@ -501,7 +512,7 @@ void TestContract::snapshotsPass()
     expect(200, "GET", "/v1/keys?values=true&changed_since=" + id, "DynaKV-Snapshot: true\r\n");
     expect(200, "DELETE", "/v1/snapshots/" + id);
     expect(410, "GET", "/v1/keys", header);
-    expect(410, "GET", "/v1/parts/orders", header);
+    expect(410, "GET", "/v1/parts/redis%2F0%2Fpaid", header);
     expect(400, "DELETE", "/v1/snapshots/1");
     expect(400, "POST", "/v1/snapshots?prefix=" + QByteArray(1025, 'p'));
 }
@@ -618,6 +629,14 @@ void TestContract::directRequestsMatchDocument()
     recordAnswer("GET", "/v1/channels", 200);
     const auto subscribed = messages.next();
     QVERIFY(subscribed && subscribed->name == "subscribed");
+    std::list<test::EventStream> many;
+    const auto longPattern = [&many] {
+        return "/v1/channels?patterns=*" +
+               QByteArray::number(std::ssize(many)).leftJustified(999, 'p');
+    };
+    while (many.size() < 33)
+        QVERIFY(!many.emplace_back(m_cluster->node(0).address(), longPattern()).head().isEmpty());
+    expectDirectly(413, "GET", longPattern());
     for (const QByteArray route : {"/v1/channels", "/v1/load"})
         expect(409, "GET", route + "?node=00000000000000a1");
 }
@@ -635,6 +654,8 @@ void TestContract::tooFewReplicasAreReported()
     }
     expectLines("{\"op\":\"put\",\"key\":\"few\",\"value\":1}\n{\"op\":\"get\",\"key\":\"few\"}\n",
                 "?" + few);
+    expect(503, "POST", "/v1/parts/redis%2F0%2Ffew?last=true&timeout=300",
+           "Content-Type: application/vnd.dynakv.hash+json\r\n", R"({"7":"paid"})");
     expect(200, "GET", "/v1/key-replicas/few?timeout=200");
     m_cluster->node(1).resume();
     m_cluster->node(2).resume();

@@ -97,6 +97,18 @@ base::Result<void> readUpload(const Query &query, pages::Upload &upload)
     return {};
 }
 
+HttpResponse unsupportedPartResponse()
+{
+    using enum text::Collection::Kind;
+    QByteArrayList types;
+    for (const auto kind : {Hash, Set, SortedSet, List, Stream})
+        types += text::contentTypeOf(kind);
+    HttpResponse response =
+        problemResponse(415, "unsupported_type", "A part has the type of a collection.");
+    response.headers.emplace_back("Accept", types.join(", "));
+    return response;
+}
+
 HttpResponse uploadResponse(const QByteArray &key, bool isLast,
                             const core::TransactionOutcome &outcome, core::Readiness readiness)
 {
@@ -190,7 +202,7 @@ HandlerResult postPart(const HttpRequest &request, const Query &query, const Api
         return problemResponse(400, "bad_condition", condition.error().message);
     const auto kind = text::collectionKindOf(bareType(request.contentType));
     if (!kind)
-        return problemResponse(415, "unsupported_type", "A part has the type of a collection.");
+        return unsupportedPartResponse();
     core::WriteRequest write;
     if (auto refused = readWriteOptions(request, query, context, write))
         return *std::move(refused);

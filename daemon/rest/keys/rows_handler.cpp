@@ -108,7 +108,8 @@ void writeRows(const pages::CollectionView &view, const RowsQuery &query, JsonWr
 /// A response without the version, which only the outcome of the transaction knows.
 struct FoundRows
 {
-    std::optional<HttpResponse> failure = {};
+    /// A function, because only the thread of the request knows its id.
+    HttpResponse (*failure)() = nullptr;
     std::shared_ptr<JsonWriter> json = std::make_shared<JsonWriter>();
     core::Version tag = {};
 };
@@ -117,10 +118,12 @@ FoundRows findRows(const RowsQuery &query, const core::TransactionInput &input)
 {
     const core::Record *const live = input.live(query.key);
     if (live == nullptr)
-        return {problemResponse(404, "not_found", "There is no such key.")};
+        return {[] { return problemResponse(404, "not_found", "There is no such key."); }};
     const auto kind = text::collectionKindOf(live->contentType);
     if (!kind)
-        return {problemResponse(409, "not_a_collection", "Only a collection of Redis has rows.")};
+        return {[] {
+            return problemResponse(409, "not_a_collection", "Only a collection of Redis has rows.");
+        }};
     FoundRows found{.tag = tagOf(*live)};
     found.json->beginObject().text("content_type", text::contentTypeOf(*kind));
     found.json->integer("bytes", core::shownBytesOf(*live));
@@ -133,7 +136,7 @@ FoundRows findRows(const RowsQuery &query, const core::TransactionInput &input)
                   ? pages::CollectionView(tree.emplace(*kind, live->value, pages), nullptr)
                   : pages::CollectionView(text::CollectionText(*kind, live->value)),
               query, *found.json);
-    return pages.isIncomplete() ? FoundRows{lostPageResponse()} : found;
+    return pages.isIncomplete() ? FoundRows{lostPageResponse} : found;
 }
 
 } // namespace
@@ -156,8 +159,8 @@ HandlerResult getRows(const HttpRequest &request, const Query &query, const ApiC
         if (outcome.written.status != core::WriteOutcome::Status::Done)
             return failureResponse(outcome.written, context.coordinator.clusterView()->readiness);
         auto found = std::any_cast<FoundRows>(outcome.reply);
-        if (found.failure)
-            return *std::move(found.failure);
+        if (found.failure != nullptr)
+            return found.failure();
         found.json->text("version", outcome.finalTag(found.tag).toString());
         return jsonResponse(found.json->endObject().take());
     };

@@ -23,6 +23,7 @@ private Q_SLOTS:
         reads[7].memory = std::make_shared<base::Reservation>(budget, 2);
         std::vector<cluster::ReadCall> calls;
         std::vector<int> answeredBy(reads.size());
+        calls.reserve(reads.size());
         for (std::size_t i = 0; i < reads.size(); ++i)
             calls.push_back({reads[i], [&, i](const auto &got) { answeredBy[i] += got.acked; }});
         for (int number = 0; const cluster::ReadCall &call : cluster::joinEqualReads(calls))
@@ -37,6 +38,7 @@ private Q_SLOTS:
         std::vector<cluster::ReadCall> calls;
         qsizetype given = 0;
         int refused = 0;
+        calls.reserve(30);
         for (int i = 0; i < 30; ++i) {
             calls.push_back({{.key = "a", .memory = std::make_shared<base::Reservation>(budget)},
                              [&](const core::ReadOutcome &got) {
