@@ -107,7 +107,7 @@ EVENTS = {
 
 
 def measure(store, event, directory):
-    """Returns the table line for one event, from before the fault until all nodes are healthy again."""
+    """Returns the cells of COLUMNS for one event, from before the fault until all nodes are healthy again."""
     title, strike = EVENTS[event]
     with ExitStack() as stack:
         for host in store.hosts:
@@ -133,7 +133,16 @@ def measure(store, event, directory):
     sys.stderr.write(f"{store.name}, {title}: {sum(len(writer.keys) for writer in writers):,} writes{details}\n")
     longest_s = max(max(writer.gaps()) for writer in writers)
     stalled_s = max(sum(gap for gap in writer.gaps() if gap > STALL_S) for writer in writers)
-    return table_line(title, store.name, f"{errors.total():,}", f"{longest_s:.1f}", f"{stalled_s:.1f}", len(lost))
+    return title, store.name, f"{errors.total():,}", f"{longest_s:.1f}", f"{stalled_s:.1f}", len(lost)
+
+
+def publish(rows_by_store):
+    """Each store gets one line, with the stalled time and the errors of each event."""
+    lines = table_head("store", *(title for title, _ in EVENTS.values()), "lost writes")
+    for rows in rows_by_store:
+        cells = [f"{stalled_s} ({errors})" for _, _, errors, _, stalled_s, _ in rows]
+        lines.append(table_line(rows[0][1], *cells, sum(row[-1] for row in rows)))
+    replace_block("availability/peers.py", lines)
 
 
 def build_etcd_writer(directory):
@@ -165,11 +174,11 @@ def main():
         return [measure(store, event, directory) for event, store in stores.items()]
 
     with ThreadPoolExecutor(len(clusters)) as pool:
-        lines_by_store = list(pool.map(measure_events, clusters))
-    lines = [*table_head(*COLUMNS), *itertools.chain(*zip(*lines_by_store))]
-    print("", *lines, sep="\n")
+        rows_by_store = list(pool.map(measure_events, clusters))
+    rows = itertools.chain(*zip(*rows_by_store))
+    print("", *table_head(*COLUMNS), *itertools.starmap(table_line, rows), sep="\n")
     if options.publish:
-        replace_block("availability/peers.py", lines)
+        publish(rows_by_store)
     shutil.rmtree(directory)
 
 

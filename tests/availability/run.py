@@ -21,6 +21,7 @@ from real_nodes import enter_namespaces
 SIZES = [3, 5]
 COLUMNS = {"event": 34, "nodes": 5, "requests": 8, "errors": 6, "most of one client": 18, "longest wait": 12,
            "budget": 24, "result": 6}
+OVERLOAD_EVENTS = {"spike", "scripts", "merges", "patterns", "replies"}
 # The labels of the events in docs/benchmarks.md.
 OVERLOAD_LABELS = {
     "a spike of additions": "send additions at three times the peak rate",
@@ -69,8 +70,8 @@ def main():
     parser.add_argument("--nodes", nargs="+", type=int, choices=SIZES, default=SIZES, help="cluster sizes (both)")
     parser.add_argument("--publish", action="store_true", help="replace the table in docs/benchmarks.md")
     options = parser.parse_args()
-    if options.publish and (options.events != list(EVENTS) or options.nodes != SIZES):
-        parser.error("--publish needs all events and both cluster sizes")
+    if options.publish and (not OVERLOAD_EVENTS.issubset(options.events) or options.nodes != SIZES):
+        parser.error("--publish needs all events of overload and both cluster sizes")
     enter_namespaces()
     directory = Path(tempfile.mkdtemp(prefix="dynakv-availability."))
     print(f"logs: {directory}\n", file=sys.stderr)

@@ -35,9 +35,10 @@ def timed_redis(programs, port, command, keys, seconds, pipeline=1, connections=
     return run
 
 
-def wrk(seconds, url, kind):
-    """Uses 32 connections. `kind` is the argument of http.lua."""
-    text = output_of("wrk", "-t1", "-c32", f"-d{seconds}s", "-s", Path(__file__).with_name("http.lua"), url, "--", kind)
+def wrk(seconds, url, kind, connections=32):
+    """`kind` is the argument of http.lua."""
+    text = output_of("wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", Path(__file__).with_name("http.lua"),
+                     url, "--", kind)
     rate, failed = text.rpartition("#")[2].split()
     if failed != "0":
         raise RuntimeError(f"{failed} requests failed")

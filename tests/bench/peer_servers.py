@@ -41,6 +41,14 @@ def output_of(*command, **options):
     return run.stdout
 
 
+def build_with_etcd(name):
+    """Builds the Go program in this folder with Debian's client of etcd, and returns its path."""
+    program = ROOT / "build/bench" / name
+    output_of("go", "build", "-o", program, Path(__file__).with_name(name) / f"{name}.go",
+              env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
+    return program
+
+
 def valkey_programs():
     """Installs Valkey if it is missing, and returns the folder of its programs."""
     return Path(output_of(ROOT / ".ci/tool.sh", "valkey", "valkey-server=9.1").strip()) / "bin"

@@ -16,10 +16,10 @@ def table_head(*columns):
     return [table_line(*columns), "|---" * len(columns) + "|"]
 
 
-def replace_block(name, lines, *details):
+def replace_block(name, lines):
     """Replaces the text between `<!-- name -->` and the next `<!-- end -->`, and adds the date and the commit."""
     commit = subprocess.check_output(["git", "-C", DOCS, "rev-parse", "--short", "HEAD"], text=True).strip()
-    origin = ", ".join([f"Measured on {datetime.date.today()}", f"commit {commit}", *details])
+    origin = f"Commit {commit}, {datetime.date.today()}"
     page = DOCS / "benchmarks.md"
     before, start, rest = page.read_text().partition(f"<!-- {name} -->\n")
     _, end, after = rest.partition("<!-- end -->")

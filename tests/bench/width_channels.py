@@ -28,4 +28,4 @@ def measure(bench, stack):
 
     for label, sizes in ROWS.items():
         bench.compare(f"channels: {label}", partial(rate, [node.redis_port for node in cluster.nodes], sizes),
-                      {"Redis": partial(rate, [redis], sizes)}, group=label)
+                      {"Redis": partial(rate, [redis], sizes)})

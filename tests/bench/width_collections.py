@@ -45,7 +45,7 @@ def beside_redis(bench, stack, size):
     stack.enter_context(on_core(CLIENT_CORE))
 
     def compare(label, side_at, **details):
-        bench.compare(f"collections: {label}", side_at(ours), {"Redis": side_at(redis)}, group=label, **details)
+        bench.compare(f"collections: {label}", side_at(ours), {"Redis": side_at(redis)}, **details)
 
     def written(port, command):
         before, count = process_figure(port, "io", "wchar"), 5000
@@ -73,8 +73,7 @@ def queue_with_backlog(bench, nodes, size):
 
     with LocalCluster(bench.options.dynakvd, nodes, has_redis=True) as cluster, ThreadPoolExecutor(nodes) as pool:
         fill(cluster.nodes[0].redis_port, "list", size)
-        bench.compare(f"collections: {QUEUES[nodes]}", load_on("list"), {"an empty one": load_on("empty")},
-                      group=QUEUES[nodes])
+        bench.compare(f"collections: {QUEUES[nodes]}", load_on("list"), {"an empty one": load_on("empty")})
 
 
 def measure(bench, _):

@@ -44,5 +44,4 @@ def measure(bench, stack):
 
     for name, language, arguments, request, body in rows:
         bench.compare(name, functools.partial(loop, language, arguments),
-                      {"h2load": functools.partial(http, cluster.directory, seconds / 2, url, request, body, 1)},
-                      group=language)
+                      {"h2load": functools.partial(http, cluster.directory, seconds / 2, url, request, body, 1)})

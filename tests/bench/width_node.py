@@ -42,7 +42,7 @@ def measure(bench, stack):
         return int(re.search(rb"used_memory_rss:(\d+)", info)[1]) / count
 
     check(node, "PUT /key/bench", BODY)
-    bench.compare(f"node: {GET}", by_wrk(node, "/key/bench", "get"), {"nginx": by_wrk(nginx, "/", "get")}, group=GET)
+    bench.compare(f"node: {GET}", by_wrk(node, "/key/bench", "get"), {"nginx": by_wrk(nginx, "/", "get")})
     bench.compare(f"node: {PUT}", by_wrk(node, "", "put"),
-                  {"Redis": timed_redis(programs, redis, command, 10_000, seconds)}, group=PUT)
-    bench.run_pair(f"node: {MEMORY}", our_bytes, {"Redis": redis_bytes}, SIZE, MEMORY)
+                  {"Redis": timed_redis(programs, redis, command, 10_000, seconds)})
+    bench.run_pair(f"node: {MEMORY}", our_bytes, {"Redis": redis_bytes}, SIZE)

@@ -18,15 +18,13 @@ from width_results import LOAD, TIME
 
 WAITERS, IDLE_QUEUES = 2000, 100
 IDLE_S = 5  # So often a node looks at the keys of its waiters without a reason.
-# For each row: the load of queue_jobs.cjs, its jobs, how many of them at once, and the goal.
-BULLMQ = {"BullMQ adds, 20 at a time": ("add", 5000, 20, 0.3), "BullMQ works, 20 at a time": ("work", 5000, 20, 0.3),
-          "BullMQ adds, 1 at a time": ("add", 1500, 1, 0.1), "BullMQ works, 1 at a time": ("work", 1500, 1, 0.1),
-          "BullMQ from add to result, 1 at a time": ("result", 500, 1, 0.1)}
+# For each row: the load of queue_jobs.cjs, its jobs, and how many of them at once.
+BULLMQ = {"BullMQ adds, 20 at a time": ("add", 5000, 20), "BullMQ works, 20 at a time": ("work", 5000, 20),
+          "BullMQ adds, 1 at a time": ("add", 1500, 1), "BullMQ works, 1 at a time": ("work", 1500, 1),
+          "BullMQ from add to result, 1 at a time": ("result", 500, 1)}
 WAKING = "from LPUSH to a waiter at another node"
 WAITING = f"{WAITERS:,} idle waiters"
 BESIDE = {f"SET beside {WAITING}": "SET key:# VALUE", f"LPUSH beside {WAITING}": "LPUSH list:# VALUE"}
-GOALS = {**{label: f"a ratio of {row[-1]}" for label, row in BULLMQ.items()}, WAKING: "5 ms", WAITING: "2 %",
-         **dict.fromkeys(BESIDE, "a ratio above 0.5")}
 
 
 def bullmq_rate(port, load, jobs, at_once):
@@ -80,7 +78,7 @@ def percent_of_core(nodes):
 
 
 def measure(bench, stack):
-    if not any(bench.wants(f"queues: {label}") for label in GOALS):
+    if not any(bench.wants(f"queues: {label}") for label in (*BULLMQ, WAKING, WAITING, *BESIDE)):
         return
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
@@ -91,7 +89,7 @@ def measure(bench, stack):
     bench.compare(f"queues: {WAITING}", lambda: with_waiters(ports, idle) - idle(), {}, unit=LOAD)
     bench.compare(f"queues: {WAKING}", partial(waking_ms, *ports[:2]), {"Redis": partial(waking_ms, redis, redis)},
                   unit=TIME)
-    for label, (load, jobs, at_once, _) in BULLMQ.items():
+    for label, (load, jobs, at_once) in BULLMQ.items():
         rate = partial(bullmq_rate, load=load, jobs=bench.scaled(jobs), at_once=at_once)
         bench.compare(f"queues: {label}", partial(rate, ports[0]), {"Redis": partial(rate, redis)})
     for label, command in BESIDE.items():

@@ -26,7 +26,6 @@ class Row(NamedTuple):
     label: str
     command: str
     range: int  # The limit of the random numbers.
-    group: str = "other commands"
     pipeline: int = 1
     connections: int = 32
 
@@ -38,60 +37,57 @@ def words_of(command):
 
 
 def string_rows(keys, counters):
-    updates = "updates of small values"
     return [
-        Row("GET", "GET key:#", keys, "reads of strings"),
-        Row("GET, pipelines of 16", "GET key:#", keys, "pipelined reads", 16),
-        Row("MGET of 20 keys", "MGET" + " key:#" * 20, keys, "reads of several keys"),
+        Row("GET", "GET key:#", keys),
+        Row("GET, pipelines of 16", "GET key:#", keys, pipeline=16),
+        Row("MGET of 20 keys", "MGET" + " key:#" * 20, keys),
         Row("GET of 100 kB", "GET large:#", LARGE_VALUES),
         Row("EXISTS", "EXISTS key:#", keys),
         Row("TTL", "TTL key:#", keys),
         Row("PING", "PING", 1),
         Row("INFO", "INFO", 1),
-        Row("DBSIZE", "DBSIZE", 1, "counting all keys"),
+        Row("DBSIZE", "DBSIZE", 1),
         Row("SCAN", "SCAN 0 COUNT 1000", 1, connections=1),
         Row("KEYS of 100 matches", "KEYS large:*", 1, connections=1),
-        Row("SET", "SET key:# VALUE", keys, "writes of strings"),
-        Row("SET, pipelines of 16", "SET key:# VALUE", keys, "pipelined writes", 16),
+        Row("SET", "SET key:# VALUE", keys),
+        Row("SET, pipelines of 16", "SET key:# VALUE", keys, pipeline=16),
         Row("MSET of 20 keys", "MSET" + " key:# VALUE" * 20, keys),
         Row("SET of 100 kB", "SET large:# LARGE", LARGE_VALUES),
         Row("SETRANGE", "SETRANGE key:# 10 #", keys),
         Row("SET and DEL", "SET gone:@ VALUE ; DEL gone:@", keys),
-        Row("INCR", "INCR counter:#", counters, updates),
+        Row("INCR", "INCR counter:#", counters),
         Row("INCR of one key", "INCR counter", 1),
-        Row("INCR, pipelines of 16", "INCR counter:#", counters, "pipelined updates", 16),
-        Row("EXPIRE", "EXPIRE key:# 86400", keys, updates),
-        Row("SET NX", "SET lock:# VALUE NX", 10**9, updates),
+        Row("INCR, pipelines of 16", "INCR counter:#", counters, pipeline=16),
+        Row("EXPIRE", "EXPIRE key:# 86400", keys),
+        Row("SET NX", "SET lock:# VALUE NX", 10**9),
         Row("MULTI, INCR, EXPIRE and EXEC", "MULTI ; INCR counter:@ ; EXPIRE counter:@ 86400 ; EXEC", counters),
-        Row("EVALSHA of a rate limiter", "EVALSHA LIMITER 1 limit:# 86400", counters, "scripts"),
+        Row("EVALSHA of a rate limiter", "EVALSHA LIMITER 1 limit:# 86400", counters),
     ]
 
 
 def small_rows(keys):
-    reads, updates = "reads of small collections", "updates of small values"
-    return [Row(f"small {label}", command, keys, *group) for label, command, *group in [
-        ("HGET", "HGET hash:# f000000000005", reads),
-        ("SISMEMBER", "SISMEMBER set:# f000000000005", reads),
-        ("ZREVRANGE", "ZREVRANGE zset:# 0 9", reads),
+    return [Row(f"small {label}", command, keys) for label, command in [
+        ("HGET", "HGET hash:# f000000000005"),
+        ("SISMEMBER", "SISMEMBER set:# f000000000005"),
+        ("ZREVRANGE", "ZREVRANGE zset:# 0 9"),
         ("HGETALL", "HGETALL hash:#"),
         ("LRANGE", "LRANGE list:# 0 9"),
-        ("HSET", "HSET hash:# f000000000005 vvvvvvvv#", updates),
-        ("ZINCRBY", "ZINCRBY zset:# 1 f000000000005", updates),
+        ("HSET", "HSET hash:# f000000000005 vvvvvvvv#"),
+        ("ZINCRBY", "ZINCRBY zset:# 1 f000000000005"),
         ("SADD and SREM", "SADD set:@ new ; SREM set:@ new"),
         ("RPUSH and LPOP", "RPUSH list:@ f# ; LPOP list:@")]]
 
 
 def queue_rows(keys):
-    streams, bits = "streams", "bitmaps and HyperLogLog"
-    return [Row("XADD", "XADD stream:# * job VALUE", keys, streams),
-            Row("XADD to one stream", "XADD log MAXLEN 20000 * job VALUE", 1, streams),
-            Row("XREVRANGE", "XREVRANGE log + - COUNT 10", 1, streams),
+    return [Row("XADD", "XADD stream:# * job VALUE", keys),
+            Row("XADD to one stream", "XADD log MAXLEN 20000 * job VALUE", 1),
+            Row("XREVRANGE", "XREVRANGE log + - COUNT 10", 1),
             Row("RPUSH and BLPOP", "RPUSH list:@ f# ; BLPOP list:@ 1", keys),
             Row("LMOVE", "LMOVE list:@ list:@ LEFT RIGHT", keys),
-            Row("SETBIT", "SETBIT bits:# 1000 1", keys, bits),
-            Row("BITCOUNT of 100 kB", "BITCOUNT large:#", LARGE_VALUES, bits),
-            Row("PFADD", "PFADD visitors #", 10**9, bits),
-            Row("PFCOUNT", "PFCOUNT visitors", 1, bits),
+            Row("SETBIT", "SETBIT bits:# 1000 1", keys),
+            Row("BITCOUNT of 100 kB", "BITCOUNT large:#", LARGE_VALUES),
+            Row("PFADD", "PFADD visitors #", 10**9),
+            Row("PFCOUNT", "PFCOUNT visitors", 1),
             Row("MEMORY USAGE", "MEMORY USAGE hash:#", keys),
             Row("CLIENT LIST", "CLIENT LIST", 1),
             Row("SLOWLOG GET", "SLOWLOG GET", 1)]
@@ -105,8 +101,7 @@ def large_rows(size):
     writes = {"HSET": "HSET hash{} f# vvvvvvvv#", "ZINCRBY": "ZINCRBY zset{} 1 f#",
               "SADD and SREM": "SADD set{0} f@x ; SREM set{0} f@x",
               "RPUSH and LPOP": "RPUSH list{0} f# ; LPOP list{0}"}
-    return [*(Row(f"{label} in {size:,}", command.format(size), size, f"{kind} in {size:,} entries")
-              for kind, commands in (("reads", reads), ("writes", writes)) for label, command in commands.items()),
+    return [*(Row(f"{label} in {size:,}", command.format(size), size) for label, command in (reads | writes).items()),
             Row(f"HGETALL of {size:,}", f"HGETALL hash{size}", 1, connections=4)]
 
 
@@ -136,7 +131,7 @@ def measure(bench, stack):
     if any(bench.wants(f"cluster: {row.label}") for row in rows):
         cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 3, has_redis=True))
         ports = {"DynaKV": cluster.nodes[0].redis_port, "Redis": start_redis(stack, cluster.directory)}
-        compare_rows(bench, programs, ports, "cluster", [row._replace(group=row.label) for row in rows])
+        compare_rows(bench, programs, ports, "cluster", rows)
 
 
 def compare_rows(bench, programs, ports, part, rows):
@@ -153,4 +148,4 @@ def compare_rows(bench, programs, ports, part, rows):
     for row in rows:
         sides = {server: timed_redis(programs, port, words_of(row.command), row.range, bench.options.seconds,
                                      row.pipeline, row.connections) for server, port in ports.items()}
-        bench.compare(f"{part}: {row.label}", sides.pop("DynaKV"), sides, group=row.group)
+        bench.compare(f"{part}: {row.label}", sides.pop("DynaKV"), sides)

@@ -1,12 +1,50 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Prints the results of width.py, and writes a part of them into docs/benchmarks.md."""
 
+import re
 import statistics
 import subprocess
 
 from publishing import DOCS, replace_block, table_head, table_line
-from width_queues import GOALS
 from width_results import RATE, Result
+
+# For each table of the page: the title of each line, and a pattern for its rows. A line shows the worst of them.
+TABLES = {
+    "etcd": {"quorum write": "rest: w=quorum.*",
+             "quorum read of one key": "rest: r=quorum, three nodes",
+             "quorum read of many keys": "rest: r=quorum, 1,000.*",
+             "default read": "rest: GET, three nodes",
+             "one client's write": "rest: one client's PUT",
+             "watch events": "watch: .*",
+             "transaction, same 2 keys": "transactions: three nodes, the same 2 keys",
+             "transaction, 2 random keys": "transactions: three nodes, 2 random keys",
+             "the same from one client": "transactions: three nodes, one client.*",
+             "order script, five nodes": "transactions: five nodes, the order script"},
+    "node": {"GET": "redis: GET",
+             "SET": "redis: SET",
+             "small updates": "redis: (INCR|EXPIRE|SET NX|small HSET|small ZINCRBY)",
+             "SCAN": "redis: SCAN",
+             "order script": "transactions: one node, the order script",
+             "read in a million entries": "collections: (HGET|SISMEMBER|ZREVRANGE|LINDEX|ZRANK)",
+             "write in a million entries": "collections: (RPUSH|LPOP|RPOPLPUSH|HSET|ZINCRBY)",
+             "bytes written for HSET": "collections: bytes written for a random write",
+             "worst command": "redis: .*",
+             "memory of a key": "node: memory of a key"},
+    "cluster": {"cluster GET": "cluster: GET",
+                "cluster SET": "cluster: SET",
+                "worst command": "cluster: .*",
+                "1 subscriber": "channels: 1 subscriber",
+                "100 subscribers": "channels: 100 subscribers",
+                "BullMQ, 20 jobs at a time": "queues: BullMQ works, 20 at a time",
+                "BullMQ, 1 job at a time": "queues: BullMQ works, 1 at a time",
+                "waking a worker": "queues: from LPUSH.*"},
+    "tools": {"REST GET": "node: GET, one node",
+              "Python": "library: Python .*",
+              "JavaScript": "library: JavaScript .*",
+              "Go": "library: Go .*",
+              "backup of 400,000 keys": "task: backup, 400,000 keys",
+              "pull of 20,000 keys": "task: pull, 20,000 keys"},
+}
 
 
 def figure(number):
@@ -40,54 +78,28 @@ def full_table(results):
                          ", ".join(f"{ratio(result, other)} of {other}" for other in others))
 
 
-def worst_of_groups(results):
-    groups = {}
-    for result in results:
-        if result.group:
-            groups.setdefault(result.group, []).append(result)
-    return [min(members, key=Result.score) for members in groups.values()]
+def matching(results, pattern):
+    return [result for result in results if re.fullmatch(pattern, result.name)]
 
 
-def beside_peer(results, head, with_unit=False):
-    return [*table_head(*head),
-            *(table_line(label(result), peer, ratio_with_range(result, peer),
-                         ours(result) + (f" {result.unit}" if with_unit else ""))
-              for result in worst_of_groups(results) for peer in result.peers)]
+def published_line(title, results):
+    worst = min(results, key=Result.score)
+    row = f": {label(worst).removeprefix(f'{title} ')}" if len(results) > 1 else ""
+    return table_line(title + row, ratio_with_range(worst, next(iter(worst.peers))),
+                      ours(worst) + ("/s" if worst.unit == RATE else f" {worst.unit}"))
 
 
-def redis_table(results):
-    scores = [result.score() for result in results]
-    return [*table_head("kind", "its slowest row", "ratio to Redis", "to Valkey", "a second"),
-            *(table_line(result.group, label(result), ratio_with_range(result, "Redis"), ratio(result, "Valkey"),
-                         ours(result)) for result in sorted(worst_of_groups(results), key=Result.score)),
-            "", f"The median of all {len(scores)} rows is {figure(statistics.median(scores))} of Redis."]
+def median_sentence(commands):
+    redis, valkey = (figure(statistics.median(statistics.median(each.ratios(peer)) for each in commands))
+                     for peer in ("Redis", "Valkey"))
+    return f"The median of all {len(commands)} commands is {redis} of Redis, and {valkey} of Valkey."
 
 
-def queues_table(results):
-    lines = table_head("what", "against", "ratio", "DynaKV", "goal")
-    for result in results:
-        peer = next(iter(result.peers), "")
-        lines.append(table_line(label(result), peer, peer and ratio_with_range(result, peer),
-                                f"{ours(result)} {result.unit}", GOALS[label(result)]))
-    return lines
-
-
-def publish(results, pairs):
-    def of(*parts):
-        return [result for result in results if result.name.partition(":")[0] in parts]
-
-    rates = ["request", "against", "ratio of the rates", "a second"]
-    blocks = {
-        "rest": beside_peer([result for result in of("rest", "node") if result.unit == RATE], rates),
-        "redis": redis_table(of("redis")),
-        "collections": beside_peer(of("collections"), ["what", "against", "ratio", "DynaKV"], with_unit=True),
-        "channels": beside_peer(of("channels"), ["one publisher to", *rates[1:]]),
-        "queues": queues_table(of("queues")),
-        "transactions": beside_peer(of("transactions"), ["load", "against", "ratio", "DynaKV"], with_unit=True),
-        "costs": beside_peer([result for result in of("rest", "node", "task") if result.unit != RATE],
-                             ["what", "against", "ratio", "DynaKV"], with_unit=True),
-        "libraries": beside_peer(of("library"), ["slowest call", *rates[1:]]),
-    }
-    for name, lines in blocks.items():
-        replace_block(f"width.py {name}", lines, f"{pairs} pairs")
+def publish(results):
+    for name, patterns in TABLES.items():
+        lines = [*table_head("what", "ratio", "DynaKV"),
+                 *(published_line(title, matching(results, pattern)) for title, pattern in patterns.items())]
+        if name == "node":
+            lines += ["", median_sentence(matching(results, "redis: .*"))]
+        replace_block(f"width.py {name}", lines)
     (DOCS / "pictures/speed.svg").write_bytes(subprocess.check_output([DOCS / "pictures/speed.py"]))

@@ -3,10 +3,11 @@
 
 import functools
 import json
+import math
 import statistics
 from typing import NamedTuple
 
-from load_tools import VALUE, grpc, http, protobuf
+from load_tools import VALUE, grpc, http, protobuf, wrk
 from peer_servers import start_etcd
 from real_nodes import LocalCluster
 from width_results import TIME
@@ -23,7 +24,7 @@ class Row(NamedTuple):
     body: str = ""
     etcd: tuple = ()  # The method and the message of the same request.
     in_flight: int = 64
-    is_published: bool = False
+    runs_longer: bool = False
 
 
 def lines(operation, keys, **more):
@@ -39,9 +40,9 @@ def puts(keys):
 
 
 ROWS = [
-    Row("w=quorum, three nodes", "PUT /key/bench?w=quorum", BODY, ETCD_PUT, is_published=True),
-    Row("r=quorum, three nodes", "GET /key/bench?r=quorum", "", ETCD_GET, is_published=True),
-    Row("GET, three nodes", "GET /key/bench", "", ETCD_GET, is_published=True),
+    Row("w=quorum, three nodes", "PUT /key/bench?w=quorum", BODY, ETCD_PUT, runs_longer=True),
+    Row("r=quorum, three nodes", "GET /key/bench?r=quorum", "", ETCD_GET, runs_longer=True),
+    Row("GET, three nodes", "GET /key/bench", "", ETCD_GET, runs_longer=True),
     Row("PUT", "PUT /key/bench", BODY, ETCD_PUT),
     Row("PUT with history", "PUT /key/kept/a", BODY, ETCD_PUT),
     Row("addition", "POST /key/counter?add=1", "", ETCD_PUT),
@@ -67,6 +68,7 @@ ROWS = [
         "/v1/jobs", "/v1/admin/history", "/v1/revoked-tokens", "/membership", "/livez", "/readyz", "/metrics",
         "/version", "/openapi.json", "/"]),
 ]
+SPREAD_READS = "r=quorum, 1,000 keys in turn"  # Reads of one key can share a round, and these cannot.
 ONE_CLIENT = [Row("one client's PUT", "PUT /key/bench", BODY), Row("one client's addition", "POST /key/counter?add=1")]
 
 
@@ -78,7 +80,7 @@ def check(node, request, body=None):
 
 
 def measure(bench, stack):
-    if not any(bench.wants(f"rest: {row.label}") for row in ROWS + ONE_CLIENT):
+    if not any(bench.wants(f"rest: {row.label}") for row in [*ROWS, *ONE_CLIENT, Row(SPREAD_READS, "")]):
         return
     cluster = stack.enter_context(LocalCluster(bench.options.dynakvd, 3))
     node, directory, seconds = cluster.nodes[0], cluster.directory, bench.options.seconds
@@ -105,10 +107,11 @@ def measure(bench, stack):
             return statistics.mean(1000 / http(directory, seconds, each.url, row.request, row.body, 1)
                                    for each in cluster.nodes)
 
-        bench.compare(f"rest: {row.label}", mean_ms, {"etcd": lambda: 1000 / etcd(ETCD_PUT, 1, 3 * seconds)},
-                      TIME, row.label)
+        bench.compare(f"rest: {row.label}", mean_ms, {"etcd": lambda: 1000 / etcd(ETCD_PUT, 1, 3 * seconds)}, TIME)
+    whole = math.ceil(3 * seconds)  # wrk takes only whole seconds.
+    bench.compare(f"rest: {SPREAD_READS}", functools.partial(wrk, whole, node.url, "quorum", 64),
+                  {"etcd": functools.partial(etcd, ETCD_GET, 64, whole)})
     for row in ROWS:
-        length = seconds * (3 if row.is_published else 1 if row.etcd else 0.5)
+        length = seconds * (3 if row.runs_longer else 1 if row.etcd else 0.5)
         peers = {"etcd": functools.partial(etcd, row.etcd, row.in_flight, length)} if row.etcd else {}
-        bench.compare(f"rest: {row.label}", functools.partial(ours, row, length), peers,
-                      group=row.label if row.is_published else "")
+        bench.compare(f"rest: {row.label}", functools.partial(ours, row, length), peers)

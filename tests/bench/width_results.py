@@ -15,7 +15,6 @@ RATE, TIME, SIZE, LOAD = "a second", "ms", "bytes", "% of a core"
 class Result:
     name: str
     unit: str
-    group: str  # The line of docs/benchmarks.md that shows the worst row of this group. Empty if there is none.
     ours: list = dataclasses.field(default_factory=list)
     peers: dict = dataclasses.field(default_factory=lambda: collections.defaultdict(list))
 
@@ -42,7 +41,7 @@ class Bench:
     def scaled(self, count):
         return max(100, round(count * self.options.scale))
 
-    def run_pair(self, name, ours, peers, unit=RATE, group=""):
+    def run_pair(self, name, ours, peers, unit=RATE):
         """Runs each side once. A side is a function that returns its figure. A failure ends only this row."""
         if not self.wants(name) or name in self.failures:
             return
@@ -53,7 +52,7 @@ class Bench:
             self.results.pop(name, None)
             print(f"{name}: {error}", file=sys.stderr)
             return
-        result = self.results.setdefault(name, Result(name, unit, group))
+        result = self.results.setdefault(name, Result(name, unit))
         result.ours.append(figure)
         for peer, other in others.items():
             result.peers[peer].append(other)

@@ -30,8 +30,6 @@ TASKS = {
             ("import", "import export --overwrite", [EXPORT, DELETE]),
             ("apply", "apply files p/ --yes --in-steps", [PULL, DELETE])],
 }
-PUBLISHED = {(LARGE, label) for label in ("list", "export", "backup", "unchanged import", "delete --prefix")}
-PUBLISHED.add((SMALL, "pull"))
 # These have no peer. They run in this order.
 QUICK = ["put other 1", "get kept/a", "add kept/a 1", "history kept/a", "revert kept/a --yes", "replicas kept/a",
          "merge object '{\"a\": 1}'", "exec kept/ -- true", "lock lock -- true", "delete gone", "status", "members",
@@ -96,14 +94,13 @@ class Session:
 
 def measure_tasks(bench, size):
     count = bench.scaled(size)
-    tasks = {f"task: {label}, {size:,} keys": (label, command, needs) for label, command, needs in TASKS[size]}
+    tasks = {f"task: {label}, {size:,} keys": (command, needs) for label, command, needs in TASKS[size]}
     for _ in range(bench.options.pairs if any(map(bench.wants, tasks)) else 0):
         with contextlib.ExitStack() as stack:
             session = Session(bench, stack)
             peers = {"loading": functools.partial(float, session.load("p/", count))}
-            for name, (label, command, needs) in tasks.items():
-                bench.run_pair(name, functools.partial(session.run, command, needs), peers, TIME,
-                               name.removeprefix("task: ") if (size, label) in PUBLISHED else "")
+            for name, (command, needs) in tasks.items():
+                bench.run_pair(name, functools.partial(session.run, command, needs), peers, TIME)
 
 
 def measure(bench, stack):

@@ -6,14 +6,12 @@ One program sends the load to all of them. A row fails if a request fails, or if
 
 import contextlib
 import json
-import os
 import shlex
 import sys
-from pathlib import Path
 from typing import NamedTuple
 
 import width_redis
-from peer_servers import CLIENT_CORE, HOST, SERVER_CORE, on_core, output_of, start_etcd, start_redis
+from peer_servers import CLIENT_CORE, HOST, SERVER_CORE, build_with_etcd, on_core, output_of, start_etcd, start_redis
 from real_nodes import ROOT, LocalCluster
 from width_results import TIME
 
@@ -100,10 +98,10 @@ def compare(bench, row, cluster, peers):
 
     if row.probe:
         bench.compare(row.name, lambda: ours("probe", "median_ms"),
-                      {row.command[0]: lambda: last["load"]["median_ms"]}, TIME, group=row.label)
+                      {row.command[0]: lambda: last["load"]["median_ms"]}, TIME)
     else:
         bench.compare(row.name, lambda: ours("load", "rate"),
-                      {peer: lambda rate=rate: rate(row) for peer, rate in peers.items()}, group=row.label)
+                      {peer: lambda rate=rate: rate(row) for peer, rate in peers.items()})
 
 
 def start_peers(options, stack, cluster):
@@ -134,8 +132,7 @@ def measure_cluster(bench, size, rows):
 def measure(bench, _):
     wanted = {size: [row for row in rows if bench.wants(row.name)] for size, rows in ROWS_BY_NODES.items()}
     if any(wanted.values()):
-        output_of("go", "build", "-o", PROGRAM, Path(__file__).with_name("transactions") / "transactions.go",
-                  env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
+        build_with_etcd(PROGRAM.name)
     for size, rows in wanted.items():
         if rows:
             measure_cluster(bench, size, rows)
