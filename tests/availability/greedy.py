@@ -90,7 +90,7 @@ def redis_call(host, *commands):
 
 def slow_scripts(hosts, seconds):
     replies = repeat_for(seconds, 32, lambda number: redis_call(hosts[0], ("EVAL", SLOW_SCRIPT, 1, f"script:{number}")))
-    return sum(reply.is_error(b"ERR the script was stopped") for reply in sum(replies, []))
+    return sum(not reply.is_error() for reply in sum(replies, []))
 
 
 def large_merges(hosts, seconds):
