@@ -8,16 +8,18 @@ import re
 
 # For each bar: its name, the peer, and how its row begins.
 BARS = [
-    ("quorum reads, three nodes", "etcd", "r=quorum, three nodes | etcd"),
-    ("quorum writes, three nodes", "etcd", "w=quorum, three nodes | etcd"),
-    ("transactions on the same 2 keys", "etcd", "three nodes, the same 2 keys | etcd"),
-    ("transactions on 2 random keys", "etcd", "three nodes, 2 random keys | etcd"),
-    ("the same from one client", "etcd", "three nodes, one client, 2 random keys | etcd"),
-    ("GET, one node", "Redis", "reads of strings | GET"),
-    ("SET, one node", "Redis", "writes of strings | SET"),
-    ("a script on several keys, one node", "Redis", "one node, the order script | Redis"),
-    ("one subscriber, three nodes", "Redis", "1 subscriber | Redis"),
-    ("BullMQ's jobs, three nodes", "Redis", "BullMQ works, 20 at a time | Redis"),
+    ("quorum reads of one key", "etcd", "quorum read of one key"),
+    ("quorum reads of many keys", "etcd", "quorum read of many keys"),
+    ("quorum writes", "etcd", "quorum write"),
+    ("transactions on the same 2 keys", "etcd", "transaction, same 2 keys"),
+    ("transactions on 2 random keys", "etcd", "transaction, 2 random keys"),
+    ("the same from one client", "etcd", "the same from one client"),
+    ("GET, one node", "Redis", "GET"),
+    ("SET, one node", "Redis", "SET"),
+    ("a script on several keys, one node", "Redis", "order script"),
+    ("SET, three nodes", "Redis", "cluster SET"),
+    ("one subscriber, three nodes", "Redis", "1 subscriber"),
+    ("BullMQ's jobs, three nodes", "Redis", "BullMQ, 20 jobs at a time"),
 ]
 MIDDLE, DOUBLING = 520, 50
 
